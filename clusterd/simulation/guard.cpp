@@ -7,6 +7,7 @@ namespace clusterd::sim {
 
 void Cluster::set_permit(Machine& m, Instant end) {
     check_permit(m, end);
+    bool const cut_short = end < m.permit_end;  // the worker has its guard look at once (Worker::permit; trace 20)
     m.permit_end = end;
     m.latest_end = std::max(m.latest_end, end);
     m.permit_incarnation = m.incarnation;
@@ -16,7 +17,7 @@ void Cluster::set_permit(Machine& m, Instant end) {
         if (m.guard && !m.guard_frozen) start_emergency(m, false);
         return nothing_runs_at(m, m.latest_end);
     }
-    if (m.check_scheduled) return;
+    if (m.check_scheduled && !cut_short) return;
     m.check_scheduled = true;
     at(true_time(m.self, end - spec().timing.kill), [this, &m] { guard_check(m); });
 }

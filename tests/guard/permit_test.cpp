@@ -196,6 +196,14 @@ TEST_P(Permit, OneThatIsGivenUpStopsEverything) {
     EXPECT_TRUE(until([&] { return none_alive(pids); }));
 }
 
+// As after a pause of the machine; the worker does nothing more.
+TEST_P(Permit, OneThatIsCutShortIsEnforcedAtItsNewEnd) {
+    grant(*worker, 1000s);
+    auto const pids = start_many(2);
+    grant(*worker, 500ms);
+    EXPECT_TRUE(until([&] { return none_alive(pids); }));
+}
+
 TEST_P(Permit, OneThatEndsWhileTheGuardIsFrozenIsEnforcedBeforeAnythingElse) {
     grant(*worker, 100s);
     auto const pids = start_many(5);
