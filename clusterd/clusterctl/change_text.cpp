@@ -101,8 +101,8 @@ void add_telling(std::vector<Row>& rows, Telling const& was, Telling const& is) 
 
 std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const& is) {
     std::vector<Row> rows;
-    auto const groups_before = groups_by_name(was), groups_after = groups_by_name(is);
-    auto const before = resources_by_name(was), after = resources_by_name(is);
+    auto const [groups_before, groups_after] = other_groups(was, is);
+    auto const before = resources_by_name(groups_before), after = resources_by_name(groups_after);
     for (auto const& name : change.groups) {
         auto const old = groups_before.find(name), now = groups_after.find(name);
         if (old == groups_before.end()) rows.push_back({'+', name, "group"});
@@ -139,7 +139,7 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
 std::set<std::string> interrupted_by(ConfigChange const& change, Spec const& was) {
     std::set<std::string> all;
     auto const way = change.makes_way();
-    auto const places = way.empty() ? ResourcesByName{} : resources_by_name(was);
+    auto const places = resources_by_name(was, way);
     for (auto const& name : way) {
         GroupSpec const& g = *places.at(name).group;
         for (auto const& needs_it : with_dependents(g, name))

@@ -1,8 +1,6 @@
 // See change.hpp.
 #include "clusterd/core/change.hpp"
 
-#include "clusterd/core/names.hpp"
-
 namespace clusterd {
 
 namespace {
@@ -40,6 +38,16 @@ std::set<std::string> what_makes_way(Config const& counts, Decision const* actin
     return all;
 }
 
+OtherGroups other_groups(Spec const& was, Spec const& is) {
+    OtherGroups other{groups_by_name(was), {}};
+    for (auto const& g : is.groups) {
+        auto const old = other.was.find(g.name);
+        if (old != other.was.end() && *old->second == g) other.was.erase(old);
+        else other.is.emplace(g.name, &g);
+    }
+    return other;
+}
+
 ConfigChange compare(Spec const& was, Spec const& is) {
     ConfigChange change;
     compare_what_is_fixed(was, is, change);
@@ -47,7 +55,8 @@ ConfigChange compare(Spec const& was, Spec const& is) {
     change.other_watchdog = was.watchdog != is.watchdog;
     change.other_fences = was.fences != is.fences;
     change.other_quorum = was.quorum_disk != is.quorum_disk || was.witness != is.witness;
-    auto const before = resources_by_name(was), after = resources_by_name(is);  // there may be thousands, and a heartbeat waits
+    OtherGroups const groups = other_groups(was, is);  // there may be thousands, and a heartbeat waits
+    auto const before = resources_by_name(groups.was), after = resources_by_name(groups.is);
     for (auto const& [name, old] : before) {
         auto const found = after.find(name);
         if (found == after.end()) change.dropped.emplace(name);
@@ -56,13 +65,8 @@ ConfigChange compare(Spec const& was, Spec const& is) {
     }
     for (auto const& [name, place] : after)
         if (!before.contains(name)) change.added.emplace(name);
-    auto const groups_before = groups_by_name(was), groups_after = groups_by_name(is);
-    for (auto const& [name, old] : groups_before) {
-        auto const now = groups_after.find(name);
-        if (now == groups_after.end() || *old != *now->second) change.groups.emplace(name);
-    }
-    for (auto const& [name, now] : groups_after)
-        if (!groups_before.contains(name)) change.groups.emplace(name);
+    for (auto const* side : {&groups.was, &groups.is})
+        for (auto const& [name, group] : *side) change.groups.emplace(name);
     return change;
 }
 

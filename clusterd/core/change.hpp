@@ -9,6 +9,7 @@
 #pragma once
 
 #include "clusterd/core/decision.hpp"
+#include "clusterd/core/names.hpp"
 
 #include <set>
 
@@ -31,6 +32,12 @@ struct ConfigChange {
 };
 
 [[nodiscard]] ConfigChange compare(Spec const& was, Spec const& is);
+
+// Of each configuration the groups that the other doesn't have, or not the same. Names are unique, so no resource of any further group has changed.
+struct OtherGroups {
+    GroupsByName was, is;
+};
+[[nodiscard]] OtherGroups other_groups(Spec const& was, Spec const& is);
 
 // On a node where `counts` counts and that acts on `acting` (null: on none): what is to be offline there for a configuration that is to
 // be decided, or is decided already.

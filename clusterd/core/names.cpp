@@ -16,11 +16,21 @@ GroupsByName groups_by_name(Spec const& spec) {
     return all;
 }
 
-ResourcesByName resources_by_name(Spec const& spec) {
+ResourcesByName resources_by_name(GroupsByName const& groups) {
     ResourcesByName all;
-    for (auto const& g : spec.groups)
-        for (auto const& r : g.resources) all.emplace(r.name, Found{&g, &r});
+    for (auto const& [name, g] : groups)
+        for (auto const& r : g->resources) all.emplace(r.name, Found{g, &r});
     return all;
+}
+
+ResourcesByName resources_by_name(Spec const& spec, std::set<std::string> const& only) {
+    ResourcesByName some;
+    for (auto const& g : spec.groups) {
+        if (some.size() == only.size()) break;
+        for (auto const& r : g.resources)
+            if (only.contains(r.name)) some.emplace(r.name, Found{&g, &r});
+    }
+    return some;
 }
 
 Found find_by_name(Spec const& spec, std::string const& name) {

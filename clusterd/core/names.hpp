@@ -21,7 +21,8 @@ GroupSpec const* find_group(Spec const& spec, std::string const& name);
 using GroupsByName = std::map<std::string_view, GroupSpec const*>;
 GroupsByName groups_by_name(Spec const& spec);
 using ResourcesByName = std::map<std::string_view, Found>;  // without the groups' own names
-ResourcesByName resources_by_name(Spec const& spec);
+ResourcesByName resources_by_name(GroupsByName const& groups);
+ResourcesByName resources_by_name(Spec const& spec, std::set<std::string> const& only);
 std::optional<NodeIndex> find_node(Spec const& spec, std::string const& name);
 std::string const& name_of(Spec const& spec, NodeIndex node);
 

@@ -185,8 +185,8 @@ void Node::Impl::report(Now now, Effects& out) {
     if (reconciler.report().under != under) told.all = true;
     if (!reconciler.refresh_report(now, under, leaving, giving_up || unproven)) return;  // who can start nothing is given nothing (seed 13007081)
     note_released();
-    if (reconciler.news().whole) told.all = true;
-    for (std::string const* resource : reconciler.news().resources) told.groups.insert(*reconciler.group_of(*resource));
+    if (reconciler.news().whole) told.all = true, settled.forget();
+    for (std::string const* resource : reconciler.news().resources) reported(reconciler.report(), *reconciler.group_of(*resource), *resource);
     if (sync_up) out.push_back(effect::SendSync{reconciler.told()});
 }
 
@@ -273,15 +273,17 @@ void Node::Impl::on(Now now, event::SyncReceived const& e, Effects& out) {
     else if (auto const* d = std::get_if<sync::DecisionStored>(&e.message)) replication.on_sync(now, *d, membership);
     else if (auto const* r = std::get_if<Report>(&e.message)) {
         auto& known = reports[at(peer())];
-        if (r->node == peer() && (!known || known->incarnation != r->incarnation || r->sequence > known->sequence)) known = *r, told.all = peer_said.all = true;
+        if (r->node == peer() && (!known || known->incarnation != r->incarnation || r->sequence > known->sequence)) known = *r, told.all = peer_said.all = true, settled.forget();
     } else if (auto const* n = std::get_if<ReportChange>(&e.message)) {
         auto& known = reports[at(peer())];
         DecisionId const under = known ? known->under : DecisionId{};
         if (!known || !take(*known, *n)) return;  // a whole one is on its way
         for (auto const& [resource, state] : n->news.resources)
             if (std::string const* group = reconciler.group_of(resource)) {
-                told.groups.insert(*group);
+                reported(*known, *group, resource);
                 if (coming.contains(*group)) peer_said.groups.insert(*group);
+            } else {
+                settled.forget();  // of a configuration that this node hasn't gone over to yet
             }
         if (known->under != under) told.all = peer_said.all = true;
     } else if (auto const* c = std::get_if<sync::CommandForward>(&e.message)) {

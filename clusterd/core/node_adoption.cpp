@@ -78,7 +78,6 @@ void Node::Impl::stop_what_was_taken_over(Decision const* was, Decision const* i
 }
 
 void Node::Impl::begin_timelines(Now now, Decision const* old, Decision const& decision) {
-    GroupsByName const groups = membership.role() == Role::alone ? groups_by_name(spec()) : GroupsByName{};
     for (auto const& [name, d] : decision.groups) {
         GroupDecision const* was = nullptr;
         if (old) {
@@ -91,9 +90,9 @@ void Node::Impl::begin_timelines(Now now, Decision const* old, Decision const& d
         } else if (d.owner != was->owner && d.owner == self() && membership.role() == Role::alone) {  // also out of a drain
             Instant const heard = membership.r_last(), seeking = std::max(membership.seeking_since(), heard);
             Instant const alone = std::max(membership.alone_since(), seeking);
-            auto const g = groups.find(name);
+            auto const g = named.find(name);
             timelines.begin(now, name, was->owner, d.owner, d.cause, heard,
-                            takeover_phases({heard, seeking, alone, membership.takeover_at(), fencing.off_since(), g != groups.end() && waits_for_fence(*g->second), now.mono}));
+                            takeover_phases({heard, seeking, alone, membership.takeover_at(), fencing.off_since(), g != named.end() && waits_for_fence(*g->second), now.mono}));
         }
     }
 }
@@ -117,6 +116,7 @@ void Node::Impl::go_over(Now now, Effects& out) {
     bool const other_networks = acting->config->spec.networks != spec().networks;
     bool const other_quorum = acting->config->spec.quorum_disk != spec().quorum_disk || acting->config->spec.witness != spec().witness;
     config = acting->config;
+    named = groups_by_name(spec());
     reconciler.configure(shared_spec(), now);
     told.all = true;
     if (other_networks) networks.assign(spec().networks.size(), 2);

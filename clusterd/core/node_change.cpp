@@ -21,7 +21,7 @@ namespace {
 // What a group's decision says of resources that it has no more. What an operator took offline, by itself or with its group, stays so in another
 // group, too; one that has no decision yet finds it here when it is placed (planner.cpp).
 void forget_dropped(Spec const& before, Spec const& spec, Decision& d) {
-    ResourcesByName const places = resources_by_name(spec);
+    ResourcesByName const places = resources_by_name(other_groups(before, spec).is);
     std::set<std::string> to_come;  // held for a group that is to be placed yet
     for (auto const& g : before.groups) {
         auto const from = d.groups.find(g.name);
@@ -54,6 +54,12 @@ void decide(Command const& c, std::int64_t wall_ms, Decision& d) {
     forget_dropped(d.config->spec, c.config->spec, d);
     d.config = c.config;
     d.making_way.clear();
+}
+
+// One of these has failed on a node, and isn't cleaned up there.
+bool any_may_be_stuck(PlanView const& view, std::set<std::string> const& resources) {
+    auto const stuck = [&](auto const& e) { return e.second.state == ResourceState::failed && !e.second.stopped && resources.contains(e.first); };
+    return std::any_of(view.reports.begin(), view.reports.end(), [&](Report const* r) { return r && std::any_of(r->resources.begin(), r->resources.end(), stuck); });
 }
 
 }  // namespace
@@ -89,7 +95,9 @@ CommandVerdict Node::Impl::begin_change(PlanView const& view, Command const& c, 
 
 // Of what is to go offline, what won't: "NAME offline, and ...". Nobody is to wait for that, and nothing else to stop for it in vain.
 std::string Node::Impl::what_stays(PlanView const& view, Decision const& d, std::set<std::string> const& way) const {
-    auto const places = way.empty() ? ResourcesByName{} : resources_by_name(d.config->spec);
+    bool const any_maintained = std::any_of(d.groups.begin(), d.groups.end(), [](auto const& g) { return g.second.maintenance_until != 0; });
+    if (way.empty() || (view.joined && !any_maintained && !any_may_be_stuck(view, way))) return {};  // nearly always, and without looking up thousands
+    auto const places = resources_by_name(d.config->spec, way);
     for (auto const& name : way) {
         GroupSpec const& group = *places.at(name).group;
         auto const decided = d.groups.find(group.name);
@@ -130,6 +138,26 @@ bool Node::Impl::call_off_stale_change(Decision& d) const {
     if (change || d.making_way.empty()) return false;
     d.making_way.clear();
     return true;
+}
+
+// Thousands may make way, each in steps of its own. While one of them is still there, and none has failed, the others needn't be looked at. The one in the middle:
+// whether they stop by their names or against them, half have by then.
+void Node::Impl::await_way(PlanView const& view) {
+    if (!change) return;
+    change->awaited.clear();
+    if (any_may_be_stuck(view, change->making_way)) return;
+    std::vector<std::string const*> there;
+    for (Report const* r : view.reports) {
+        if (!r) continue;
+        for (auto const& [name, said] : r->resources)
+            if (!said.stopped && change->making_way.contains(name)) there.push_back(&name);
+    }
+    if (!there.empty()) change->awaited = *there[there.size() / 2];
+}
+
+bool Node::Impl::way_is_awaited(PlanView const& view) const {
+    auto const still_there = [this](Report const* r) { return r && r->resources.contains(change->awaited) && !r->resources.at(change->awaited).stopped; };
+    return change && std::any_of(view.reports.begin(), view.reports.end(), still_there);
 }
 
 bool Node::Impl::way_is_free(PlanView const& view, Decision const& base) const {

@@ -5,6 +5,7 @@
 
 #include "clusterd/core/fencing.hpp"
 #include "clusterd/core/membership.hpp"
+#include "clusterd/core/names.hpp"
 #include "clusterd/core/node.hpp"
 #include "clusterd/core/operations.hpp"
 #include "clusterd/core/planner.hpp"
@@ -34,6 +35,7 @@ struct Node::Impl {
 
     StartState start;
     ConfigPtr config;  // that counts now
+    GroupsByName named = groups_by_name(config->spec);  // its groups
     Membership membership;
     Replication replication;
     Reconciler reconciler;
@@ -88,6 +90,7 @@ struct Node::Impl {
         Command command;
         bool from_peer = false;
         std::set<std::string> making_way;
+        std::string awaited = {};       // one of these that hasn't stopped: await_way()
     };
     std::optional<Change> change;
     Instant revert_at = forever;        // leader: when the configuration that counts is taken back, unless it is confirmed
@@ -140,10 +143,13 @@ struct Node::Impl {
     void call_off_if_stuck(PlanView const& view, Effects& out);
     bool call_off_stale_change(Decision& d) const;
     bool lost_peer_may_run(PlanView const& view, Decision const& d, GroupSpec const& group) const;
+    void await_way(PlanView const& view);
+    bool way_is_awaited(PlanView const& view) const;
     bool way_is_free(PlanView const& view, Decision const& base) const;
     bool finish_change(PlanView const& view, Decision& d);
     void drop_change(std::string const& why, Effects& out);
     void revert_if_unconfirmed(Now now, Effects& out);
+    void reported(Report const& report, std::string const& group, std::string const& resource);
     void lead(Now now, Effects& out);
     Decision draft(bool& changed) const;
     std::array<StoreId, 3> voters(std::array<StoreId, 3> listed) const;

@@ -142,13 +142,14 @@ void Node::Impl::lead(Now now, Effects& out) {
     drop_answers(out);  // of a proposal that went under with its term
     revert_if_unconfirmed(now, out);
     PlanView const view = plan_view(now);
-    call_off_if_stuck(view, out);
-    reasons.clear();
     // At nearly every step nothing is to be decided: then the decision isn't even copied.
     DecisionPtr const base_now = replication.base();
     bool const to_seed = joined() && membership.around.seed_disk && !membership.seeded();
-    bool const as_it_is = base_now && !replication.base_unproven() && queue.empty() && voters(base_now->stores) == base_now->stores && !to_seed &&
-                          base_now->making_way.empty() && !change;
+    bool const nothing_asked = base_now && !replication.base_unproven() && queue.empty() && voters(base_now->stores) == base_now->stores && !to_seed;
+    if (nothing_asked && way_is_awaited(view) && settled.is(view, base_now)) return;
+    call_off_if_stuck(view, out);
+    reasons.clear();
+    bool const as_it_is = nothing_asked && base_now->making_way.empty() && !change;
     if (as_it_is && settled.is(view, base_now)) return;
     bool changed = false;
     Decision d = as_it_is ? Decision{} : draft(changed);
@@ -162,7 +163,8 @@ void Node::Impl::lead(Now now, Effects& out) {
     if (changed) d.id = next;
     Plan p = plan(view, as_it_is ? *base_now : d);
     if (!changed && !p.changed) {
-        if (as_it_is) settled.note(view, base_now);
+        if (nothing_asked) settled.note(view, base_now);
+        await_way(view);
         return;
     }
     if (!p.changed) p.next = std::move(d);
@@ -197,6 +199,16 @@ void Node::Impl::route_commands(Effects& out) {
             operations.refuse(c.id, "the leader, " + name_of(spec(), peer()) + ", can't be reached at the moment; try again, or there", out);
         }
     }
+}
+
+// A report says something new of a resource. To plan costs as much as there are groups, and each of thousands of resources may be news: a reason for it is only that
+// the last of a moving group has stopped, or that something has failed while a configuration waits.
+void Node::Impl::reported(Report const& report, std::string const& group, std::string const& resource) {
+    told.groups.insert(group);
+    if (!membership.leads()) return;
+    bool const moves = going.contains(group) || coming.contains(group);
+    bool const by_another = before && before->config->hash != config->hash;  // it is planned: there the group may have other members
+    if (by_another || (moves && all_stopped(*named.at(group), report)) || (change && report.resources.at(resource).state == ResourceState::failed)) settled.forget();
 }
 
 }  // namespace clusterd

@@ -46,11 +46,10 @@ void Node::Impl::take_what_is_let_go(Now now) {
     bool const counts = peer_lets_go && rights(now).may_start && joined() && acting->config->hash == config->hash && r && r->under == acting->id;
     if (!counts) return;
     PeerSaid const news = std::exchange(peer_said, {false, {}});
-    GroupsByName const groups = groups_by_name(spec());
     std::size_t const known = let_go.size();
     for (std::string const& name : news.all ? coming : news.groups) {
-        auto const g = groups.find(name);
-        if (!coming.contains(name) || g == groups.end() || !all_stopped(*g->second, *r)) continue;
+        auto const g = named.find(name);
+        if (!coming.contains(name) || g == named.end() || !all_stopped(*g->second, *r)) continue;
         if (called_off(name, self())) peer_said.groups.insert(name);  // unless nothing comes of that
         else let_go.insert(name);
     }
@@ -91,9 +90,8 @@ void Node::Impl::note_released() {
     std::set<std::string> some;
     for (std::string const* resource : reconciler.news().resources) some.insert(*reconciler.group_of(*resource));
     bool const all = reconciler.news().whole || std::exchange(released_under, own.under) != own.under;
-    GroupsByName const groups = groups_by_name(spec());
     for (std::string const& name : all ? going : some)
-        if (auto const g = groups.find(name); going.contains(name) && g != groups.end() && all_stopped(*g->second, own)) released.insert(name);
+        if (auto const g = named.find(name); going.contains(name) && g != named.end() && all_stopped(*g->second, own)) released.insert(name);
 }
 
 }  // namespace clusterd

@@ -314,21 +314,20 @@ bool flaps(Decision const& d, NodeIndex n, std::int64_t wall_ms) {
 
 Plan plan(PlanView const& view, Decision const& current) { return Planning(view, current).run(); }
 
-Settled::Seen Settled::seen(PlanView const& view, bool draining) {
+Settled::Seen Settled::seen(PlanView const& view) {
     Seen s{view.joined, view.may_take_over, view.peer_stopped, view.now.wall_ms / 1000, view.networks, {}};
     for (std::size_t n = 0; n < s.said.size(); ++n)
-        if (Report const* r = view.reports[n]) s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups, draining ? r->sequence : 0};
+        if (Report const* r = view.reports[n]) s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups};
     return s;
 }
 
 bool Settled::is(PlanView const& view, DecisionPtr const& decision) const {
-    return decision && decision == decision_ && seen(view, draining_) == seen_;
+    return decision && decision == decision_ && seen(view) == seen_;
 }
 
 void Settled::note(PlanView const& view, DecisionPtr const& decision) {
     decision_ = decision;
-    draining_ = std::any_of(decision->groups.begin(), decision->groups.end(), [](auto const& g) { return g.second.draining_to.has_value(); });
-    seen_ = seen(view, draining_);
+    seen_ = seen(view);
 }
 
 }  // namespace clusterd

@@ -45,13 +45,13 @@ class Settled {
 public:
     bool is(PlanView const& view, DecisionPtr const& decision) const;
     void note(PlanView const& view, DecisionPtr const& decision);
+    void forget() { decision_ = nullptr; }  // it doesn't see what reports say of single resources: Node::Impl::reported() does
 
 private:
     struct Said {  // of a report, what plan() looks at
         bool any = false, leaving = false, giving_up = false;
         DecisionId under;
         std::map<std::string, std::string> failed_groups;
-        std::uint64_t sequence = 0;  // while a group is on its way, also whether something is stopped
         bool operator==(Said const&) const = default;
     };
     struct Seen {
@@ -61,10 +61,9 @@ private:
         std::array<Said, 2> said;
         bool operator==(Seen const&) const = default;
     };
-    static Seen seen(PlanView const& view, bool draining);
+    static Seen seen(PlanView const& view);
 
     DecisionPtr decision_;  // held, so that its place is no other's
-    bool draining_ = false;
     Seen seen_;
 };
 

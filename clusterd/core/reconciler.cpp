@@ -1,12 +1,13 @@
 #include "clusterd/core/reconciler.hpp"
 
-#include "clusterd/core/change.hpp"
 #include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
 #include "clusterd/core/warm.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 
 namespace clusterd {
@@ -17,97 +18,11 @@ constexpr Duration kill_timeout = std::chrono::seconds(10);
 bool active(ResourceState s) { return s != ResourceState::offline; }
 }  // namespace
 
-void Reconciler::configure(std::shared_ptr<Spec const> spec, Now now) {
-    auto const before = std::exchange(spec_, std::move(spec));  // locals_ point into it
-    std::map<std::string, Local> next;
-    for (auto const& g : spec_->groups) {
-        for (auto const& r : g.resources) {
-            auto const old = locals_.find(r.name);
-            bool const goes_on = old != locals_.end() && old->second.group->name == g.name && goes_on_as(*old->second.spec, r);
-            Local l = goes_on ? std::move(old->second) : Local{};
-            if (!goes_on) {
-                l.since_wall_ms = now.wall_ms;
-                report_.resources.erase(r.name);
-                reshaped_ = true;
-            } else if (l.spec->health != r.health) {  // its checks begin anew; the shell tells the hosts of them by the configuration
-                l.health.assign(r.health.size(), Health::none);
-                l.failed_in_row.assign(r.health.size(), 0);
-                l.unknown_in_row.assign(r.health.size(), 0);
-                l.checks_run = l.checks_run && !r.health.empty();
-            }
-            l.spec = &r;
-            l.group = &g;
-            l.health.resize(r.health.size(), Health::none);
-            l.failed_in_row.resize(r.health.size());
-            l.unknown_in_row.resize(r.health.size());
-            next.emplace(r.name, std::move(l));
-        }
-    }
-    locals_ = std::move(next);
-    resolve();
-    for (std::size_t i = 0; i < groups_.size(); ++i) look_over(now, i);
-}
-
 bool Reconciler::quiet(std::set<std::string> const& resources) const {
     return std::all_of(resources.begin(), resources.end(), [this](std::string const& name) {
         auto const it = locals_.find(name);
         return it == locals_.end() || (it->second.state == ResourceState::offline && it->second.action == 0);
     });
-}
-
-void Reconciler::resolve() {
-    std::map<std::string_view, std::size_t> places;
-    groups_.clear();
-    for (auto const& g : spec_->groups) {
-        places.emplace(g.name, groups_.size());
-        Group& group = groups_.emplace_back(Group{&g, {}});
-        for (auto const& r : g.resources) group.members.push_back(&locals_.at(r.name));
-    }
-    for (Group& g : groups_)
-        if (auto const after = places.find(g.spec->after); after != places.end()) g.after = after->second;
-    ordered_ = std::any_of(groups_.begin(), groups_.end(), [this](Group const& g) { return g.after || g.spec->priority != groups_.front().spec->priority; });
-    glances_.assign(groups_.size(), {});
-    wakes_.assign(groups_.size(), forever);
-    sum_ = {};
-    due_.clear();
-    staying_.clear();
-    untold_.clear();
-    look_at_all();
-    std::erase_if(report_.failed_groups, [&](auto const& e) { return !places.contains(e.first); });
-    for (auto& [name, l] : locals_) {
-        l.place = places.at(l.group->name);
-        if (!ordered_) l.waits.clear();
-        l.needs = resolved(l.spec->depends);
-        l.warm = is_warm(*l.spec);
-        l.dependents.clear();
-        auto const [entry, fresh] = report_.resources.try_emplace(name);
-        l.told = &entry->second;
-        reshaped_ = reshaped_ || fresh;
-    }
-    for (Group const& g : groups_)
-        for (Local const* l : g.members) {
-            std::set<Local const*> all;
-            below(l->needs, all);
-            for (Local const* needed : all) locals_.at(needed->spec->name).dependents.push_back(l);
-        }
-    reshaped_ = std::erase_if(report_.resources, [&](auto const& e) { return !locals_.contains(e.first); }) != 0 || reshaped_;
-}
-
-// All that it rests on, directly or not.
-void Reconciler::below(Needs const& needs, std::set<Local const*>& all) {
-    std::vector<Needs const*> left{&needs};  // a chain may be longer than a stack is deep
-    while (!left.empty()) {
-        Needs const& n = *left.back();
-        left.pop_back();
-        if (n.local && all.insert(n.local).second) left.push_back(&n.local->needs);
-        for (auto const& c : n.children) left.push_back(&c);
-    }
-}
-
-Reconciler::Needs Reconciler::resolved(Dependency const& d) const {
-    Needs n{d.kind, d.kind == Dependency::Kind::name ? &locals_.at(d.name) : nullptr, {}};
-    for (auto const& c : d.children) n.children.push_back(resolved(c));
-    return n;
 }
 
 // As names.hpp's: is it fulfilled, given which resources count as there?
@@ -207,9 +122,10 @@ void Reconciler::look_at_all() {
 }
 
 void Reconciler::let_go(std::set<std::string> const& groups) {
-    if (groups == let_go_) return;
-    for (std::size_t i = 0; i < groups_.size(); ++i)
-        if (groups.contains(groups_[i].spec->name) != let_go_.contains(groups_[i].spec->name)) due_.insert(i), untold_.insert(i);
+    std::unordered_set<std::string_view> news;  // mostly one, of a thousand
+    std::set_symmetric_difference(groups.begin(), groups.end(), let_go_.begin(), let_go_.end(), std::inserter(news, news.end()));
+    for (std::size_t i = 0; i < groups_.size() && !news.empty(); ++i)
+        if (news.erase(groups_[i].spec->name) != 0) due_.insert(i), untold_.insert(i);
     let_go_ = groups;
 }
 

@@ -122,6 +122,7 @@ private:
         bool failed_ahead = false;  // that didn't succeed: it starts with its group
         bool stays = false;         // online, and its group is to go: stays_yet()
     };
+    using Locals = std::map<std::string, Local>;
 
     struct Group {
         GroupSpec const* spec = nullptr;
@@ -171,12 +172,16 @@ private:
     void look_over(Now now, std::size_t place);
     static Instant wakeup(Now now, Group const& g);
 
-    void resolve();  // every pointer between groups_, locals_ and report_
+    // reconciler_config.cpp
+    void gather(Now now, Group& g, Locals& loose);
+    Local& take_in(Now now, GroupSpec const& g, ResourceSpec const& r, Locals& loose);
+    void take_places(Now now);
     static void below(Needs const& needs, std::set<Local const*>& all);
+    Needs resolved(Dependency const& d) const;
+
     void find_due(Now now, Rights const& rights, Decision const* decision);
     void take_change(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
     void take_health(Now now, Local& l, event::HealthResult const& e, Effects& out);
-    Needs resolved(Dependency const& d) const;
     template <class There>
     static bool fulfilled(Needs const& n, There const& there);
     bool owns(std::string const& group, GroupDecision const& d) const { return d.owner == self_ || (d.draining_to == self_ && let_go_.contains(group)); }
@@ -201,11 +206,11 @@ private:
 
     NodeIndex self_;
     Incarnation incarnation_;
-    std::map<std::string, Local> locals_;
+    Locals locals_;
     std::shared_ptr<Spec const> spec_;  // Local and Group point into it
     std::vector<Group> groups_;     // as in spec_
     std::vector<Glance> glances_;   // as groups_
-    std::vector<Instant> wakes_;    // likewise, for next_wakeup()
+    std::map<std::size_t, Instant> wakes_;  // by place, of the few that wait for a time: for next_wakeup()
     Glance::Sum sum_;               // of them all
     bool ordered_ = false;          // some group waits for another, or has priority
     std::set<std::size_t> due_;     // places in groups_: what reconcile() looks at

@@ -31,7 +31,9 @@ void Reconciler::look_over(Now now, std::size_t place) {
     sum_.add(glance.sum);
     glance.goes = on_its_way(g);
     glance.begun = begun(g);
-    wakes_[place] = glance.look = wakeup(now, g);
+    glance.look = wakeup(now, g);
+    if (glance.look == forever) wakes_.erase(place);
+    else wakes_[place] = glance.look;
     auto const later = [&](Instant at) {
         if (at > now.mono) glance.look = std::min(glance.look, at);
     };
@@ -59,7 +61,7 @@ Instant Reconciler::next_wakeup(Now now) const {
     if (ordered_)
         for (Group const& g : groups_)
             if (g.yields_until > now.mono) at = std::min(at, g.yields_until);
-    for (std::size_t i = 0; i < wakes_.size(); ++i) at = std::min(at, wakes_[i] > now.mono ? wakes_[i] : wakeup(now, groups_[i]));  // past: in an emergency nothing is looked at
+    for (auto const& [place, wakes] : wakes_) at = std::min(at, wakes > now.mono ? wakes : wakeup(now, groups_[place]));  // past: in an emergency nothing is looked at
     return at;
 }
 

@@ -82,15 +82,14 @@ bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision
     bool all = true;
     auto const down = with_dependents(*g, d->second.held_offline);
     for (auto const& resource : g->resources) {
+        if (o.online.contains(resource.name)) continue;
         auto const it = r->resources.find(resource.name);
         if (it == r->resources.end() || down.contains(resource.name)) continue;
-        auto const since = o.starting.try_emplace(resource.name, it->second.state == ResourceState::offline ? forever : now.mono).first;
-        if (since->second == forever && it->second.state != ResourceState::offline) since->second = now.mono;
-        if (it->second.state == ResourceState::online && !o.online[resource.name]) {
-            o.online[resource.name] = true;
-            phase("online " + resource.name, since->second);
+        if (it->second.state != ResourceState::offline) {
+            Instant const since = o.starting.try_emplace(resource.name, now.mono).first->second;
+            if (it->second.state == ResourceState::online && o.online.insert(resource.name).second) phase("online " + resource.name, since);
         }
-        all = all && (o.online[resource.name] || done_without(*g, resource, *r));
+        all = all && (o.online.contains(resource.name) || done_without(*g, resource, *r));
     }
     return all || !d->second.wanted_online || (r->failed_groups.contains(g->name) && r->under == acting.id);
 }
@@ -98,6 +97,7 @@ bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision
 void Timelines::observe(Now now, Spec const& spec, Decision const& acting, std::array<Report const*, 2> const& reports, std::set<std::string> const* changed, Effects& out) {
     auto const look = [&](std::map<std::string, Open>::iterator it, GroupSpec const* g) {
         Open& o = it->second;
+        if (g) o.place = static_cast<std::size_t>(g - spec.groups.data());
         if (!finished(now, spec, g, acting, reports, o)) return std::next(it);
         o.record.from = name_of(spec, o.from);
         o.record.to = name_of(spec, o.to);
@@ -105,8 +105,12 @@ void Timelines::observe(Now now, Spec const& spec, Decision const& acting, std::
         return open_.erase(it);
     };
     if (changed) {
-        for (auto const& name : *changed)
-            if (auto const it = open_.find(name); it != open_.end()) look(it, find_group(spec, name));
+        for (auto const& name : *changed) {
+            auto const it = open_.find(name);
+            if (it == open_.end()) continue;
+            std::size_t const place = it->second.place;
+            look(it, place < spec.groups.size() && spec.groups[place].name == name ? &spec.groups[place] : find_group(spec, name));
+        }
         return;
     }
     if (open_.empty()) return;

@@ -34,13 +34,14 @@ private:
     struct Open {
         FailoverRecord record;
         NodeIndex from = NodeIndex::a, to = NodeIndex::a;
+        std::size_t place = 0;  // of its group in the configuration, when it was last looked at: there may be a thousand to go along
         Instant mark;           // end of the last phase
         bool prepares = false;  // what is warm starts on `to`, and `from` waits for it
         bool stopped = false;   // seen offline on `from`
         bool handed_over = false;
         bool called_off = false;
         std::map<std::string, Instant> starting;  // resource -> since
-        std::map<std::string, bool> online;
+        std::set<std::string> online;
     };
     bool finished(Now now, Spec const& spec, GroupSpec const* g, Decision const& acting, std::array<Report const*, 2> const& reports, Open& o);
 

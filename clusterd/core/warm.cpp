@@ -24,9 +24,10 @@ ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec c
 
 bool warmed_up(GroupSpec const& group, Report const& here, Report const& there) {
     return std::all_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& r) {
+        if (!is_warm(r)) return true;
         auto const own = here.resources.find(r.name), other_one = there.resources.find(r.name);
         bool const runs = own != here.resources.end() && own->second.state == ResourceState::online;
-        if (!is_warm(r) || !runs || !r.possible[at(there.node)] || other_one == there.resources.end()) return true;
+        if (!runs || !r.possible[at(there.node)] || other_one == there.resources.end()) return true;
         return other_one->second.state == ResourceState::online || other_one->second.state == ResourceState::failed;
     });
 }

@@ -32,9 +32,9 @@ mutant("echo-of-a-seeking-peer-grants", "any echo is a grant, whatever role it c
 mutant("grant-of-another-term-counts", "a grant of any term renews the permit",
        (MEMBERSHIP, "bool const grants = h.role == Role::joined && «h.own == joined_term_»;", "true"))
 mutant("echo-of-another-incarnation-counts", "a grant that echoes a predecessor's heartbeat counts",
-       (MEMBERSHIP, "if («h.echo.incarnation != self_.incarnation» || h.echo.sent > now.mono) return;", "false"))
+       (MEMBERSHIP, "if («h.echo.incarnation != self_.incarnation» || h.echo.sent > now.mono ||", "false"))
 mutant("echo-from-the-future-counts", "a grant that echoes a time that hasn't come yet counts",
-       (MEMBERSHIP, "if (h.echo.incarnation != self_.incarnation || «h.echo.sent > now.mono») return;", "false"))
+       (MEMBERSHIP, "if (h.echo.incarnation != self_.incarnation || «h.echo.sent > now.mono» ||", "false"))
 mutant("grant-of-another-process-counts", "joined with one incarnation, it takes grants of any",
        (MEMBERSHIP, "if («h.incarnation != joined_with_») return;", "false"))
 mutant("r-last-not-moved", "hearing the peer while joined doesn't move r_last",
@@ -246,7 +246,7 @@ mutant("blank-disk-listed-again", "a blank disk is listed though the decision li
 mutant("started-while-draining", "a group is started though its decision says draining",
        (RECONCILER, "if (!owns(g.name, *d) || «d->draining_to.value_or(self_) != self_» || !d->wanted_online) return false;", "false"))
 mutant("begun-before-it-is-let-go", "the next owner begins though something of the group is left where it was",
-       (MOVES, "g == groups.end() || «!all_stopped(*g->second, *r)») continue;", "false"))
+       (MOVES, "g == named.end() || «!all_stopped(*g->second, *r)») continue;", "false"))
 mutant("begun-on-an-older-report", "the next owner begins on what the present one said under another decision",
        (MOVES, "acting->config->hash == config->hash && r && «r->under == acting->id»;", "true"))
 mutant("begun-though-called-off", "the next owner, which leads, begins though it is about to decide that the group stays",
@@ -462,7 +462,11 @@ mutant("all-not-looked-at", "groups aren't looked at when this node may, or may 
 mutant("change-of-any-report", "what is new in a report is taken for what is new since an older one",
        ("report.cpp", "report.incarnation != n.incarnation || «report.sequence != change.after») return false;", "false"))
 mutant("settled-whatever-is-said", "the leader doesn't plan again when a node reports something new",
-       (PLANNER, "decision == decision_ && «seen(view, draining_) == seen_»;", "true"))
+       (PLANNER, "decision == decision_ && «seen(view) == seen_»;", "true"))
+mutant("settled-though-all-has-stopped", "the leader doesn't plan again when the last of a moving group has stopped",
+       (LEADING, "«(moves && all_stopped(*named.at(group), report))»", "false"))
+mutant("way-awaited-though-free", "the leader waits on for what has made way",
+       (CHANGE, "return change && «std::any_of(view.reports.begin(), view.reports.end(), still_there)»;", "true"))
 mutant("settled-for-good", "the leader doesn't plan again when something's time is over",
        (PLANNER, "«view.now.wall_ms / 1000», view.networks, {}};", "0"))
 

@@ -38,6 +38,14 @@ TEST(Applying, WhatIsReplacedIsStartedAnewAndWhatNeedsItWaits) {
     EXPECT_TRUE(p.c.machine(a).node->decision()->making_way.empty());
 }
 
+// The leader plans once a second whatever happens: nothing is to wait for that.
+TEST(Applying, AndAMoveAreDecidedAsSoonAsAllHasStopped) {
+    Applying p;
+    p.c.conditions.start = p.c.conditions.stop = {10 * ms, 10 * ms};
+    for (int i = 0; i < 4; ++i) EXPECT_EQ(p.apply(a, i % 2 == 0 ? other_data(p.first()) : p.first(), 300 * ms), Outcome::done) << i;
+    for (int i = 0; i < 4; ++i) EXPECT_EQ(p.order(a, Command{"", Verb::move, "web"}, 300 * ms), Outcome::done) << i;
+}
+
 TEST(Applying, IsRefusedWithAReasonAndChangesNothing) {
     Applying p;
     p.c.logging = true;
