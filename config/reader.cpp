@@ -195,10 +195,8 @@ ElementAttributes::ElementAttributes(tinyxml2::XMLElement const& element, Tables
     }
     for (auto const* table : tables_) {
         for (Attribute const& wanted : *table) {
-            std::string const name(wanted.name);
-            bool const there = written(name);
-            if (wanted.required && !there)
-                problems.error(line_, what_ + ": attribute '" + name + "' is missing; it is " + allowed_text(wanted));
+            if (wanted.required && !written(wanted.name))
+                problems.error(line_, what_ + ": attribute '" + std::string(wanted.name) + "' is missing; it is " + allowed_text(wanted));
         }
     }
 }

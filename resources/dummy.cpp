@@ -22,11 +22,8 @@ std::string state_path(ResourceSpec const& resource, Attributes const& attribute
 
 class Dummy final : public Driver {
 public:
-    Dummy(ResourceSpec resource, DriverContext context)
-        : resource_(std::move(resource)),
-          context_(std::move(context)),
-          attributes_(resource_.attributes),
-          file_(state_path(resource_, attributes_)) {}
+    Dummy(ResourceSpec const& resource, DriverContext context)
+        : name_(resource.name), given_(resource.attributes), tell_(std::move(context.changed)), attributes_(given_), file_(state_path(resource, attributes_)) {}
 
     ~Dummy() override { end_watch(); }
 
@@ -69,7 +66,7 @@ public:
     }
 
 private:
-    std::string say(std::string const& what) const { return fmt::format("dummy {} {}", resource_.name, what); }
+    std::string say(std::string const& what) const { return fmt::format("dummy {} {}", name_, what); }
     std::string crash_message() const { return say("crashed, as crash-after asks for"); }
     DriverOutcome too_slow(char const* attribute) const {
         return {ResourceState::unknown, say(fmt::format("ran out of time in its {}; allow it more, or make it shorter", attribute)),
@@ -126,7 +123,7 @@ private:
             if (changed_.wait_for(lock, after, [this] { return stopping_; })) return;
             lock.unlock();
             write_state("failed");
-            context_.changed({ResourceState::failed, crash_message(), true});
+            tell_({ResourceState::failed, crash_message(), true});
         });
     }
     void end_watch() {
@@ -138,8 +135,9 @@ private:
         if (watcher_.joinable()) watcher_.join();
     }
 
-    ResourceSpec const resource_;
-    DriverContext const context_;
+    std::string const name_;
+    AttributeMap const given_;
+    std::function<void(DriverOutcome)> const tell_;
     Attributes const attributes_;
     StateFile const file_;
     std::string memory_ = "offline";

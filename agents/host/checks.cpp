@@ -49,14 +49,14 @@ void AgentHost::on(host::Checks const& m) {
 
 void AgentHost::start_checks(Resource const& r) {
     Instant const now = boot_now();
-    for (std::uint32_t i = 0; i < r.spec.health.size(); ++i) {
-        HealthSpec const& h = r.spec.health[i];
+    for (std::uint32_t i = 0; i < r.spec->health.size(); ++i) {
+        HealthSpec const& h = r.spec->health[i];
         Check c;
-        c.resource = r.spec.name;
+        c.resource = r.spec->name;
         c.index = i;
         c.spec = h;
-        c.agent = makers_.agent(h, r.spec, guard_, events_);
-        c.due = now + first_delay(r.spec.name, i, h.every);
+        c.agent = makers_.agent(h, *r.spec, guard_, events_);
+        c.due = now + first_delay(r.spec->name, i, h.every);
         checks_.emplace(++last_id_, std::move(c));
     }
 }
@@ -95,7 +95,7 @@ Instant AgentHost::run_due_checks() {
 Instant AgentHost::look_at_stuck(Check& c, Instant now) {
     if (now < c.stuck) return c.stuck;
     c.stuck = now + std::min<Duration>(look_again, makers_.stuck_after);
-    bool const acts = std::any_of(resources_.begin(), resources_.end(), [](auto const& r) { return r.second.running.has_value(); });
+    bool const acts = std::any_of(resources_.begin(), resources_.end(), [](auto const& r) { return r.second.running != nullptr; });
     if (acts || ended_ || !can_be_ended(c.thread->load())) return c.stuck;
     fmt::print(stderr, "cluster-agent {}: the {} check of {} never came back ({} after its timeout of {}); this agent host ends, so that it does, and is started again\n", name_, c.spec.type,
                c.resource, format_duration(makers_.stuck_after), format_duration(c.spec.timeout));

@@ -86,9 +86,9 @@ void AgentHost::run() {
 }
 
 void AgentHost::read_frames() {
-    static thread_local std::string buffer(host::max_frame, '\0');
+    static thread_local auto const buffer = std::make_unique_for_overwrite<char[]>(host::max_frame);  // only pages that a frame reaches take memory
     for (;;) {
-        iovec part{buffer.data(), buffer.size()};
+        iovec part{buffer.get(), host::max_frame};
         msghdr message{};
         message.msg_iov = &part;
         message.msg_iovlen = 1;
@@ -100,7 +100,7 @@ void AgentHost::read_frames() {
             return;
         }
         auto decoded = message.msg_flags & MSG_TRUNC ? Result<host::Message>(Error{"a host frame can't be read: it is too long"})
-                                                     : host::decode({buffer.data(), static_cast<std::size_t>(n)});
+                                                     : host::decode({buffer.get(), static_cast<std::size_t>(n)});
         if (decoded)
             std::visit([this](auto& m) { on(m); }, *decoded);
         else
@@ -127,18 +127,18 @@ void AgentHost::on(host::Hello const& m) {
 void AgentHost::on(host::Configure& m) {
     Resource& r = resources_[m.resource.name];
     if (makers_.resources) makers_.resources(resources_.size());
-    bool const driver_same = r.spec.type == m.resource.type && r.spec.attributes == m.resource.attributes;
-    bool const checks_same = driver_same && r.spec.health == m.resource.health;
+    bool const driver_same = r.spec && r.spec->type == m.resource.type && r.spec->attributes == m.resource.attributes;
+    bool const checks_same = driver_same && r.spec->health == m.resource.health;
     if (m.resource.attributes == last_attributes_) m.resource.attributes = last_attributes_;
     last_attributes_ = m.resource.attributes;
-    r.spec = std::move(m.resource);
+    r.spec = std::make_shared<ResourceSpec const>(std::move(m.resource));
     if (!driver_same) {
         r.generation = ++last_id_;
         r.known.reset();
         end_elsewhere(std::move(r.driver));
     }
     if (!checks_same && r.checked) {
-        stop_checks(r.spec.name);
+        stop_checks(r.spec->name);
         start_checks(r);
     }
 }
@@ -190,11 +190,11 @@ void AgentHost::on(host::Look const& m) {
     pool_->post([this, spec = it->second.spec, elsewhere = m.elsewhere] {
         std::vector<Lack> lacks;
         try {
-            lacks = makers_.lacks(spec, elsewhere);
+            lacks = makers_.lacks(*spec, elsewhere);
         } catch (std::exception const& e) {
             lacks.push_back({fmt::format("it can't be looked at: {}", e.what()), ""});
         }
-        post([this, name = spec.name, lacks = std::move(lacks)] {
+        post([this, name = spec->name, lacks = std::move(lacks)] {
             looking_.erase(name);
             outbox_.send(worker_fd_, host::Looked{name, lacks});
         });
@@ -232,14 +232,14 @@ DriverContext AgentHost::context(std::string const& name, std::uint64_t generati
 
 void AgentHost::begin_next(std::string const& name, Resource& r) {
     if (r.running || r.waiting.empty()) return;
-    r.running = std::move(r.waiting.front());
+    r.running = std::make_unique<Running>(std::move(r.waiting.front()));
     r.waiting.pop_front();
     host::Action const action = r.running->action;
     Instant const deadline = r.running->deadline = boot_now() + action.timeout;  // its time begins when it is its turn
     pool_->post([=, this, spec = r.spec, generation = r.generation, driver = r.driver]() mutable {
         DriverOutcome outcome;
         try {
-            if (!driver) driver = makers_.driver(spec, context(spec.name, generation));
+            if (!driver) driver = makers_.driver(*spec, context(spec->name, generation));
             switch (action.kind) {
                 case ActionKind::probe:
                     outcome = driver->probe(deadline);
@@ -258,7 +258,7 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
                     break;
             }
         } catch (std::exception const& e) {
-            outcome = {ResourceState::unknown, fmt::format("resource {}: its driver broke off: {}", spec.name, e.what()), true};
+            outcome = {ResourceState::unknown, fmt::format("resource {}: its driver broke off: {}", spec->name, e.what()), true};
         }
         post(
             [=, this, driver = std::move(driver)]() mutable { action_done(name, generation, std::move(driver), action, outcome); });
@@ -291,7 +291,7 @@ void AgentHost::changed(std::string const& name, std::uint64_t generation, Drive
     auto const it = resources_.find(name);
     if (it == resources_.end() || it->second.generation != generation) return;
     if (it->second.running) {  // the worker would take it for a thing of before the action, and never hear of it again
-        it->second.overtook = state_of(outcome);
+        it->second.overtook = std::make_unique<host::State>(state_of(outcome));
         return;
     }
     it->second.known = state_of(outcome);

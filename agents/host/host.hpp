@@ -52,14 +52,14 @@ private:
         host::Action action;
         Instant deadline;
     };
-    struct Resource {
-        ResourceSpec spec;
+    struct Resource {  // there may be thousands: what only an action needs takes no room in between
+        std::shared_ptr<ResourceSpec const> spec;  // with what runs on the pool
         std::uint64_t generation = 0;    // of its driver
         std::shared_ptr<Driver> driver;  // made by the first action
-        std::optional<Running> running;
+        std::unique_ptr<Running> running;
         std::list<Running> waiting;
         std::optional<host::State> known;  // as last told
-        std::optional<host::State> overtook;  // what changed before the action under way was told to be done
+        std::unique_ptr<host::State> overtook;  // what changed before the action under way was told to be done
         bool checked = false;
     };
     struct Check {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <malloc.h>
 #include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -42,6 +43,7 @@ std::string own_name;
 void begin_with_limited_memory(std::string const& name) {
     if (!limited) return;
     own_name = name;
+    mallopt(M_ARENA_MAX, 1);  // threads here mostly wait; each further heap would keep what its last burst took
     pthread_attr_t attributes;
     pthread_attr_init(&attributes);
     pthread_attr_setstacksize(&attributes, stack_size);

@@ -39,7 +39,9 @@ struct ApiBackend {
     // For Prometheus. null: it is being written, and event_recorded() tells when to ask again.
     virtual std::shared_ptr<std::string const> metrics() = 0;
     virtual std::string config_xml() = 0;  // of the configuration that counts; empty = none known
-    virtual std::vector<ConfigRevision> revisions() = 0;  // that counted on this node, oldest first
+    virtual bool revisions_read() { return true; }        // else the next two aren't asked
+    virtual std::vector<ConfigRevision> revisions() = 0;  // that counted on this node, oldest first, without their XML
+    virtual std::optional<std::string> revision_xml(std::uint64_t revision) = 0;  // none: it isn't kept
     virtual Readinesses readiness() = 0;      // as last told by each node
     virtual void look_at_readiness() = 0;     // both look again; it takes some seconds
     virtual QuorumVote quorum_vote() = 0;

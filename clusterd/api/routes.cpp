@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdio>
+#include <cstdlib>
 #include <random>
 
 namespace clusterd::api {
@@ -14,6 +15,9 @@ constexpr std::string_view any_id = "{id}";
 
 Answer wrong(unsigned status, std::string_view message) {
     return {status, message_json("error", message)};
+}
+Answer revisions_unread() {
+    return wrong(503, "the configurations of before aren't read yet: this node's worker has just started; ask again in a moment");
 }
 Answer unknown_command(std::string const& id) {
     return wrong(404, "command '" + id + "' is not known here: it ended long ago, or this node's worker was started after it");
@@ -113,7 +117,7 @@ std::optional<Answer> Routes::answer(Request const& r, Caller const& caller, Ins
 std::optional<Answer> Routes::status(Call const&) { return Answer{200, status_json(backend_.status())}; }
 std::optional<Answer> Routes::failovers(Call const&) { return Answer{200, failovers_json(backend_.failovers())}; }
 std::optional<Answer> Routes::timing(Call const&) { return Answer{200, timing_json(backend_.timing())}; }
-std::optional<Answer> Routes::revisions(Call const&) { return Answer{200, revisions_json(backend_.revisions())}; }
+std::optional<Answer> Routes::revisions(Call const&) { return backend_.revisions_read() ? Answer{200, revisions_json(backend_.revisions())} : revisions_unread(); }
 std::optional<Answer> Routes::readiness(Call const&) { return Answer{200, readinesses_json(backend_.readiness())}; }
 std::optional<Answer> Routes::key(Call const&) { return Answer{200, key_info_json(backend_.key())}; }
 std::optional<Answer> Routes::quorum_vote(Call const&) { return Answer{200, quorum_vote_json(backend_.quorum_vote())}; }
@@ -178,9 +182,9 @@ std::optional<Answer> Routes::look_at_readiness(Call const&) {
 }
 
 std::optional<Answer> Routes::revision(Call const& call) {
-    auto const all_kept = backend_.revisions();
-    for (auto it = all_kept.rbegin(); it != all_kept.rend(); ++it)
-        if (std::to_string(it->revision) == call.id) return Answer{200, it->xml, false};
+    if (!backend_.revisions_read()) return revisions_unread();
+    std::uint64_t const number = std::strtoull(call.id.c_str(), nullptr, 10);
+    if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt) return Answer{200, std::move(*xml), false};
     return wrong(404, "revision '" + call.id + "' is not kept on this node: it is too old, or this node was away while it counted; `clusterctl show config --history` lists what is");
 }
 

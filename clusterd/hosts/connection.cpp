@@ -141,9 +141,10 @@ void Connection::write_queued() {
 }
 
 void Connection::readable() {
-    static thread_local std::string buffer(host::max_frame, '\0');
-    for (int i = 0; i < 64 && connected(); ++i) {  // then others have their turn
-        iovec part{buffer.data(), buffer.size()};
+    static thread_local auto const buffer = std::make_unique_for_overwrite<char[]>(host::max_frame);  // only pages that a frame reaches take memory
+    Instant const until = loop_.now().mono + milliseconds(2);
+    for (int i = 0; i < 64 && connected() && (i == 0 || loop_.now().mono < until); ++i) {  // then others have their turn
+        iovec part{buffer.get(), host::max_frame};
         msghdr message{};
         message.msg_iov = &part;
         message.msg_iovlen = 1;
@@ -154,7 +155,7 @@ void Connection::readable() {
             lost(fmt::format("agent host {} ended by itself", name_));
             return;
         }
-        one_frame({buffer.data(), static_cast<std::size_t>(n)}, !(message.msg_flags & MSG_TRUNC));
+        one_frame({buffer.get(), static_cast<std::size_t>(n)}, !(message.msg_flags & MSG_TRUNC));
     }
 }
 

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <unordered_map>
 #include <utility>
 
 namespace clusterd {
@@ -244,7 +245,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         bool const other_permit = std::exchange(permit_length, spec.timing.permit) != spec.timing.permit;
         reservation_key = clusterd::reservation_key(spec, self, incarnation);  // of what can't change while the cluster runs
         peer = spec.nodes[at(other(self))].name;
-        std::map<std::string, ResourceSpec const*> wanted;
+        std::unordered_map<std::string_view, ResourceSpec const*> wanted(resources.size());
         std::set<std::string> needed;
         for (GroupSpec const& g : spec.groups) {
             for (ResourceSpec const& r : g.resources) {
@@ -258,7 +259,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             needed.insert(drivers_host(f.device));
         }
         for (auto it = resources.begin(); it != resources.end();) {
-            if (wanted.contains(it->first)) {
+            if (auto const same = wanted.find(it->first); same != wanted.end()) {
+                if (*it->second.spec == *same->second) it->second.spec = same->second, wanted.erase(same);
                 ++it;
                 continue;
             }
@@ -267,12 +269,10 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             hanging.erase(it->first);
             it = resources.erase(it);
         }
-        for (auto const& [name, r] : wanted) {
-            auto const it = resources.find(name);
+        for (auto const& [name, r] : std::map(wanted.begin(), wanted.end())) {  // what is left: new, or other than it was
+            auto const it = resources.find(r->name);
             if (it == resources.end())
                 introduce(*r);
-            else if (*it->second.spec == *r)
-                it->second.spec = r;
             else
                 change(it->second, *r);
         }

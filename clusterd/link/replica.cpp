@@ -3,8 +3,10 @@
 
 #include "clusterd/wire/bytes.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "clusterd/wire/shared_text.hpp"
 #include "clusterd/wire/sync.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <optional>
 #include <utility>
@@ -17,6 +19,7 @@ enum Kind : char { message = 1, configuration = 2, aux = 3, next_decision = 4 };
 // Said again, it asks for the newest decision as a whole.
 constexpr std::string_view reads_changes = "reads changes";
 constexpr std::size_t remembered = 4;  // configurations that went over the channel and may be named by a decision soon
+constexpr int held_at_once = 64;       // frames; then other work gets its turn
 
 std::string framed(Kind kind, std::string_view payload) {
     std::string frame;
@@ -29,22 +32,31 @@ std::string framed(Kind kind, std::string_view payload) {
 }  // namespace
 
 struct Replica::Impl {
+    Loop& loop;
     Callbacks callbacks;
     Hash peer_has{};               // in this session: the last one sent to it, or named by it; it may forget others
-    std::deque<ConfigPtr> recent;  // sent or received; newest last
+    ConfigPtr newest;              // sent or received
+    struct Former {                // hardly ever named again: as a text it takes a fraction of the memory
+        Hash hash;
+        SharedText xml;
+    };
+    std::deque<Former> former;     // before that one; oldest first
     // What the peer has had in this session, so that only what is new is sent, and what it has sent.
     bool changes = false;          // it reads these
     std::optional<Report> told;    // this node's, while it may have to be sent whole
     std::optional<sync::StoreDecision> ordered;  // the newest sent
     DecisionPtr order;                           // the newest received
+    // While a long configuration is read, what comes after it waits: the order is kept. Ends with the session, and so does what was to follow from the reading.
+    std::shared_ptr<std::deque<std::string>> held;
     SyncChannel channel;           // last: it may call back from its constructor
 
-    Impl(Loop& loop, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& key, Callbacks c)
-        : callbacks(std::move(c)), channel(loop, spec, self, incarnation, key, channel_callbacks()) {}
+    Impl(Loop& l, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& key, Callbacks c)
+        : loop(l), callbacks(std::move(c)), channel(loop, spec, self, incarnation, key, channel_callbacks()) {}
 
     SyncChannel::Callbacks channel_callbacks() {
         SyncChannel::Callbacks c;
         c.up = [this](Incarnation peer) {
+            held = nullptr;
             peer_has = {};
             changes = false;
             told.reset();
@@ -52,8 +64,8 @@ struct Replica::Impl {
             order = nullptr;
             if (channel.send(framed(Kind::aux, reads_changes))) callbacks.up(peer);
         };
-        c.down = [this](std::string const& reason) { callbacks.down(reason); };
-        c.message = [this](std::string_view frame) { take(frame); };
+        c.down = [this](std::string const& reason) { held = nullptr, callbacks.down(reason); };
+        c.message = [this](std::string_view frame) { held ? void(held->emplace_back(frame)) : take(frame); };
         c.note = callbacks.note;
         c.link_up = callbacks.link_up;
         return c;
@@ -82,9 +94,11 @@ struct Replica::Impl {
     }
 
     void remember(ConfigPtr config) {
-        std::erase_if(recent, [&](ConfigPtr const& c) { return c->hash == config->hash; });
-        recent.push_back(std::move(config));
-        if (recent.size() > remembered) recent.pop_front();
+        ConfigPtr const before = std::exchange(newest, std::move(config));
+        if (!before || before->hash == newest->hash) return;
+        former.push_back({before->hash, {before->xml, former.empty() ? SharedText() : former.back().xml}});
+        std::erase_if(former, [this](Former const& f) { return f.hash == newest->hash; });
+        if (former.size() >= remembered) former.pop_front();
     }
 
     bool send_configuration(ConfigPtr const& pointer) {
@@ -125,27 +139,57 @@ struct Replica::Impl {
         }
     }
 
+    void parse(std::string xml, std::function<void(Result<ConfigPtr> const&)> then) {
+        if (xml.size() < long_xml || !callbacks.parse_aside) return then(callbacks.parse(xml));
+        held = std::make_shared<std::deque<std::string>>(held ? std::move(*held) : std::deque<std::string>());
+        callbacks.parse_aside(std::move(xml), [this, then = std::move(then), mine = std::weak_ptr(held)](Result<ConfigPtr> const& config) {
+            if (!mine.expired()) then(config);
+            else if (config && *config) remember(*config);  // the next session brings it again, and may be as short
+            if (!mine.expired()) take_held();
+        });
+    }
+
+    void take_held() {
+        std::weak_ptr const mine(held);
+        for (int i = 0; i < held_at_once; ++i) {
+            if (held->empty()) return held.reset();
+            std::string const frame = std::move(held->front());
+            held->pop_front();
+            take(frame);
+            if (mine.expired()) return;  // another one is being read, or the session is over
+        }
+        loop.post([this, mine] {
+            if (!mine.expired()) take_held();
+        });
+    }
+
     void take_configuration(std::string_view xml) {
         if (xml.size() > wire::max_xml)
             return note(Severity::error, "the peer sent a configuration that is too long; it is ignored");
         Hash const hash = hash_config(xml);
         peer_has = hash;
-        if (ConfigPtr known = find(hash)) return remember(std::move(known));  // whoever knows it now may forget it
-        auto parsed = callbacks.parse(std::string(xml));
-        if (!parsed || !*parsed) {
+        if (ConfigPtr known = at_hand(hash)) return remember(std::move(known));  // whoever knows it now may forget it
+        parse(std::string(xml), [this, hash](Result<ConfigPtr> const& parsed) {
+            if (parsed && *parsed) return remember(*parsed);
             note(Severity::error, "the configuration " + to_hex(hash).substr(0, 12) + " that the peer sent can't be used here: " +
                                       (parsed ? "nothing came of it" : parsed.error()) +
                                       "; install the same clusterd on both nodes");
-            return;
-        }
-        remember(*parsed);
+        });
     }
 
-    ConfigPtr find(Hash const& hash) const {
+    ConfigPtr at_hand(Hash const& hash) const {
         if (ConfigPtr const config = callbacks.known(hash)) return config;
-        for (ConfigPtr const& config : recent)
-            if (config->hash == hash) return config;
-        return nullptr;
+        return newest && newest->hash == hash ? newest : nullptr;
+    }
+
+    ConfigPtr find(Hash const& hash) {
+        if (ConfigPtr const config = at_hand(hash)) return config;
+        auto const kept = std::find_if(former.begin(), former.end(), [&](Former const& f) { return f.hash == hash; });
+        if (kept == former.end()) return nullptr;
+        auto const parsed = callbacks.parse(kept->xml.whole());
+        if (!parsed || !*parsed) return nullptr;
+        remember(*parsed);  // the next decision will name it, too
+        return newest;
     }
 
     Result<DecodedSync> decode_next(std::string_view payload) const {
@@ -173,12 +217,13 @@ struct Replica::Impl {
             }
             set_decision(decoded->message, decision);
         }
-        if (auto* forwarded = std::get_if<sync::CommandForward>(&decoded->message); forwarded && forwarded->command.config) {
-            auto const config = callbacks.parse(forwarded->command.config->xml);
+        auto const* forwarded = std::get_if<sync::CommandForward>(&decoded->message);
+        if (!forwarded || !forwarded->command.config) return callbacks.message(std::move(decoded->message));
+        parse(forwarded->command.config->xml, [this, apply = *forwarded](Result<ConfigPtr> const& config) mutable {
             if (!config) note(Severity::error, "from the peer: a configuration to apply can't be read here: " + config.error());
-            forwarded->command.config = config ? *config : nullptr;  // the core refuses it
-        }
-        callbacks.message(std::move(decoded->message));
+            apply.command.config = config ? *config : nullptr;  // the core refuses it
+            callbacks.message(std::move(apply));
+        });
     }
 };
 

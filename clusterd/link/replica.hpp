@@ -10,6 +10,8 @@
 
 namespace clusterd {
 
+inline constexpr std::size_t long_xml = 32u << 10;  // bytes: such a configuration takes milliseconds to read
+
 class Replica {
 public:
     // None of them may destroy the replica.
@@ -20,6 +22,8 @@ public:
         std::function<void(std::string)> aux;                            // the shell's own frames, as they were sent
         std::function<ConfigPtr(Hash const&)> known;                     // null: not known here
         std::function<Result<ConfigPtr>(std::string const& xml)> parse;  // called only for what isn't known
+        // The same for a long one, off the loop; `done` is called on it, later, while this Replica is there. May be empty.
+        std::function<void(std::string xml, std::function<void(Result<ConfigPtr> const&)> done)> parse_aside;
         std::function<void(Severity, std::string)> note;                 // for the record; may be empty
         std::function<bool(int link)> link_up;                           // may be empty
     };

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -21,7 +22,9 @@ constexpr std::size_t header_size = crypto_secretstream_xchacha20poly1305_HEADER
 constexpr std::size_t seal_size = crypto_secretstream_xchacha20poly1305_ABYTES;
 constexpr std::size_t max_before_hello = 4096;
 constexpr Duration handshake_limit = 2s;
-constexpr int reads_at_once = 4;  // of 64 KiB; then other work gets its turn
+constexpr int reads_at_once = 16;  // of 16 KiB, and
+constexpr Duration reads_for = 2ms;  // no longer; then other work gets its turn
+constexpr int burst_begins = 32;   // so many frames, each within a millisecond of the one before: further ones leave together, at the loop's next turn
 
 enum Kind : std::uint8_t { hello = 1, ping = 2, data = 3 };
 
@@ -61,7 +64,7 @@ Session::Session(Loop& loop, Fd fd, int link, bool connecting, SessionIdentity c
 }
 
 Session::~Session() {
-    drop_watches();
+    abandon();
 }
 
 void Session::start() {
@@ -98,18 +101,19 @@ void Session::connected() {
 
 void Session::readable() {
     auto const self = shared_from_this();
+    Instant const until = loop_.now().mono + reads_for;
     for (int i = 0; i < reads_at_once && phase_ != Phase::closed; ++i) {
         bool const more = read_some();
         while (phase_ != Phase::closed && parse()) {
         }
         compact(in_, in_at_);
-        if (!more) return;
+        if (!more || loop_.now().mono >= until) return;
     }
 }
 
 // True: there may be more to read.
 bool Session::read_some() {
-    char buffer[64 << 10];
+    char buffer[16 << 10];
     // Of a stranger no more is taken than a hello can need.
     std::size_t const room =
         open_ ? sizeof buffer : std::min(sizeof buffer, max_before_hello - std::min(max_before_hello, in_.size() - in_at_));
@@ -289,8 +293,13 @@ void Session::send_frame(std::uint8_t kind, std::string_view payload) {
     crypto_secretstream_xchacha20poly1305_push(&push_, reinterpret_cast<unsigned char*>(out_.data()) + start, nullptr,
                                                octets(plain), plain.size(), nullptr, 0,
                                                crypto_secretstream_xchacha20poly1305_TAG_MESSAGE);
-    last_sent_ = loop_.now().mono;
-    flush();
+    Instant const now = loop_.now().mono;
+    in_row_ = now - std::exchange(last_sent_, now) < 1ms ? std::min(in_row_ + 1, burst_begins) : 0;
+    if (in_row_ < burst_begins) return flush();
+    if (std::exchange(gathers_, true)) return;
+    loop_.post([weak = weak_from_this()] {
+        if (auto const s = weak.lock(); s && std::exchange(s->gathers_, false)) s->flush();
+    });
 }
 
 void Session::flush() {
@@ -340,6 +349,7 @@ void Session::drop_watches() {
 }
 
 void Session::abandon() {
+    if (std::exchange(gathers_, false)) (void)::send(fd_.get(), out_.data() + out_at_, out_.size() - out_at_, MSG_DONTWAIT | MSG_NOSIGNAL);  // last words
     phase_ = Phase::closed;
     open_ = false;
     drop_watches();

@@ -90,6 +90,8 @@ private:
     crypto_secretstream_xchacha20poly1305_state push_{}, pull_{};
     std::string in_, out_;
     std::size_t in_at_ = 0, out_at_ = 0;
+    int in_row_ = 0;        // frames sent in a burst
+    bool gathers_ = false;  // out_ waits for the loop's next turn
     Loop::HandlePtr read_watch_, write_watch_, timer_;
 };
 

@@ -48,7 +48,8 @@ void Counts::forget_all_but(Spec const& spec) {
     std::map<std::string, GroupSpec const*> groups;
     for (auto const& g : spec.groups) {
         groups[g.name] = &g;
-        for (auto const& r : g.resources) resources[r.name] = &r;
+        for (auto const& r : g.resources)
+            if (!r.health.empty()) resources[r.name] = &r;
     }
     std::erase_if(failovers, [&](auto const& each) { return !groups.contains(each.first); });
     std::erase_if(client_gaps, [&](auto const& each) { return !groups.contains(each.first); });

@@ -62,7 +62,7 @@ FailoverRecord History::add(FailoverRecord r) {
 }
 
 bool History::take(EventRecord const& e) {
-    if (std::any_of(events_.rbegin(), events_.rend(), [&](auto const& k) { return k.id == e.id && k.time_ms == e.time_ms; })) return false;  // a node that lost its last events gives their numbers anew
+    if (std::any_of(events_.rbegin(), events_.rend(), [&](auto const& k) { return k.time_ms == e.time_ms && k.id == e.id; })) return false;  // a node that lost its last events gives their numbers anew
     keep(e);
     return true;
 }

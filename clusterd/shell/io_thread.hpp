@@ -5,6 +5,7 @@
 // under way and then leaves the thread behind. So a job must own (shared_ptr) everything it touches.
 #pragma once
 
+#include "clusterd/shell/breather.hpp"
 #include "clusterd/shell/loop.hpp"
 
 #include <condition_variable>
@@ -134,7 +135,7 @@ private:
         sched_param const priority{.sched_priority = 10};
         if (in.prompt) (void)sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority);
         std::unique_lock lock(in.mutex);
-        while (true) {
+        for (Breather breather;;) {
             in.wake.wait(lock, [&in] { return in.stop || !in.jobs.empty(); });
             if (in.stop) break;
             Work job = std::move(in.jobs.front());
@@ -143,6 +144,7 @@ private:
             lock.unlock();
             job();
             job = nullptr;  // what it owns ends here, not under the lock
+            breather.between_work();
             lock.lock();
             in.busy_since.reset();
         }

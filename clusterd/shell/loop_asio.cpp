@@ -5,6 +5,8 @@
 // of the same socket must not end each other.
 #include "clusterd/shell/loop_asio.hpp"
 
+#include "clusterd/shell/breather.hpp"
+
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -195,7 +197,7 @@ public:
     }
 
     void run() override {
-        io_.run();
+        for (Breather breather; io_.run_one() != 0;) breather.between_work();
         io_.restart();
     }
     void stop() override { io_.stop(); }

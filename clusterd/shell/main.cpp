@@ -33,14 +33,18 @@ int inherited_fd(char const* variable) {
     return std::atoi(text);
 }
 
-// At most one byte more than is allowed, whatever it is (a device, a fifo): parse_config then says that it is too large.
+// Hardly more than is allowed, whatever it is (a device, a fifo): parse_config then says that it is too large.
 Result<std::string> read_file(std::string const& path) {
     std::ifstream in(path, std::ios::binary);
     if (!in) return Error{path + " can't be read: is it there, and readable?"};
-    std::string text(config_max_bytes + 1, '\0');
-    in.read(text.data(), static_cast<std::streamsize>(text.size()));
-    text.resize(static_cast<std::size_t>(in.gcount()));
+    std::string text;
+    for (char part[4096]; in && text.size() <= config_max_bytes;) text.append(part, static_cast<std::size_t>(in.read(part, sizeof part).gcount()));
     return text;
+}
+
+bool resumes() {
+    char const* const wanted = getenv("CLUSTERD_RESUME");
+    return wanted && std::string_view(wanted) == "1";
 }
 
 // The file seeds the first start; once a decision is stored, its configuration counts and a bad file is only worth a warning.
@@ -52,14 +56,16 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
     };
     auto const xml = read_file(options.config);
     if (!xml) return problem(xml.error());
-    ParseResult const parsed = parse_config(*xml, options.config);
-    for (auto const& p : parsed.problems)
-        if (p.warning) warnings.push_back(format(p, options.config));
-    auto config = make_config(*xml, options.config, Standing::proposed);
-    if (!config) return problem("the configuration is not valid:\n" + config.error());
-    if (stored && stored->config && stored->config->hash != (*config)->hash)
-        warnings.push_back(options.config + " differs from the committed configuration, which counts (clusterctl show config prints it)");
-    return *config;
+    ParseResult parsed;
+    if (!stored || !resumes() || xml->size() < long_xml) {  // else the permit would run out meanwhile, for warnings only
+        parsed = parse_config(*xml, options.config);
+        for (auto const& p : parsed.problems)
+            if (p.warning) warnings.push_back(format(p, options.config));
+        if (!parsed.spec) return problem("the configuration is not valid:\n" + make_config(*xml, options.config, Standing::proposed).error());
+    }
+    if (!stored) return std::make_shared<Config const>(Config{hash_config(*xml), *xml, std::move(*parsed.spec)});
+    if (stored->config->xml != *xml) warnings.push_back(options.config + " differs from the committed configuration, which counts (clusterctl show config prints it)");
+    return stored->config;
 }
 
 // Never fatal: each thing that isn't granted is a warning. First of all: one that follows a dead worker has until the permit's end, also
@@ -98,11 +104,6 @@ std::uint64_t random_number() {
     return n;
 }
 
-bool resumes() {
-    char const* const wanted = getenv("CLUSTERD_RESUME");
-    return wanted && std::string_view(wanted) == "1";
-}
-
 std::optional<ResumeState> resume_of(guard::Shared const* shared, NodeIndex self) {
     ResumeState state;
     if (!resumes() || !shared) return std::nullopt;
@@ -132,7 +133,10 @@ int run(int argc, char** argv) {
     auto const loop = make_loop();
     Worker* worker = nullptr;
     auto store = StateStore::open({.dir = options->state_dir,
-                                   .parse_config = [](std::string xml) { return make_config(std::move(xml), "the stored configuration", Standing::counts); },
+                                   .parse_config = [&start](std::string xml) {  // while it is opened only
+                                       start.read.first = hash_config(xml);
+                                       return make_config(std::move(xml), "the stored configuration", Standing::counts, &start.read.second);
+                                   },
                                    .on_persisted = [&worker](event::Persisted const& e) { if (worker) worker->persisted(e); }},
                                   *loop);
     if (!store) refuse(store.error());

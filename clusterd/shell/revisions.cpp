@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 namespace clusterd {
 
@@ -21,17 +22,30 @@ std::string name_of(ConfigRevision const& r) { return std::to_string(r.revision)
 
 Revisions::Revisions(std::string const& state_dir, StateStore& store) : store_(store), file_(std::make_shared<Journal>(state_dir + "/configurations.jsonl", file_bytes)) {
     for (auto const& line : file_->tail(kept))
-        if (auto parsed = parse_revision(line)) all_.push_back(std::move(*parsed));
+        if (auto parsed = parse_revision(line)) keep(all_.end(), std::move(*parsed));
     std::stable_sort(all_.begin(), all_.end(), earlier);  // what the peer told later stands behind
 }
 
 void Revisions::counts(ConfigOrigin const& origin, Config const& config) {
     std::string hash = to_hex(config.hash);
     if (!all_.empty() && all_.back().revision == origin.revision && all_.back().hash == hash) return;
-    all_.push_back({origin.revision, origin.wall_ms, origin.user, origin.reason, std::move(hash), config.xml});
-    if (all_.size() > kept) all_.pop_front();
+    ConfigRevision revision{origin.revision, origin.wall_ms, origin.user, origin.reason, std::move(hash), config.xml};
     // History for people, as events are: nothing is decided by it, and status tells of a state directory that can't be written.
-    write(all_.back());
+    write(revision);
+    keep(all_.end(), std::move(revision));
+}
+
+void Revisions::keep(std::deque<Kept>::iterator place, ConfigRevision revision) {
+    SharedText text(std::exchange(revision.xml, {}), all_.empty() ? SharedText() : (place == all_.begin() ? place : place - 1)->text);
+    all_.insert(place, {std::move(revision), std::move(text)});
+    if (all_.size() > kept) all_.pop_front();
+}
+
+std::vector<ConfigRevision> Revisions::all() const { return {all_.begin(), all_.end()}; }
+
+std::optional<std::string> Revisions::xml(std::uint64_t revision) const {
+    auto const found = std::find_if(all_.rbegin(), all_.rend(), [revision](Kept const& r) { return r.revision == revision; });
+    return found == all_.rend() ? std::nullopt : std::optional(found->text.whole());
 }
 
 void Revisions::write(ConfigRevision const& revision) {
@@ -43,6 +57,8 @@ std::string Revisions::known() const {
     for (auto const& r : all_) line += " " + name_of(r);
     return line;
 }
+
+std::string Revisions::ask_again() { return std::string(more_word); }
 
 std::optional<std::vector<std::string>> Revisions::take(std::string const& line) {
     std::vector<std::string> answers;
@@ -56,7 +72,9 @@ std::optional<std::vector<std::string>> Revisions::take(std::string const& line)
                 answers.emplace_back(more_word);
                 break;
             }
-            answers.push_back(std::string(one_word) + revision_json(r, true));
+            ConfigRevision whole = r;
+            whole.xml = r.text.whole();
+            answers.push_back(std::string(one_word) + revision_json(whole, true));
             told += answers.back().size();
         }
         return answers;
@@ -66,8 +84,8 @@ std::optional<std::vector<std::string>> Revisions::take(std::string const& line)
     auto told = parse_revision(std::string_view(line).substr(one_word.size()));
     if (!told || told->xml.empty() || std::any_of(all_.begin(), all_.end(), [&](auto const& r) { return same(r, *told); })) return answers;
     write(*told);
-    all_.insert(std::upper_bound(all_.begin(), all_.end(), *told, earlier), std::move(*told));
-    if (all_.size() > kept) all_.pop_front();
+    auto const place = std::upper_bound(all_.begin(), all_.end(), *told, earlier);
+    keep(place, std::move(*told));
     return answers;
 }
 

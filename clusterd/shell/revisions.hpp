@@ -7,6 +7,7 @@
 #include "clusterd/store/journal.hpp"
 #include "clusterd/store/store.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/shared_text.hpp"
 
 #include <deque>
 #include <memory>
@@ -22,19 +23,25 @@ public:
 
     // It counts on this node now. Known already: nothing is done.
     void counts(ConfigOrigin const& origin, Config const& config);
-    std::deque<ConfigRevision> const& all() const { return all_; }  // oldest first; the newest 100
+    std::vector<ConfigRevision> all() const;  // without their XML; oldest first; the newest 100
+    std::optional<std::string> xml(std::uint64_t revision) const;  // of the newest of that number
 
     // Between the peers, once they reach each other: which I have; of those that you named, the ones you lack.
     std::string known() const;
+    static std::string ask_again();  // the peer is to tell once more which it has
     // A line of the peer's: answered with lines for it. None: it isn't about this.
     std::optional<std::vector<std::string>> take(std::string const& line);
 
 private:
+    struct Kept : ConfigRevision {  // whose own xml is empty
+        SharedText text;
+    };
+    void keep(std::deque<Kept>::iterator place, ConfigRevision revision);
     void write(ConfigRevision const& revision);
 
     StateStore& store_;
     std::shared_ptr<Journal> file_;
-    std::deque<ConfigRevision> all_;
+    std::deque<Kept> all_;
 };
 
 }  // namespace clusterd

@@ -57,10 +57,10 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       resumed_(start.node.resume.has_value()) {
     Spec const& spec = node_->spec();
     name_ = spec.nodes[at(self_)].name;
+    read_ = std::move(start.read);
     Log log(options_.log_format);
     log.in_background(loop);
     history_.emplace(name_, options_.state_dir, *store_, std::move(log));
-    revisions_.emplace(options_.state_dir, *store_);
     guard_ = std::make_unique<GuardClient>(start.guard_fd, [this](GuardEvent e) { loop_.post([this, e] { on_guard(e); }); });
     hosts_ = std::make_unique<Hosts>(loop_, *guard_, [this](Event e) {
         if (auto const* changed = std::get_if<event::ResourceChanged>(&e); changed && fences_->take(*changed)) return;
@@ -95,7 +95,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                                       [this](Severity s, std::string m) { note(EventKind::link_problem, s, m); }});
     replica_ = std::make_unique<Replica>(
         loop_, spec, self_, start.node.incarnation, start.keys.key,
-        Replica::Callbacks{.up = [this](Incarnation) { replica_->send_aux(lets_go_word); send_own_macs(); send_own_events(); replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
+        Replica::Callbacks{.up = [this](Incarnation) { replica_->send_aux(lets_go_word); send_own_macs(); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
                            .down = [this](std::string const&) { if (key_change_) key_change_->peer_down(); happen(event::SyncDown{}); },
                            .message = [this](SyncMessage m) { happen(event::SyncReceived{std::move(m)}); },
                            .aux =
@@ -105,7 +105,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                        if (line == peer_words[i]) return happen(event::PeerSays{static_cast<Word>(i)});
                                    if (take_macs(line) || (standby_ && standby_->take(line)) || (key_change_ && key_change_->take(line)) || (next_disk_ && next_disk_->take(line))) return;
                                    if (auto const answer = parse_client_answer(line)) return history_->answered(*answer);
-                                   if (auto const answers = revisions_->take(line)) {
+                                   if (auto const answers = revisions_ ? revisions_->take(line) : std::nullopt) {
                                        for (auto const& a : *answers) replica_->send_aux(a);
                                        return;
                                    }
@@ -116,6 +116,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                },
                            .known = [this](Hash const& h) { return known_config(h); },
                            .parse = [this](std::string const& xml) { return read_config(xml, "the cluster's configuration"); },
+                           .parse_aside = [this](std::string xml, auto done) { read_config_aside(std::move(xml), "the cluster's configuration", Standing::counts, std::move(done)); },
                            .note = [this](Severity s, std::string m) { note(EventKind::sync_problem, s, m); },
                            .link_up = [this](int link) { return links_->up(link); }});
     watch_networks();
@@ -157,6 +158,7 @@ Result<Done> Worker::open() {
 }
 
 void Worker::start() {
+    read_revisions();
     guard_->ready();
     serve_metrics();
     happen(event::Tick{});
@@ -196,8 +198,12 @@ void Worker::handle(Event const& event) {
         shared_->alive.fetch_add(1);
     }
     note_revision();
+    auto breathe = [many = effects.size() > 1000, breather = Breather()]() mutable {
+        if (many) breather.between_work();
+    };
+    breathe();
     if (node_->config() != shown_config_) configured();  // first: the effects may be about resources that it brings
-    for (auto const& e : effects) std::visit([this](auto const& effect) { do_effect(effect); }, e);
+    for (auto const& e : effects) breathe(), std::visit([this](auto const& effect) { do_effect(effect); }, e);
     if (DecisionPtr const d = node_->decision(); quorum_ && d && d->cluster != expected_cluster_) {
         expected_cluster_ = d->cluster;
         quorum_->set_expected_uuid(expected_cluster_);
@@ -434,18 +440,10 @@ void Worker::do_effect(effect::Left const&) {
 
 void Worker::submit(Command command) {
     if (!command.config) return happen(event::CommandGiven{std::move(command)});
-    // Thousands of resources take longer to read than a heartbeat may wait.
-    if (!read_thread_) read_thread_ = std::make_unique<IoThread>("read", loop_);
-    read_thread_->run([this, back = read_thread_->back(), command = std::move(command)]() mutable {
-        as_any_thread();
-        Telling telling;
-        auto config = make_config(command.config->xml, "the configuration", Standing::proposed, &telling);
-        back->post([this, command = std::move(command), config = std::move(config), telling = std::move(telling)]() mutable {
-            if (!config) return do_effect(effect::CommandUpdate{command.id, Outcome::refused, "nothing was changed: " + config.error()});
-            read_ = {(*config)->hash, std::move(telling)};
-            command.config = *config;
-            happen(event::CommandGiven{std::move(command)});
-        });
+    read_config_aside(command.config->xml, "the configuration", Standing::proposed, [this, command](Result<ConfigPtr> const& config) mutable {
+        if (!config) return do_effect(effect::CommandUpdate{command.id, Outcome::refused, "nothing was changed: " + config.error()});
+        command.config = *config;
+        happen(event::CommandGiven{std::move(command)});
     });
 }
 void Worker::abandon(std::string const& id) { happen(event::CommandAbandoned{id}); }

@@ -47,6 +47,7 @@ struct WorkerStart {
     int guard_fd = -1;
     guard::Shared* shared = nullptr;
     std::vector<std::string> warnings;
+    std::pair<Hash, Telling> read;  // of the stored configuration
 };
 
 // Makes a configuration of XML, refusing what has errors. Any thread. `telling`: what it says of metrics and alerts, too.
@@ -76,7 +77,9 @@ private:
     void start_anew_if_fixed_differs(Spec const& was, Spec const& is);
     void use_quorum_disk(KeyRing const& keys);
     std::unique_ptr<QuorumDisk> open_quorum_disk(QuorumPlace const& place, KeyRing const& keys, bool only_look = false);
+    void read_config_aside(std::string xml, char const* file_name, Standing standing, std::function<void(Result<ConfigPtr> const&)> done);
     Result<ConfigPtr> read_config(std::string const& xml, std::string const& file_name);
+    void read_revisions();
     void note_revision();
     std::vector<Lack> node_lacks() const;
     void say_until_when_restarts_count(Now now, Status& s) const;
@@ -127,7 +130,9 @@ private:
     TimingInfo timing() override;
     Readinesses readiness() override { return standby_->both(); }
     void look_at_readiness() override { standby_->look_on_both(); }
-    std::vector<ConfigRevision> revisions() override { return {revisions_->all().begin(), revisions_->all().end()}; }
+    bool revisions_read() override { return revisions_ != nullptr; }
+    std::vector<ConfigRevision> revisions() override { return revisions_->all(); }
+    std::optional<std::string> revision_xml(std::uint64_t revision) override { return revisions_->xml(revision); }
     std::optional<PlanAnswer> plan(Command const& command) override;  // worker_plan.cpp
     std::shared_ptr<std::string const> metrics() override;  // worker_metrics.cpp
     std::string config_xml() override;
@@ -154,7 +159,7 @@ private:
     bool planning_ = false;
     Instant planned_at_;
     std::optional<std::pair<std::string, PlanAnswer>> planned_;  // the question, and its answer until it is fetched
-    std::unique_ptr<IoThread> plan_thread_, read_thread_;
+    std::unique_ptr<IoThread> plan_thread_, read_thread_, revisions_thread_;
     Telling telling_;  // of shown_config_
     std::pair<Hash, Telling> read_;  // of the configuration read last: reading thousands of resources again would hold a heartbeat up
     metrics::Counts counts_;
@@ -165,7 +170,7 @@ private:
     Loop::HandlePtr metrics_retry_, trim_;
     std::unique_ptr<Alerts> alerts_;
     std::unique_ptr<Standby> standby_;
-    std::optional<Revisions> revisions_;
+    std::shared_ptr<Revisions> revisions_;  // null: not read yet
     ConfigPtr recorded_config_;  // the newest in revisions_
     std::unique_ptr<GuardClient> guard_;
     std::unique_ptr<Hosts> hosts_;

@@ -113,10 +113,40 @@ Result<ConfigPtr> Worker::read_config(std::string const& xml, std::string const&
     return config;
 }
 
+// Thousands of resources take longer to read than a heartbeat may wait.
+void Worker::read_config_aside(std::string xml, char const* file_name, Standing standing, std::function<void(Result<ConfigPtr> const&)> done) {
+    if (!read_thread_) read_thread_ = std::make_unique<IoThread>("read", loop_);
+    read_thread_->run([this, back = read_thread_->back(), xml = std::move(xml), file_name, standing, done = std::move(done)]() mutable {
+        as_any_thread();
+        Telling telling;
+        auto config = make_config(std::move(xml), file_name, standing, &telling);
+        back->post([this, done = std::move(done), config = std::move(config), telling = std::move(telling)]() mutable {
+            if (config) read_ = {(*config)->hash, std::move(telling)};
+            done(config);
+        });
+    });
+}
+
+// Those of a long configuration are megabytes, and a worker that follows a dead one has only what is left of the permit.
+void Worker::read_revisions() {
+    auto const read = [dir = options_.state_dir, &store = *store_] { return std::make_shared<Revisions>(dir, store); };
+    if (shown_config_->xml.size() < long_xml) return void(revisions_ = read());
+    revisions_thread_ = std::make_unique<IoThread>("revisions", loop_);  // not read_thread_: decisions wait for that one, and this waits for a disk
+    revisions_thread_->run([this, back = revisions_thread_->back(), read] {
+        as_any_thread();
+        back->post([this, revisions = read()] {
+            revisions_ = revisions;
+            note_revision();
+            for (auto const& line : {revisions_->known(), Revisions::ask_again()})
+                if (replica_->up()) replica_->send_aux(line);
+        });
+    });
+}
+
 // Once a decision says that the configuration counts, not while it is only the file's.
 void Worker::note_revision() {
     DecisionPtr const decision = node_->decision();
-    if (!decision || !decision->config || decision->config == recorded_config_ || decision->config != node_->config()) return;
+    if (!revisions_ || !decision || !decision->config || decision->config == recorded_config_ || decision->config != node_->config()) return;
     recorded_config_ = decision->config;
     revisions_->counts(decision->origin, *decision->config);
 }

@@ -1,11 +1,12 @@
-"""A machine that is starved: the scenario that nothing else may run beside."""
+"""A machine that is starved, or has thousands of resources: the scenarios that nothing else may run beside."""
 import os
 import shutil
 import signal
 import subprocess
 
+from many import apply_file, started, wait_online, write_file
 from runner import scenario
-from tools import Skip, dies_with_us, environment
+from tools import Skip, dies_with_us, environment, wait_for
 
 
 class Load:
@@ -68,3 +69,31 @@ def starved(run):
         run.notes[f"{node.name}_warnings"] = run.view(node).get("warnings", [])
     run.step(", ".join(f"{name} {value}" for name, value in run.numbers.items()) + f"; warnings {run.notes}")
     run.judge(probe, only_by="alpha")
+
+
+@scenario(fresh=True, timing="wan")
+def ten_thousand_resources(run):
+    """They are added, drained to the other node and dropped again, each time all at once: seconds of work for a worker, whose real-time threads the kernel
+    kills after 200 ms without a pause. Both workers live through it; one that is replaced in between knows the configurations of before."""
+    run.start_both()
+    both, count = (run.alpha, run.beta), 9998
+    workers = [node.the("clusterd-worker").pid for node in both]
+    write_file(run.alpha, count, timing="wan")
+    apply_file(run.alpha)
+    wait_online(run, run.alpha, count)
+    run.expect(workers == [node.the("clusterd-worker").pid for node in both], "a worker has died of the new ones")
+    run.alpha.reload()
+    wait_for("a new worker", lambda: run.alpha.the("clusterd-worker").pid != workers[0], limit=60)
+    workers[0] = run.alpha.the("clusterd-worker").pid
+    wait_for("it to know revision 1", lambda: run.alpha.ctl("show", "config", "--revision", "1").stdout.count("<dummy") == count, limit=60, every=0.5)
+    wait_online(run, run.alpha, count)
+    run.settled("alpha")
+    run.alpha.ctl("pause", "alpha", "--drain", check=True, timeout=300)
+    wait_online(run, run.beta, count)
+    run.expect(not started(run.alpha), "some are left on alpha")
+    write_file(run.beta, 0, timing="wan")
+    apply_file(run.beta)
+    run.expect(not started(run.beta), "some are left on beta")
+    run.alpha.ctl("resume", "alpha", check=True)
+    run.settled("beta")
+    run.expect(workers == [node.the("clusterd-worker").pid for node in both], "a worker has died")

@@ -81,6 +81,11 @@ public:
     }
     std::string config_xml() override { return xml; }
     std::vector<ConfigRevision> revisions() override { return kept; }
+    std::optional<std::string> revision_xml(std::uint64_t revision) override {
+        for (auto const& r : kept)
+            if (r.revision == revision) return r.xml;
+        return std::nullopt;
+    }
     Readinesses readiness() override { return ready; }
     void look_at_readiness() override {
         if (on_look) on_look();

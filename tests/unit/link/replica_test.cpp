@@ -7,6 +7,7 @@
 #include "tests/unit/link/test_loop.hpp"
 
 #include <algorithm>
+#include <deque>
 
 namespace clusterd {
 namespace {
@@ -39,6 +40,7 @@ struct End {
             if (xml.find("bad") != std::string::npos) return Error{"line 1: no such element"};
             return make_config(xml);
         };
+        c.parse_aside = [this](std::string xml, auto done) { readings.push_back([xml, done] { done(make_config(xml)); }); };
         c.note = [this](Severity, std::string text) { notes.push_back(std::move(text)); };
         replica = std::make_unique<Replica>(loop, spec, self, incarnation, test_key(), std::move(c));
     }
@@ -47,6 +49,7 @@ struct End {
     std::vector<SyncMessage> messages;
     std::vector<std::string> aux, notes;
     std::vector<ConfigPtr> known;
+    std::deque<std::function<void()>> readings;  // of long configurations: each ends when it is called
     std::unique_ptr<Replica> replica;
 };
 
@@ -115,6 +118,65 @@ TEST_F(ReplicaTest, AConfigurationOfBeforeIsSentAgain) {
     ASSERT_TRUE(a->replica->send(sync::StoreDecision{3, decision(first, ++index)}));
     ASSERT_TRUE(loop.run_until([&] { return b->messages.size() == index; })) << (b->notes.empty() ? "" : b->notes.back());
     EXPECT_EQ(std::get<sync::StoreDecision>(b->messages.back()).decision->config->xml, first->xml);
+}
+
+// The peer names what it had last while the next one is on its way to it.
+TEST_F(ReplicaTest, AConfigurationOfBeforeIsNotHeldAndStillUnderstood) {
+    std::weak_ptr<Config const> held;
+    {
+        ConfigPtr const first = make_config("<cluster/>");
+        held = first;
+        ASSERT_TRUE(a->replica->send(sync::StoreDecision{3, decision(first, 1)}));
+    }
+    ASSERT_TRUE(loop.run_until([&] { return b->messages.size() == 1; }));
+    ASSERT_TRUE(a->replica->send(sync::StoreDecision{3, decision(make_config("<other/>"), 2)}));
+    EXPECT_TRUE(held.expired());
+    for (int twice = 0; twice < 2; ++twice) ASSERT_TRUE(b->replica->send(sync::FollowerState{3, {3, 1}, decision(make_config("<cluster/>")), 5}));
+    ASSERT_TRUE(loop.run_until([&] { return a->messages.size() == 2; }));
+    EXPECT_EQ(b->replica->info().frames_sent, 3U);  // that it reads changes, and these: no configuration
+    EXPECT_EQ(std::get<sync::FollowerState>(a->messages[1]).decision->config->xml, "<cluster/>");
+    EXPECT_EQ(a->parsed, 1);
+}
+
+TEST_F(ReplicaTest, WhatComesWhileALongConfigurationIsReadWaitsInItsOrder) {
+    ConfigPtr const first = make_config(std::string(long_xml, 'x'));
+    Command apply{"id", Verb::apply, {}, {}};
+    apply.config = make_config(std::string(long_xml, 'y'));
+    ASSERT_TRUE(a->replica->send(sync::StoreDecision{3, decision(first)}));
+    ASSERT_TRUE(a->replica->send(sync::CommandForward{apply}));
+    std::vector<std::string> lines;
+    for (int i = 0; i < 500; ++i) ASSERT_TRUE(a->replica->send_aux(lines.emplace_back(std::to_string(i))));
+    ASSERT_TRUE(loop.run_until([&] { return b->replica->info().frames_received == a->replica->info().frames_sent; }));
+    for (std::size_t read = 0; read < 2; ++read) {
+        EXPECT_EQ(b->messages.size(), read);
+        EXPECT_TRUE(b->aux.empty());
+        ASSERT_EQ(b->readings.size(), read + 1);
+        b->readings[read]();
+    }
+    ASSERT_TRUE(a->replica->send_aux(lines.emplace_back("later")));
+    ASSERT_TRUE(loop.run_until([&] { return b->aux == lines; }));
+    EXPECT_EQ(std::get<sync::StoreDecision>(b->messages.at(0)).decision->config->hash, first->hash);
+    EXPECT_EQ(std::get<sync::CommandForward>(b->messages.at(1)).command.config->spec.cluster, "yyyyyyyy");
+    EXPECT_EQ(b->parsed, 0);
+}
+
+TEST_F(ReplicaTest, WhatWaitedForAConfigurationEndsWithItsSession) {
+    ASSERT_TRUE(a->replica->send(sync::StoreDecision{3, decision(make_config(std::string(long_xml, 'x')))}));
+    ASSERT_TRUE(loop.run_until([&] { return b->readings.size() == 1; }));
+    a.reset();
+    a = std::make_unique<End>(loop, spec, NodeIndex::a, 3);
+    ASSERT_TRUE(loop.run_until([&] { return b->peers.size() == 2 && a->replica->up(); }));
+    ASSERT_TRUE(a->replica->send_aux("of the next one"));
+    ASSERT_TRUE(loop.run_until([&] { return b->aux.size() == 1; }));
+    b->readings[0]();
+    EXPECT_TRUE(b->messages.empty());
+}
+
+TEST_F(ReplicaTest, TheLastWordsOfABurstArriveThoughTheirSenderEnds) {
+    ASSERT_TRUE(loop.run_until([&] { return a->replica->info().frames_received == 1; }));  // what is unread would reset the connection
+    for (int i = 0; i < 100; ++i) ASSERT_TRUE(a->replica->send_aux("word"));
+    a.reset();
+    EXPECT_TRUE(loop.run_until([&] { return b->aux.size() == 100; }));
 }
 
 TEST_F(ReplicaTest, AKnownConfigurationIsNotParsedAgain) {

@@ -63,10 +63,12 @@ TEST(Revisions, ANodeThatWasAwayLearnsOfThoseThatCountedMeanwhile) {
     for (auto const& line : *told) EXPECT_THAT(away.revisions->take(line), ::testing::Optional(IsEmpty()));
     for (auto const& line : *told) (void)away.revisions->take(line);  // twice is once
     EXPECT_THAT(away.numbers(), ElementsAre(0, 1, 2, 3));
-    EXPECT_EQ(away.revisions->all()[1].xml, "<cluster version=\"1\"/>");
+    EXPECT_EQ(away.revisions->xml(1), "<cluster version=\"1\"/>");
     EXPECT_THAT(away.revisions->take(stayed.revisions->known()), ::testing::Optional(IsEmpty())) << "nothing is lacking any more";
     away.open();
     EXPECT_THAT(away.numbers(), ElementsAre(0, 1, 2, 3)) << "after a restart";
+    EXPECT_EQ(away.revisions->xml(2), "<cluster version=\"2\"/>");
+    EXPECT_EQ(away.revisions->xml(4), std::nullopt);
 }
 
 TEST(Revisions, OtherLinesAreNotAboutThem) {
