@@ -1,6 +1,8 @@
 """Table and plot of what tests/bench/scale has measured: figures is {number of resources: {name: {median, min, max, busy}}}."""
 import math
 
+from machine import in_words
+
 # name, what it is, unit, the goal at 10,000 (None: none), factor to the unit
 ROWS = (
     ("In the lab: two whole nodes", None, None, None, 1),
@@ -16,6 +18,7 @@ ROWS = (
     ("status_ms", "clusterctl status --json", "ms", 50, 1),
     ("apply_ms", "clusterctl apply: one attribute of one resource is another", "ms", 1000, 1),
     ("apply_until_online_ms", "clusterctl apply: all but two are new, until they are online", "ms", None, 1),
+    ("drain_ms", "clusterctl pause --drain: until all are online on the other node", "ms", None, 1),
     ("The core by itself: CPU time", None, None, None, 1),
     ("heartbeat_us", "a heartbeat of the peer", "µs", None, 1),
     ("restart_us", "a resource fails and is restarted: both nodes, all steps", "µs", None, 1),
@@ -59,19 +62,36 @@ def cell(figure, factor):
     return text + (" *" if figure["busy"] else "")
 
 
+def verdict(figure, goal, factor):
+    if figure is None or goal is None:
+        return ""
+    if figure["busy"]:  # only what the quietest repetition misses, too, is missed for certain
+        return "**no**" if figure["max"] > figure["min"] > goal / factor else "machine too busy"
+    return "yes" if figure["median"] * factor <= goal else "**no**"
+
+
+def punctuality(figures):
+    """Of heartbeats, with the most resources and the fewest."""
+    few, many = figures[min(figures)], figures[max(figures)]
+    busy = few["heartbeat_p99_ms"]["busy"] or many["heartbeat_p99_ms"]["busy"]
+    return (f"With {max(figures):,} resources heartbeats are {many['heartbeat_p99_ms']['median'] / few['heartbeat_p99_ms']['median']:.2g} times as far from their time (99 %) as with {min(figures):,}"
+            f"{' *' if busy else ''}; the goal is 1.5 at most, unless the machine's own lateness explains it.")
+
+
 def markdown(figures, machine):
     sizes = sorted(figures)
     out = ["# Growth", "",
            "What a pair costs with more and more resources: two real ones (an address and nginx), the others of type `dummy`, ten to a group, nine of which need the first.",
            "Written by `sudo tests/bench/scale`; medians, with least and most in brackets.", "",
-           f"{machine['cpu']}, {machine['processors']} processors, {machine['memory_gib']} GiB, {machine['system']}, kernel {machine['kernel']}, load {machine['load']} at the start; clusterd {machine['clusterd']}.", "",
-           "| | goal at 10,000 | " + " | ".join(f"{size:,}" for size in sizes) + " |", "|---|---|" + "---|" * len(sizes)]
+           in_words(machine), "",
+           "| | goal at 10,000 | " + " | ".join(f"{size:,}" for size in sizes) + " | reached |", "|---|---|---|" + "---|" * len(sizes)]
     for name, what, unit, goal, factor in ROWS:
         if what is None:
-            out.append(f"| **{name}** | |" + " |" * len(sizes))
+            out.append(f"| **{name}** | | |" + " |" * len(sizes))
             continue
         cells = [cell(figures[size].get(name), factor) for size in sizes]
-        out.append(f"| {what}, {unit} | {'≤ ' + number(goal) if goal else ''} | " + " | ".join(cells) + " |")
+        out.append(f"| {what}, {unit} | {'≤ ' + number(goal) if goal else ''} | " + " | ".join(cells) + f" | {verdict(figures.get(10_000, {}).get(name), goal, factor)} |")
+    out += ["", punctuality(figures)]
     if any(figure["busy"] for size in sizes for figure in figures[size].values()):
         out += ["", "\\* Others kept the machine busy meanwhile. The figure says nothing, good or bad."]
     return "\n".join(out + ["", "![Cost against number of resources](benchmarks-growth.svg)", ""])

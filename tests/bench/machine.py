@@ -123,6 +123,11 @@ def described():
             "kernel": platform.release().split("-")[0], "system": system.group(1) if system else platform.system(), "load": round(os.getloadavg()[0], 2)}
 
 
+def in_words(machine):
+    """Of described(), with the version of "clusterd"."""
+    return f"{machine['cpu']}, {machine['processors']} processors, {machine['memory_gib']} GiB, {machine['system']}, kernel {machine['kernel']}, load {machine['load']} at the start; clusterd {machine['clusterd']}."
+
+
 def version_of(bin_dir):
     return subprocess.run([os.path.join(bin_dir, "clusterd"), "--version"], capture_output=True, text=True, check=True).stdout.split()[1]
 

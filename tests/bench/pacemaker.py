@@ -179,7 +179,7 @@ logging {{
                 raise LabError(f"{node.name} sees nodes {states}")
             where = set()
             for each in view.findall("./resources//resource"):
-                if each.get("failed") == "true" or each.get("pending") or each.get("role") != "Started":
+                if each.get("failed") == "true" or each.get("pending") not in (None, "Monitoring") or each.get("role") != "Started":
                     raise LabError(f"{node.name}: {each.get('id')} is {each.get('role')}, {each.get('pending')}")
                 if each.get("id").startswith("web"):
                     where |= {on.get("name") for on in each.findall("node")}

@@ -28,7 +28,6 @@ class Manager:
     patience = 0.0            # s after which a node that is cut off would certainly have been replaced
     disk = "none"
     idle = True               # its cost while idle isn't that of another one
-    always_all = False        # all repetitions, however long they take
     faults = ()               # those worth their time with this timing; none: all
 
     def __init__(self, bin_dir):
@@ -104,7 +103,6 @@ class Manager:
 class Clusterd(Manager):
     name = "clusterd"
     daemons = OURS
-    always_all = True
     disk = "fault"  # the quorum disk, well all the time
 
     def __init__(self, bin_dir, timing, fence=False):
