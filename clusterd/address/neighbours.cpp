@@ -19,6 +19,8 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <system_error>
+#include <thread>
 
 namespace clusterd::net {
 namespace {
@@ -26,13 +28,23 @@ namespace {
 constexpr Mac broadcast{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 constexpr int probes = 3;
 
+// Who closes a packet socket waits until every processor has left the network's code (packet_release: synchronize_net), 9 to 22 ms as measured: that was half of
+// a planned move. So a thread of its own waits.
+void close_aside(int fd) {
+    try {
+        std::thread([fd] { close(fd); }).detach();
+    } catch (std::system_error const&) {
+        close(fd);
+    }
+}
+
 struct Fd {
     int fd;
     explicit Fd(int f) : fd(f) {}
     Fd(Fd const&) = delete;
     Fd& operator=(Fd const&) = delete;
     ~Fd() {
-        if (fd >= 0) close(fd);
+        if (fd >= 0) close_aside(fd);
     }
 };
 
@@ -322,7 +334,7 @@ Result<std::unique_ptr<Listener>> Listener::open(Link const& link, bool v6) {
 }
 
 Listener::~Listener() {
-    close(fd_);
+    close_aside(fd_);
 }
 
 void Listener::listen_for(std::vector<IpAddress> const& addresses, std::vector<Mac> const& but_from) {
