@@ -13,6 +13,8 @@ namespace clusterd {
 
 namespace {
 
+constexpr std::size_t many_groups = 100;  // to plan takes about 1 µs for each: from here on that is worth a wake-up of its own
+
 Membership make_membership(StartState const& s, Now now) {
     Spec const& spec = (s.stored ? s.stored->config : s.seed)->spec;
     Membership::Self const self{s.self, s.incarnation, s.store, spec.quorum_disk.has_value()};
@@ -413,6 +415,8 @@ Instant Node::next_wakeup() const {
     if (i.reconciler.anything_running()) later(i.membership.permit_end() - i.spec().timing.kill);
     later(i.revert_at);
     later(i.fencing.next_wakeup());
+    // Or the plan of each second (Settled) would be made in the step that sends the next heartbeat, and hold that up.
+    if (i.membership.leads() && i.spec().groups.size() >= many_groups) later(i.last.mono + std::chrono::milliseconds(1000 - i.last.wall_ms % 1000));
     if (i.giving_up) later(i.giving_up_since + move_patience);
     if (i.leaving && !i.left) later(i.marked_since == long_ago ? i.leaving_since + leave_patience : i.marked_since + mark_patience);
     return at;

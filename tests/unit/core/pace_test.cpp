@@ -1,5 +1,6 @@
 // How often two nodes wake up for their heartbeats: one keeps the pace, the other one answers.
 #include "clusterd/core/membership.hpp"
+#include "tests/unit/core/pair.hpp"
 
 #include <gtest/gtest.h>
 
@@ -86,6 +87,26 @@ TEST(Pace, WhoHearsNothingKeepsItsOwn) {
         EXPECT_NEAR(both.b.sent, 200, 2);
         EXPECT_LE(std::max(both.a.longest, both.b.longest), 63ms) << "a quarter longer, once";
     }
+}
+
+// Of five turns of its wall clock's second, each elsewhere between two heartbeats: for how many the leader wants to be woken.
+int seconds_woken_for(std::size_t groups) {
+    auto config = std::make_shared<Config>(*sim::config());
+    for (auto& all = config->spec.groups; all.size() < groups;) all.push_back({.name = "g" + std::to_string(all.size())});
+    sim::Pair pair(config);
+    NodeIndex const leader = pair.leader();
+    int woken = 0;
+    for (int turn = 0; turn < 5; ++turn) {
+        pair.c.step_wall_clock(leader, 9 * sim::ms);
+        pair.run((1999 - pair.c.now_at(leader).wall_ms % 1000) * sim::ms);
+        woken += pair.c.machine(leader).node->next_wakeup() <= pair.c.clock(leader) + 2ms;
+    }
+    return woken;
+}
+
+TEST(Pace, ManyGroupsArePlannedBetweenHeartbeatsAndFewCostNoWakeUp) {
+    EXPECT_EQ(seconds_woken_for(100), 5);
+    EXPECT_LE(seconds_woken_for(99), 1) << "one may meet a heartbeat";
 }
 
 }  // namespace
