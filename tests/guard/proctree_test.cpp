@@ -12,12 +12,16 @@ namespace {
 
 using namespace clusterd::guard;
 
+// A child of kthreadd without a program. Having none isn't enough: nor has a process that is just dying.
 bool is_kernel_thread(std::string const& pid) {
-    std::ifstream file("/proc/" + pid + "/cmdline");
-    std::ifstream stat("/proc/" + pid + "/stat");
-    std::string text;
-    std::getline(stat, text);
-    return file && file.peek() == std::ifstream::traits_type::eof() && text.find(") Z ") == std::string::npos && !std::filesystem::exists("/proc/" + pid + "/exe");
+    auto const first_line = [](std::string const& path) {
+        std::string text;
+        std::getline(std::ifstream(path), text);
+        return text;
+    };
+    std::string const stat = first_line("/proc/" + pid + "/stat");
+    bool const sleeping_child = stat.find(") S 2 ") != std::string::npos || stat.find(") I 2 ") != std::string::npos;
+    return sleeping_child && first_line("/proc/2/comm") == "kthreadd" && first_line("/proc/" + pid + "/cmdline").empty();
 }
 
 TEST(HasVariable, FindsItAmongTheFirstOnesOnly) {

@@ -1,4 +1,5 @@
 """What can't be killed: a process that waits for a disk that never answers. The kernel keeps it whatever is sent to it."""
+import contextlib
 import os
 
 from runner import PERMIT_MS, scenario
@@ -16,13 +17,13 @@ def unkillable_process(run):
     its permit, and its peer takes over what is blocked. Once the process is gone the node takes part again."""
     for node in (run.alpha, run.beta):
         with open(os.path.join(node.directory, "batch.sh"), "w") as file:
-            file.write(f"trap 'read -r x <{run.lab.data_path()}' TERM\nwhile :; do sleep 1; done\n")
+            file.write(f"trap 'read -r x <{run.lab.data_path()}' TERM\nwhile :; do sleep 0.05; done\n")  # a trap waits for the sleep: far less than stop-timeout
     run.start_both()
 
     def states(node):
         found = ""
         for each in node.processes():
-            with open(f"/proc/{each.pid}/stat", "rb") as file:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{each.pid}/stat", "rb") as file:
                 found += file.read().rsplit(b")", 1)[1].split()[0].decode()
         return found
 
