@@ -183,7 +183,7 @@ private:
             c_.after(n == NodeIndex::a ? f.lasts : static_cast<Ns>(f.detail % static_cast<std::uint64_t>(20 * f.lasts)), [this, n] { c_.go_to_new_disk(n); });
             if (f.detail >> 32 & 1) {
                 Ns const back = static_cast<Ns>((f.detail >> 33) % static_cast<std::uint64_t>(30 * f.lasts + 200 * ms));
-                c_.after(back, [this, n] { over_ ? void() : c_.go_back_to_former_disk(n); });
+                c_.after(back, [this, n] { go_back_to_former_disk(n); });
                 c_.after(back + 40 * f.lasts + 5000 * ms, [this, n] { c_.go_to_new_disk(n); });
             }
             break;
@@ -220,6 +220,13 @@ private:
         case Kind::resource_dies_unseen: c_.resource_dies_unseen(n, name); break;
         default: break;
         }
+    }
+
+    // A frozen worker does it when it wakes up, unless the faults have stopped by then (tests/traces/seeds/22).
+    void go_back_to_former_disk(NodeIndex n) {
+        if (over_ || c_.former_disks.empty() || c_.machine(n).former_disk != 0) return;
+        if (c_.machine(n).node && c_.machine(n).frozen) return c_.after(20 * ms, [this, n] { go_back_to_former_disk(n); });
+        c_.go_back_to_former_disk(n);
     }
 
     // From a small correction to a clock that lost its battery.
