@@ -151,12 +151,15 @@ std::string Node::Impl::failed_for_good() const {
         auto const it = d.groups.find(g.name);
         if (it == d.groups.end() || it->second.owner != self() || !it->second.wanted_online || it->second.maintenance_until != 0) continue;
         bool const possible_there = possible_now(g, d, peer()) && static_cast<int>(it->second.failovers.size()) < g.failover_limit;
-        bool const runs = std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
-            auto const e = here.resources.find(r.name);
-            return e != here.resources.end() && e->second.state == ResourceState::online;
-        });
+        auto const any_is = [&](ResourceState state) {
+            return std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
+                auto const e = here.resources.find(r.name);
+                return e != here.resources.end() && e->second.state == state;
+            });
+        };
+        bool const runs = any_is(ResourceState::online);
         if (runs && !possible_now(g, d, peer())) return {};
-        bool const on_its_way = it->second.draining_to && !runs;  // it stopped here, and the other one doesn't hear it
+        bool const on_its_way = it->second.draining_to && !runs && !any_is(ResourceState::offline_pending);  // it stopped here, and the other one doesn't hear it
         if (on_its_way || (here.failed_groups.contains(g.name) && possible_there)) failed = g.name;
     }
     return failed;

@@ -8,6 +8,13 @@ namespace clusterd {
 namespace {
 constexpr Duration store_retry = std::chrono::milliseconds(500);
 constexpr Duration disk_retry = std::chrono::milliseconds(100);
+
+// It begins what only another decision ends: a move, making way for a configuration, another quorum disk.
+bool needs_another(Decision const& d, Decision const& before) {
+    Spec const &is = d.config->spec, &was = before.config->spec;
+    if (!d.making_way.empty() || is.quorum_disk != was.quorum_disk || is.witness != was.witness) return true;
+    return std::any_of(d.groups.begin(), d.groups.end(), [](auto const& g) { return g.second.draining_to.has_value(); });
+}
 }  // namespace
 
 Replication::Replication(StoreId store, DecisionPtr stored, Terms terms)
@@ -205,6 +212,24 @@ void Replication::tell_peer(Membership const& membership, bool sync_up, Effects&
 
 // ---- every step --------------------------------------------------------------------------------------------------------------------
 
+// Only heartbeats pass. A decision of this term that both have stored is committed all the same, and whoever waited to be told so would never start
+// anything again (tests/traces/seeds/21). A heartbeat of this term says what DecisionStored would: its `newest` is durable.
+void Replication::count_what_both_have(Now now, Membership const& membership) {
+    Term const term = membership.term();
+    if (membership.role() != Role::joined || membership.around.can_talk || id_of(stored_).term != term) return;
+    bool const may_start = confirmed_ && acting_->id.term == term;
+    if (may_start && (acting_->id == stored_->id || needs_another(*stored_, *acting_))) return;  // what serves had better go on
+    if (leading_ == 0) {  // the leader stored it before it sent it
+        acting_ = stored_;
+        confirmed_ = true;
+        return;
+    }
+    Heartbeat const& follower = membership.peer();
+    if (follower.role != Role::joined || follower.own != term || follower.newest.term != term) return;
+    if (follower.newest == id_of(acting_)) confirmed_ = true;  // found in the store, by a worker that goes on
+    on_sync(now, sync::DecisionStored{term, follower.newest}, membership);
+}
+
 void Replication::advance(Now now, Membership& membership, bool sync_up, Effects& out) {
     follow_membership(membership);
     if (membership.disks_seen() != disks_seen_) {
@@ -224,6 +249,7 @@ void Replication::advance(Now now, Membership& membership, bool sync_up, Effects
     persist_what_is_owed(now, membership, out);
     place_on_disk(now, membership, out);
     tell_peer(membership, sync_up, out);
+    count_what_both_have(now, membership);
     if (DecisionId const waits = proposed_ && sent_ == proposed_->id ? sent_ : DecisionId{}; waits != unanswered_) unanswered_ = waits, unanswered_since_ = now.mono;
     if (alone_ && proposed_ && id_of(stored_) >= proposed_->id && (membership.by_itself() || membership.confirmed_on_disk() >= proposed_->id)) commit(now, proposed_);
 }

@@ -71,6 +71,7 @@ private:
     void commit(Now now, DecisionPtr const& d);
     DecisionPtr owed_to_disk(Membership const& membership) const;
     void place_on_disk(Now now, Membership& membership, Effects& out);
+    void count_what_both_have(Now now, Membership const& membership);
     void tell_peer(Membership const& membership, bool sync_up, Effects& out);
 
     StoreId store_;

@@ -494,3 +494,13 @@ mutant("short-sessions-are-talk", "a sync channel that breaks as soon as it is u
        (NODE, "return sync_up && «brief_sessions < 3»;", "true"))
 mutant("unheard-waits-though-heard", "a node that gave up its permit for want of talk stays away for a minute, though it is heard again",
        (DEPARTURE, "&& !(«unheard && talks()»);", "false"))
+mutant("unheard-waits-for-an-answer", "where only heartbeats pass, what both have stored never counts",
+       (REPLICATION, "!= Role::joined || «membership.around.can_talk» || id_of(stored_)", "true"))
+mutant("any-heartbeat-commits", "where only heartbeats pass, a leader commits whatever the follower says it has stored",
+       (REPLICATION, "sync::DecisionStored{term, «follower.newest»}", "id_of(stored_)"))
+mutant("any-heartbeat-confirms", "where only heartbeats pass, a leader's new worker acts on what only its own store has",
+       (REPLICATION, "if («follower.newest == id_of(acting_)») confirmed_", "true"))
+mutant("unheard-begins-a-move", "where only heartbeats pass, a node stops what serves for a move that can't go on",
+       (REPLICATION, "|| «needs_another(*stored_, *acting_)»)) return;", "false"))
+mutant("unheard-cuts-a-stop-short", "where only heartbeats pass, a node gives up its permit while a moving group still stops in order",
+       (DEPARTURE, "!runs && «!any_is(ResourceState::offline_pending)»;", "true"))

@@ -83,6 +83,86 @@ TEST(Hindered, WhereOnlyHeartbeatsPassTheOneWithTheFailedGroupGoes) {
     }
 }
 
+// Seed 82029705. Before the follower has the decision, while it stores it, or with its answer on the way.
+TEST(Hindered, WhatBothHaveStoredCountsThoughTheChannelWentJustThen) {
+    int both_have_it = 0, only_the_leader = 0;
+    for (auto n : {a, b})
+        for (Ns later = 0; later < 500 * ms; later += 20 * ms) {
+            Pair p;
+            ASSERT_EQ(p.order(a, Verb::move, "web", n == a ? "alpha" : "beta"), Outcome::done);
+            ASSERT_EQ(p.order(a, Verb::offline, "web"), Outcome::done);
+            p.c.conditions.break_after = {ms, ms};
+            p.c.conditions.fsync = {200 * ms, 200 * ms};
+            p.order(p.leader(), {"", Verb::online, "web"}, later);
+            p.c.conditions.only_heartbeats = true;
+            p.run(15 * s);
+            bool const committed = p.c.machine(a).stored->id == p.c.machine(b).stored->id;
+            ++(committed ? both_have_it : only_the_leader);
+            EXPECT_EQ(p.web_on(n), committed) << later / ms << " ms";
+            EXPECT_EQ(p.c.machine(n).resume.role, Role::joined);
+        }
+    EXPECT_GT(both_have_it, 0);
+    EXPECT_GT(only_the_leader, 0);
+}
+
+// It would stop what serves, and nobody could say so.
+TEST(Hindered, NoMoveBeginsOnAHeartbeatsWord) {
+    int unanswered = 0;
+    for (Ns later = 0; later < 500 * ms; later += 20 * ms) {
+        Pair p;
+        p.c.conditions.break_after = {ms, ms};
+        p.c.conditions.fsync = {200 * ms, 200 * ms};
+        p.order(a, {"", Verb::move, "web", "beta"}, later);
+        p.c.conditions.only_heartbeats = true;
+        p.run(2 * s);
+        if (!p.web_on(a)) continue;  // it was answered in time
+        unanswered += p.c.machine(a).stored->id == p.c.machine(b).stored->id;
+        p.run(15 * s);
+        EXPECT_TRUE(p.web_on(a)) << later / ms << " ms";
+    }
+    EXPECT_GT(unanswered, 0);
+}
+
+TEST(Hindered, WhereOnlyHeartbeatsPassAMovesLastStopIsNotCutShort) {
+    Pair p;
+    p.c.conditions.break_after = {ms, ms};
+    p.c.conditions.stop = {2900 * ms, 2900 * ms};
+    p.order(a, {"", Verb::move, "web", "beta"}, 50 * ms);
+    p.c.conditions.only_heartbeats = true;
+    p.run(5500 * ms);
+    EXPECT_TRUE(p.c.permitted(a));
+    p.run(10 * s);
+    EXPECT_TRUE(p.web_on(b));
+}
+
+TEST(Hindered, WhereOnlyHeartbeatsPassANewWorkerRestartsWhatDies) {
+    for (auto n : {a, b}) {
+        Pair p;
+        ASSERT_EQ(p.order(a, Verb::move, "web", n == a ? "alpha" : "beta"), Outcome::done);
+        p.c.conditions.only_heartbeats = true;
+        p.c.kill_worker(n, 20 * ms);
+        p.run(10 * s);
+        ASSERT_TRUE(p.web_on(n));
+        p.dies(n, "web-server");
+        p.run(10 * s);
+        EXPECT_TRUE(p.web_on(n));
+    }
+}
+
+TEST(Hindered, WhereOnlyHeartbeatsPassANewWorkerStartsNothingThatOnlyItsOwnStoreWants) {
+    Pair p;
+    NodeIndex const leader = p.leader();
+    ASSERT_EQ(p.order(a, Verb::move, "web", leader == a ? "alpha" : "beta"), Outcome::done);
+    ASSERT_EQ(p.order(a, Verb::offline, "web"), Outcome::done);
+    p.c.conditions.only_heartbeats = true;
+    p.run(10 * s);
+    p.order(leader, Verb::online, "web");
+    ASSERT_GT(p.c.machine(leader).stored->id, p.c.machine(other(leader)).stored->id);
+    p.c.kill_worker(leader, 20 * ms);
+    p.run(15 * s);
+    EXPECT_FALSE(p.on(leader, "web-data"));
+}
+
 // From the start on: joined, they could decide nothing for ever. One goes on by the disk.
 TEST(Hindered, APairWhoseChannelBreaksWhenItIsUsedServes) {
     Pair p;
