@@ -15,6 +15,13 @@ namespace clusterd {
 namespace {
 // One of higher priority that hangs at its start must not keep the others down.
 constexpr Duration yields_at_most = std::chrono::seconds(10);
+
+// By then it is online, or has failed.
+Duration longest_start(GroupSpec const& g) {
+    Duration sum{0};
+    for (auto const& r : g.resources) sum += r.online_timeout;
+    return sum;
+}
 }  // namespace
 
 void Reconciler::order_groups(Now now, Rights const& rights, Decision const* decision) {
@@ -75,6 +82,7 @@ bool Reconciler::comes_online(std::size_t place, Rights const& rights, Decision 
     if (d.draining_to) return true;
     if (d.owner == self_) return glances_[place].goes;
     if (!rights.joined) return possible_now(first, decision, self_) && !decision.paused[at(self_)] && !(rights.fenced_in_vain && waits_for_fence(first));  // until this node takes it over
+    if (rights.peer_unheard > longest_start(first)) return false;  // nobody will say which (tests/traces/seeds/25)
     if (!rights.peer) return true;
     if (rights.peer->failed_groups.contains(first.name)) return false;
     std::map<std::string, ResourceState> there;  // what is to come online on the peer; what failed or is held isn't, nor what needs it

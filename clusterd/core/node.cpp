@@ -71,6 +71,7 @@ Rights Node::Impl::rights(Now now) const {
     r.joined = joined();
     r.fenced_in_vain = fencing.in_vain();
     r.peer = known_reports()[at(peer())];
+    if (!membership.around.can_talk) r.peer_unheard = now.mono - talked_at - membership.talk_patience();
     return r;
 }
 
@@ -434,6 +435,10 @@ Instant Node::permit_end() const { return impl_->membership.permit_end(); }
 bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency; }
 DecisionId Node::stored_id() const { return id_of(impl_->replication.stored()); }
 DecisionId Node::peer_newest() const { return impl_->membership.peer().newest; }
+std::optional<DecisionId> Node::base_of(DecisionId proposal) const {
+    Replication const& r = impl_->replication;
+    return id_of(r.proposed()) == proposal ? std::optional(id_of(r.base())) : std::nullopt;
+}
 DecisionPtr Node::decision() const { return impl_->replication.acting(); }
 
 }  // namespace clusterd

@@ -109,7 +109,10 @@ std::string Node::Impl::kept_offline() const {
 bool Node::Impl::peer_could_take_over(Now now) const {
     DecisionPtr const& acting = replication.acting();
     if (!acting || acting->paused[at(peer())] || !disk_could_decide(now) || membership.peer().abstains || !membership.peer().store_listed) return false;
-    DecisionId const known = std::max({membership.peer().newest, membership.peer_slot().newest, membership.confirmed_on_disk()});
+    DecisionPtr const& theirs = replication.follower_brought();
+    if (theirs && theirs->id == membership.peer().newest && theirs->stores[2] != membership.disk_id()) return false;  // it was away when this disk got its vote, and won't claim it
+    DecisionId const in_own_slot = membership.slot_settled() ? membership.own_slot().newest : membership.confirmed_on_disk();  // also from before a join (tests/traces/seeds/23)
+    DecisionId const known = std::max({membership.peer().newest, membership.peer_slot().newest, in_own_slot});
     auto const& r = reports[at(peer())];
     return known >= acting->id && (joined() ? (r ? !r->leaving && !r->giving_up : !talks()) : membership.role() == Role::alone);
 }

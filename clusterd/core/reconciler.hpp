@@ -23,6 +23,7 @@ struct Rights {
     bool joined = false;       // the peer is a member, too
     bool fenced_in_vain = false;  // it is lost, and no device could switch it off
     Report const* peer = nullptr;  // what it says it runs; null: nothing yet
+    Duration peer_unheard{0};      // for how long it has been known that only its heartbeats come, and no report
 };
 
 class Reconciler {

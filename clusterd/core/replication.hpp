@@ -35,6 +35,7 @@ public:
     bool base_unproven() const { return may_decide() && !base_committed_; }
     DecisionPtr const& base() const { return base_; }  // what the next decision is built on; null: none was ever made
     StoreId follower_store() const { return follower_.store; }
+    DecisionPtr const& follower_brought() const { return follower_.decision; }  // what it had stored when it last said so; may be null
     bool new_cluster() const { return new_cluster_; }  // the decision under way is a cluster's first
     void propose(DecisionPtr decision);
     DecisionPtr const& proposed() const { return proposed_; }  // being committed; null: none

@@ -112,7 +112,7 @@ void Cluster::learn(Machine& m, DecisionPtr const& d) { memory.known[at(m.self)]
 
 void Cluster::made(Machine& m, DecisionPtr const& d) {
     if (!d) return;
-    DecisionId const known = memory.known[at(m.self)];  // what it has stored, or was told as a new leader: the base
+    DecisionId const known = memory.known[at(m.self)];  // what it has stored, or was told as a new leader
     auto it = memory.decisions.find(d->id);
     if (it != memory.decisions.end() && !it->second.durable && it->second.instance != m.instance && leader_of(d->id.term) == m.self) {
         memory.decisions.erase(it);  // nobody ever had it but a process that is dead
@@ -121,14 +121,19 @@ void Cluster::made(Machine& m, DecisionPtr const& d) {
     if (it == memory.decisions.end()) {
         if (leader_of(d->id.term) != m.self) throw Violation("3", std::string(name_of(m.self)) + " makes " + to_string(d->id) + ", a term of the other's");
         if (known >= d->id) throw Violation("3", std::string(name_of(m.self)) + " makes " + to_string(d->id) + " though it knows " + to_string(known));
-        memory.decisions.emplace(d->id, Memory::Known{d, known, m.instance, false, {}});
+        // What reached its store while this term began is known here, and yet not built on (tests/traces/seeds/24). If anybody acts on both, check_acted says so.
+        DecisionId const built_on = m.node->base_of(d->id).value_or(known);
+        if (built_on > known) throw Violation("3", std::string(name_of(m.self)) + " builds on " + to_string(built_on) + ", which it has neither stored nor been told");
+        if (built_on < known && known.term == d->id.term) throw Violation("3", std::string(name_of(m.self)) + " passes over its own " + to_string(known));
+        if (built_on < known) probe("a decision was stored too late to be built on");
+        memory.decisions.emplace(d->id, Memory::Known{d, built_on, m.instance, false, {}});
         // A takeover counts from when it is decided: a later leader that finds it may commit it, whoever has a permit by then, for
         // the other has started nothing of these groups since.
-        auto const base = memory.decisions.find(known);
-        // Not against `base`: what was stored while another term began may be known here, and yet not be what this is built on.
+        auto const base = memory.decisions.find(built_on);
+        // Not against `base`, which may never have counted.
         // Nor where it is older: of a leader that was paused, and doesn't know yet that it leads no more.
         if (auto const last = memory.decisions.find(memory.committed); last != memory.decisions.end() && memory.committed < d->id) check_given_to_paused(*last->second.decision, *d);
-        bool const next_of_term = known.term == d->id.term && known.index + 1 == d->id.index;
+        bool const next_of_term = built_on.term == d->id.term && built_on.index + 1 == d->id.index;
         if (m.resume.role == Role::joined && next_of_term && base != memory.decisions.end()) check_moved(*base->second.decision, *d);
         if (m.resume.role == Role::alone && base != memory.decisions.end()) check_takeover(m, *base->second.decision, *d);
     } else if (it->second.decision != d && !same(*it->second.decision, *d)) {
@@ -201,9 +206,6 @@ void Cluster::check_takeover(Machine& m, Decision const& before, Decision const&
     for (auto const& [name, group] : d.groups) {
         auto const old = before.groups.find(name);
         if (old == before.groups.end() || old->second.owner == m.self || group.owner != m.self) continue;
-        // Placed, not taken: `before` came to the store too late to be built on, so its leader never heard that it was stored, and acted on
-        // nothing of it (seed 30038451: a first decision). That what was acted on is built on, check_acted sees to.
-        if (group.cause == "first start") continue;
         takes = takes || old->second.draining_to != m.self;  // else a move is completed: the other reported it offline
     }
     if (!takes) return;

@@ -218,7 +218,7 @@ struct Memory {
         bool durable = false;        // was stored somewhere: before that, it dies with its process
         std::array<bool, 2> held{};  // by a node's store, maybe one that was lost since
     };
-    std::map<DecisionId, Known> decisions;  // every decision ever made, and what its author knew
+    std::map<DecisionId, Known> decisions;  // every decision ever made, and what it was built on
     DecisionId committed;                   // the newest one a node acted on
     std::array<DecisionId, 2> known{};      // the newest each process has seen
     std::array<DecisionId, 2> acted{}, found{};  // found: in its store when the process started

@@ -1,6 +1,6 @@
 # Mutants: one copy of the core with every mutant of rules.py in it, and the worlds that must notice them linked against it.
 set(planted ${CMAKE_CURRENT_BINARY_DIR}/planted)
-set(mutated membership rejoin fencing arbitration replication node node_leading node_adoption node_change node_departure node_moves planner reconciler reconciler_events reconciler_report mirrors warm reconciler_warm commands report)
+set(mutated membership rejoin fencing arbitration replication node node_leading node_adoption node_change node_departure node_moves planner reconciler reconciler_events reconciler_report mirrors warm reconciler_warm commands report group_order)
 list(TRANSFORM mutated PREPEND ${planted}/clusterd/core/ OUTPUT_VARIABLE sources)
 list(TRANSFORM sources APPEND .cpp)
 set(headers spec ids membership peer_clock)

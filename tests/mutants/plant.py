@@ -12,7 +12,7 @@ import rules  # noqa: E402
 
 DECLARATION = "namespace clusterd { extern int mutant; }\n"
 # Every file that is compiled with mutants in it; a header counts for these only.
-SOURCES = ["membership.cpp", "rejoin.cpp", "fencing.cpp", "arbitration.cpp", "replication.cpp", "node.cpp", "node_leading.cpp", "node_adoption.cpp", "node_change.cpp", "node_departure.cpp", "node_moves.cpp", "planner.cpp", "reconciler.cpp", "reconciler_events.cpp", "reconciler_report.cpp", "mirrors.cpp", "warm.cpp", "reconciler_warm.cpp", "commands.cpp", "report.cpp"]
+SOURCES = ["membership.cpp", "rejoin.cpp", "fencing.cpp", "arbitration.cpp", "replication.cpp", "node.cpp", "node_leading.cpp", "node_adoption.cpp", "node_change.cpp", "node_departure.cpp", "node_moves.cpp", "planner.cpp", "reconciler.cpp", "reconciler_events.cpp", "reconciler_report.cpp", "mirrors.cpp", "warm.cpp", "reconciler_warm.cpp", "commands.cpp", "report.cpp", "group_order.cpp"]
 HEADERS = ["spec.hpp", "ids.hpp", "membership.hpp", "peer_clock.hpp"]
 
 

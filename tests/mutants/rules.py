@@ -504,3 +504,11 @@ mutant("unheard-begins-a-move", "where only heartbeats pass, a node stops what s
        (REPLICATION, "|| «needs_another(*stored_, *acting_)»)) return;", "false"))
 mutant("unheard-cuts-a-stop-short", "where only heartbeats pass, a node gives up its permit while a moving group still stops in order",
        (DEPARTURE, "!runs && «!any_is(ResourceState::offline_pending)»;", "true"))
+mutant("unheard-waits-for-a-group", "where only heartbeats pass, a group waits for ever for one on the other node",
+       ("group_order.cpp", "if («rights.peer_unheard > longest_start(first)»)", "false && rights.peer_unheard > longest_start(first)"))
+mutant("unheard-starts-out-of-order", "where only heartbeats pass, a group gives one on the other node no time to start",
+       ("group_order.cpp", "rights.peer_unheard > «longest_start(first)»)", "0 * longest_start(first)"))
+mutant("own-slot-forgotten-at-a-join", "a node that can store nothing stays for a decision that the other one would find on the disk",
+       (DEPARTURE, "in_own_slot = «membership.slot_settled()» ?", "false"))
+mutant("gives-way-to-who-wont-claim", "a node gives up its permit for one that doesn't list the quorum disk",
+       (DEPARTURE, "&& «theirs->stores[2] != membership.disk_id()»)", "false"))

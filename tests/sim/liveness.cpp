@@ -96,7 +96,8 @@ bool serviceable(Cluster const& c, Scenario const& s) {
     bool const all_well = linked && s.rest.disk[0] && s.rest.disk[1] && sound;
     // One that never stored any is blank to its node; and who has stored that it gives its vote back can't know whether that was committed. (Seed 40007397.)
     auto const counts = [&](NodeIndex n) { return store_counts(c, n) && c.machine(n).stored && c.machine(n).stored->stores[at(n)] == c.machine(n).store; };
-    if (s.rest.mute >= 0) return sound && disk_counts(c) && counts(s.rest.mute == 0 ? NodeIndex::b : NodeIndex::a);
+    auto const knows_it = [&](NodeIndex n) { return !c.machine(n).stored || c.machine(n).stored->stores[2] == c.disk.id; };  // not who was cut off amid its replacement
+    if (NodeIndex const well = s.rest.mute == 0 ? NodeIndex::b : NodeIndex::a; s.rest.mute >= 0) return sound && disk_counts(c) && counts(well) && knows_it(well);
     if (s.rest.only_heartbeats && !needs_no_other(c, NodeIndex::a) && !needs_no_other(c, NodeIndex::b)) return sound && disk_counts(c) && counts(NodeIndex::a) && counts(NodeIndex::b);
     if (all_well) return true;
     for (auto n : {NodeIndex::a, NodeIndex::b})
@@ -104,7 +105,6 @@ bool serviceable(Cluster const& c, Scenario const& s) {
     if (!c.spec().quorum_disk) return linked;
     // A torn slot, or one that lost a write, can be all that is left of the disk: then it takes the link.
     bool reached = linked;
-    auto const knows_it = [&](NodeIndex n) { return !c.machine(n).stored || c.machine(n).stored->stores[2] == c.disk.id; };  // not who was cut off amid its replacement
     for (auto n : {NodeIndex::a, NodeIndex::b}) reached = reached || (s.rest.up[clusterd::at(n)] && s.rest.disk[clusterd::at(n)] && c.disk_usable(n) && knows_it(n));
     if (!reached || (s.rest.sticks >= 0 && !sound)) return false;
     // With less it takes a cluster that knows itself, and stores that count.
@@ -139,6 +139,18 @@ Ns trial_lasts(Cluster const& c) {
     return longest < 0 ? 0 : (longest + 5000) * ms;
 }
 
+// Where no report comes, a group waits for one on the other node as long as that one's start may take.
+Ns waited_blindly(Cluster const& c) {
+    Ns sum = 0;
+    if (auto const last = c.memory.decisions.find(c.memory.committed); last != c.memory.decisions.end()) {
+        Spec const& spec = last->second.decision->config->spec;
+        for (auto const& g : spec.groups)
+            if (GroupSpec const* const first = find_group(spec, g.after))
+                for (auto const& r : first->resources) sum += r.online_timeout.count();
+    }
+    return sum;
+}
+
 }  // namespace
 
 void check_liveness(Cluster& c, Scenario const& s) {
@@ -151,7 +163,7 @@ void check_liveness(Cluster& c, Scenario const& s) {
     Ns const hung = s.resource_trouble || s.rest.sticks >= 0 || made_to_fail(c) ? 75'000 * ms : 0;
     // A device that failed is asked again 10 s later; what it switched off comes back, and may take its groups home.
     Ns const fenced = c.spec().fences.empty() ? 0 : 30'000 * ms;
-    Ns const hindered = s.rest.mute >= 0 ? 5000 * ms + 3 * std::max<Ns>(5000 * ms, t.permit.count()) : s.rest.only_heartbeats ? 12'000 * ms : 0;  // store_patience twice; talk_patience, and some short sessions
+    Ns const hindered = s.rest.mute >= 0 ? 5000 * ms + 3 * std::max<Ns>(5000 * ms, t.permit.count()) : s.rest.only_heartbeats ? 12'000 * ms + waited_blindly(c) : 0;  // store_patience twice; talk_patience, and some short sessions
     Ns const starts = 3 * (c.conditions.start.high + c.conditions.stop.high);
     Ns const bound = t.permit_with_drift().count() * 101 / 100 + 2 * t.suspect.count() + 4 * cycle + 6 * fsync + starts + 4 * t.heartbeat.count() + 400 * ms + hung + fenced + hindered + trial_lasts(c);
     Ns from = c.now;

@@ -66,6 +66,26 @@ TEST(AnotherDisk, IsNotListedByTheFirstDecisionOfATerm) {
     for (auto const& [id, made] : p.c.memory.decisions) EXPECT_TRUE(id.index > 1 || made.decision->stores[2] != p.c.disk.id) << id.term;
 }
 
+// The other node was away when it got its vote, and wouldn't claim it: to give way would end what still runs.
+TEST(AnotherDisk, ThatThePeerDoesNotListIsNoReasonToGiveWay) {
+    Exchange p;
+    ASSERT_EQ(p.leader(), a);
+    p.c.conditions.fsync = {20 * ms, 20 * ms};
+    p.c.new_disk();
+    for (auto n : {a, b}) p.c.go_to_new_disk(n);
+    for (int i = 0; i < 50'000 && p.c.machine(a).stored->stores[2] != p.c.disk.id; ++i) p.run(ms / 10);
+    p.c.power_cut(b);
+    p.run(5 * s);
+    p.c.power_on(b);
+    for (int i = 0; i < 50'000 && p.c.machine(a).resume.role != Role::joined; ++i) p.run(ms / 10);
+    p.c.conditions.store[at(a)].failing = true;
+    p.dies(a, "web-server");
+    p.run(30 * s);
+    ASSERT_EQ(p.c.machine(b).stored->stores[2], 0u);
+    ASSERT_FALSE(p.web_on(a));
+    EXPECT_TRUE(p.on(a, "mail-ip"));
+}
+
 TEST(AnotherDisk, OfANodeThatIsAloneIsNoVote) {
     Exchange p;
     p.c.power_cut(b);

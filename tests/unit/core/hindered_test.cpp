@@ -105,6 +105,25 @@ TEST(Hindered, WhatBothHaveStoredCountsThoughTheChannelWentJustThen) {
     EXPECT_GT(only_the_leader, 0);
 }
 
+// Seed 86176951. Nobody can say that the other group is online: it is given the time that its start may take.
+TEST(Hindered, WhereOnlyHeartbeatsPassAGroupDoesNotWaitForEverForAnother) {
+    auto ordered = std::make_shared<Config>(*config());
+    ordered->spec.groups[1].after = "web";
+    for (auto& r : ordered->spec.groups[0].resources) r.online_timeout = std::chrono::seconds(10);
+    Pair p(ordered);
+    ASSERT_EQ(p.order(a, Verb::move, "mail", "beta"), Outcome::done);
+    for (char const* group : {"mail", "web"}) ASSERT_EQ(p.order(a, Verb::offline, group), Outcome::done);
+    p.c.conditions.start = {9 * s, 9 * s};
+    for (char const* group : {"web", "mail"}) p.order(a, {"", Verb::online, group}, 100 * ms);
+    p.c.conditions.only_heartbeats = true;
+    p.run(17 * s);
+    ASSERT_FALSE(p.web_on(a));
+    EXPECT_TRUE(p.nothing_on(b));
+    p.run(45 * s);
+    EXPECT_TRUE(p.web_on(a));
+    EXPECT_TRUE(p.on(b, "mail-ip"));
+}
+
 // It would stop what serves, and nobody could say so.
 TEST(Hindered, NoMoveBeginsOnAHeartbeatsWord) {
     int unanswered = 0;
@@ -242,6 +261,25 @@ TEST(Hindered, WhoCanStoreNothingLetsGoOfWhatFails) {
         EXPECT_EQ(p.c.machine(n).resume.role, Role::joined);
         EXPECT_TRUE(p.web_on(other(n)));
     }
+}
+
+// Seed 85015312. What it decided alone the other one finds on the quorum disk.
+TEST(Hindered, WhoCanStoreNothingSinceItJoinedLetsGo) {
+    Pair p;
+    p.c.power_cut(b);
+    p.run(5 * s);
+    ASSERT_EQ(p.order(a, Verb::offline, "mail"), Outcome::done);
+    p.c.conditions.fsync = {20 * ms, 20 * ms};
+    p.c.power_on(b);
+    for (int i = 0; i < 50'000 && p.c.machine(a).resume.role != Role::joined; ++i) p.run(ms / 10);
+    p.c.conditions.store[at(a)].failing = true;
+    p.run(10 * s);
+    ASSERT_EQ(p.c.machine(a).resume.role, Role::joined);
+    ASSERT_GT(p.c.machine(a).stored->id, p.c.machine(b).stored->id);
+    p.dies(a, "web-server");
+    p.run(20 * s);
+    EXPECT_TRUE(p.web_on(b));
+    EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands";
 }
 
 // One storage was behind both of them: what still runs is better than nothing. Nor is a paused node one that would go on.
