@@ -18,7 +18,7 @@ public:
         Instant now, last_sent;  // by my clock: when it came, and what I had sent last by then
         Instant sent, echoed;    // by the peer's, and by mine; long_ago: it echoes nothing
     };
-    // What the rates of the clocks may differ by, and less than `tolerance`, isn't told.
+    // What the rates of the clocks may differ by, and a standstill of less than `tolerance`, isn't told.
     // How long my clock has stood still since what was known before; mostly 0.
     Duration stood_still(Heard const& h, Duration tolerance, int rho_permille) {
         Duration const drift = known_ ? (h.now - at_) * rho_permille / 1000 : Duration{0};
@@ -30,6 +30,10 @@ public:
             at_ = h.now;
             asleep_ = h.last_sent;
             awake_ = false;
+        } else if (known_ && !awake_ && least > ahead_ + drift) {  // the rest of it, however little (tests/traces/seeds/26)
+            lost = least - ahead_ - drift;
+            ahead_ = least;
+            at_ = h.now;
         }
         if (h.echoed <= asleep_) return lost;
         Duration const most = h.sent - h.echoed;

@@ -114,7 +114,7 @@ std::string Cluster::describe(NodeIndex n) const {
     s += to_string(r.role);
     if (r.role == Role::joined) s += " in term " + std::to_string(r.joined_term);
     if (r.role == Role::alone) s += " with term " + std::to_string(r.alone_term);
-    s += permitted(n) ? ", permit" : ", no permit";
+    s += permitted(n) ? ", permit" + (stale(n) ? " for " + std::to_string((m.permit_end - clock(n)).count() / ms) + " ms by its own clock" : "") : ", no permit";
     auto const d = m.node->decision();
     s += ", decision " + (d ? to_string(d->id) : std::string("none"));
     std::string online;

@@ -476,6 +476,8 @@ mutant("standstill-not-noticed", "a machine that was paused doesn't notice it by
        (MEMBERSHIP, "if («lost == Duration{0}») return;", "true"))
 mutant("standstill-by-the-receipt", "the peer's clock is taken to be ahead by what a packet that was late says",
        ("peer_clock.hpp", "Duration const most = «h.sent - h.echoed»;", "h.sent - h.now"))
+mutant("rest-of-a-standstill-untold", "what shows last of a pause stays in the permit, where it is less than a heartbeat",
+       ("peer_clock.hpp", "else if («known_ && !awake_» && least", "false"))
 mutant("standstill-of-long-ago-counts", "a pause that shows only when the peer is heard again ends a permit that the disk gave since",
        (MEMBERSHIP, "if («permit_end_ - P() > std::max(last_echo_, newest_echoed_)») return void(doubted_at_", "false"))
 mutant("echo-of-before-a-standstill-grants", "a grant that echoes what was sent before a pause counts from then, by the clock that stood still",

@@ -75,6 +75,17 @@ TEST(PeerClock, APauseIsToldWithTheFirstPackets) {
     }
 }
 
+// Seed 87018388. Each packet that was held up shows no more than the tolerance beyond the one before it.
+TEST(PeerClock, TheLastOfAPauseIsToldToo) {
+    for (Duration pause = 230ms; pause < 500ms; pause += 50ms) {
+        Links l;
+        l.run(2s);
+        l.stand_still(pause);
+        EXPECT_LE(l.told, pause);
+        EXPECT_GE(l.told, pause - 35ms) << "an echo is 25 ms old here, the last packet 5";
+    }
+}
+
 TEST(PeerClock, EachPauseIsTold) {
     Links l;
     for (int i = 0; i < 5; ++i) {
