@@ -275,8 +275,9 @@ void Worker::on_resource(event::ResourceChanged const& e) {
     else if (e.action == 0) clients_->gone(e.resource);
     std::string const* address = address_of(e.resource);
     if (!address) return;
-    keeper_->online(e.resource, e.state == ResourceState::online);
-    auto const done = e.state == ResourceState::online ? gate_->allow(*address) : gate_->disallow(*address);
+    bool const serves = e.state == ResourceState::online && !stop_awaited_;  // an answer that was on its way opens nothing that an emergency stop has shut
+    keeper_->online(e.resource, serves);
+    auto const done = serves ? gate_->allow(*address) : gate_->disallow(*address);
     if (!done && gate_->state() != Gate::State::unavailable) note(EventKind::address_gate, Severity::error, "address gate: " + done.error());
 }
 

@@ -106,6 +106,7 @@ struct Cluster;
 struct Running {
     ResourceSpec const* spec = nullptr;
     bool address = false;
+    bool gate_shut = false;  // by the worker, as an emergency stop begins (Worker::emergency): a new permit doesn't open it
     Truth truth = Truth::off;
     std::uint64_t serial = 0;  // of the action under way
     struct Queued {

@@ -313,6 +313,7 @@ struct Perform {
     void operator()(effect::Checks const& e) const { c.run_checks(m, e); }
     void operator()(effect::EmergencyStop const& e) const {
         if (c.logging) c.note(std::string(name_of(m.self)) + " stops everything: " + e.reason);
+        for (auto& [name, r] : m.running) r.gate_shut = true;
         c.start_emergency(m, false);
     }
     void operator()(effect::RevertConfiguration const& e) const { c.revert(m, e); }

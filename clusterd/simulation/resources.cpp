@@ -3,6 +3,8 @@
 
 #include "clusterd/core/fencing.hpp"
 
+#include <utility>
+
 namespace clusterd::sim {
 
 // Does something that an outsider could notice. An address does while its gate is open; a process while its guard runs.
@@ -12,7 +14,7 @@ bool Cluster::active(NodeIndex n, std::string const& resource) const {
     // What waits for a fence must be safe from whatever a machine does that has power, in whatever state its processes or its clock are.
     if (m.powered && found != m.running.end() && waits_for_fence(*found->second.spec)) return found->second.truth != Truth::off;
     if (!m.powered || excused(n) || found == m.running.end() || found->second.truth == Truth::off || found->second.truth == Truth::dying) return false;
-    if (found->second.address) return clock(n) < m.permit_end - std::chrono::milliseconds(15);
+    if (found->second.address) return !found->second.gate_shut && clock(n) < m.permit_end - std::chrono::milliseconds(15);
     return m.guard && !(m.guard_frozen && clock(n) >= m.permit_end);
 }
 
@@ -81,6 +83,7 @@ void Cluster::finish(Machine& m, std::string const& name, std::uint64_t serial, 
 
 void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
     r.busy = true;
+    if (std::exchange(r.gate_shut, false)) check_two_owners(r.spec->name);  // a start opens it, and so may what a probe finds
     std::uint64_t const serial = ++r.serial;
     std::string const& name = r.spec->name;
     bool const hangs = random.chance(q.action.kind == ActionKind::start ? conditions.start_hangs : conditions.stop_hangs);

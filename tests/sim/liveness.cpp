@@ -44,7 +44,7 @@ std::string missing(Cluster& c, Scenario const& s) {
     bool const lost_may_run = std::any_of(newest->groups.begin(), newest->groups.end(), [&](auto const& decided) {  // and nobody can take it over, so nobody switches that node off
         GroupSpec const* const g = find_group(newest->config->spec, decided.first);
         NodeIndex const owner = decided.second.owner;
-        return g && waits_for_fence(*g) && !c.permitted(owner) && !possible_now(*g, *newest, other(owner));
+        return g && waits_for_fence(*g) && !c.permitted(owner) && (!possible_now(*g, *newest, other(owner)) || newest->paused[clusterd::at(other(owner))] || !decided.second.wanted_online);
     });
     bool const in_its_way = maintained || mute || s.rest.sticks >= 0 || lost_may_run;  // it is not taken back before that has ended
     if (newest->unconfirmed.until_wall_ms != 0 && !in_its_way) return "a configuration waits to be confirmed or taken back";
