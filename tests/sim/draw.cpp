@@ -380,6 +380,22 @@ void draw_mute(Scenario& s) {
     s.rest.name = s.rest.mute == 0 ? "A can store nothing" : "B can store nothing";
 }
 
+// What took longest to find was a second fault in the moment after a first one (traces 23, 26, 27). These seeds move most faults there: right behind the begin or the end
+// of another one, rather of a rare one, or just before the faults stop.
+constexpr std::uint64_t first_crowded_seed = 1'000'000'000'000'000;
+
+void crowd(Scenario& s) {
+    Random r(s.seed * 2 + 18'000'000'007ULL);
+    Ns const permit = s.setup.config->spec.timing.permit.count();
+    std::size_t const rare = s.faults.size() - s.drawn;
+    for (std::size_t i = 1; i < s.drawn; ++i) {
+        Fault const& first = s.faults[rare > 0 && r.chance(0.6) ? s.drawn + r.below(rare) : r.below(i)];
+        Ns const gap = r.between(1, r.chance(0.5) ? permit / 8 : 2 * permit);
+        Ns const at = r.chance(0.1) ? s.safety_ends - gap : first.at + (r.chance(0.5) ? first.lasts : 0) + gap;
+        if (at >= s.faults[0].at && at < s.safety_ends) s.faults[i].at = at;
+    }
+}
+
 }  // namespace
 
 Scenario draw_scenario(std::uint64_t seed, double minutes) {
@@ -387,7 +403,8 @@ Scenario draw_scenario(std::uint64_t seed, double minutes) {
     Scenario s;
     s.seed = seed;
     auto const die = r.below(10);
-    s.mode = die < 7 ? Mode::storm : die == 7 ? Mode::disk_only : die == 8 ? Mode::link_only : Mode::calm;
+    bool const crowded = seed >= first_crowded_seed;
+    s.mode = die < 7 || crowded ? Mode::storm : die == 7 ? Mode::disk_only : die == 8 ? Mode::link_only : Mode::calm;
     auto const profile = r.below(6);
     Timing const timing = timing_of(profile == 0 ? "fast" : profile <= 3 ? "default" : "wan");
     s.setup.seed = seed;
@@ -419,6 +436,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes) {
     draw_new_disks(s);
     draw_forces(s);
     draw_stores(s);
+    if (crowded) crowd(s);
     s.minutes = minutes;
     s.rest = draw_rest(r, s);
     draw_firewall(s);

@@ -74,6 +74,7 @@ std::string missing(Cluster& c, Scenario const& s) {
             }
             return "group " + g.name + " belongs to " + name_of(d.owner) + ", which has no permit";
         }
+        if (d.draining_to && !c.permitted(*d.draining_to) && waits_for_fence(g) && newest->paused[clusterd::at(d.owner)]) continue;  // nor does it switch off who may have begun (trace 29)
         if (s.resource_trouble) continue;  // what failed too often stays failed
         bool const sticks = s.rest.sticks == static_cast<int>(clusterd::at(d.owner));
         if (sticks && (newest->paused[clusterd::at(other(d.owner))] || old_copy(g, *newest, other(d.owner)))) continue;  // nobody could take it
