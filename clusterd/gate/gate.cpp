@@ -96,7 +96,7 @@ struct Gate::Impl {
     gate::Netlink control, events;
     std::shared_ptr<Renewer> const renewer = std::make_shared<Renewer>();
     IoThread thread{"gate", loop};  // where it works; from the worker's start on, with the rights of its other threads
-    bool renewing = false;
+    bool renewing = false, may_have_inherited = true;
     gate::NftRun run;
     // Of the ruleset, that `run` sets up. Some kernels refuse a chain where one stood, or on an interface that isn't there; then, none.
     enum class Part : std::uint8_t { sets, main, egress, egress_anew, no_egress } part = Part::main;
@@ -474,6 +474,13 @@ struct Gate::Impl {
         }
         return Done{};
     }
+
+    void disallow_all() {
+        std::vector<ElementChange> changes;
+        for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed) add_change(changes, "allowed", address, false, 0);
+        allowed.clear();
+        if (usable() && !changes.empty()) send(changes);
+    }
 };
 
 Gate::Gate(Loop& loop, GateOptions options) : impl_(std::make_unique<Impl>(loop, std::move(options))) {}
@@ -487,6 +494,7 @@ void Gate::add_interfaces(std::vector<std::string> const& interfaces) { impl_->a
 Result<Done> Gate::set_addresses(std::vector<std::string> const& addresses) { return impl_->set_addresses(addresses); }
 Result<Done> Gate::allow(std::string const& address) { return impl_->change_allowed(address, true); }
 Result<Done> Gate::disallow(std::string const& address) { return impl_->change_allowed(address, false); }
+void Gate::disallow_all() { impl_->disallow_all(); }
 void Gate::permit(Instant end) { impl_->permit(end); }
 Gate::State Gate::state() const { return impl_->state; }
 std::string const& Gate::reason() const { return impl_->reason; }

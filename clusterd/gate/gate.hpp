@@ -62,6 +62,7 @@ public:
     // This node serves `address` from now on, while a permit holds; and no more.
     Result<Done> allow(std::string const& address);
     Result<Done> disallow(std::string const& address);
+    void disallow_all();  // also what a worker before this one allowed
 
     // This node's permit ends at `end`. Cheap: the kernel is told every renew_every, at once where `end` is earlier than what it knows.
     // An end that has passed silences every address before this returns.

@@ -256,8 +256,8 @@ void Worker::emergency_ended(bool proven, std::string const& message, bool answe
     std::pair const which{shared_ ? shared_->emergency_begun_ns.load() : 0, proven};
     bool const told = answer ? !stop_awaited_ : which.first != 0 && which == stop_told_;
     stop_told_ = which;
-    stop_awaited_ = false;
     if (told) return;
+    stop_awaited_ = false;
     nothing_is_online();
     happen(event::EmergencyStopped{proven, message});
 }
@@ -293,7 +293,7 @@ void Worker::permit(Instant end) {
 }
 
 void Worker::nothing_is_online() {
-    for (auto const& [resource, address] : addresses_) (void)gate_->disallow(address);
+    gate_->disallow_all();
     keeper_->nothing_online();
 }
 

@@ -272,6 +272,18 @@ TEST_F(GateTest, AWorkerThatFollowsADeadOneCutsNothingAndProlongsNothing) {
     EXPECT_TRUE(world->comes_to_answer(World::address4));
 }
 
+TEST_F(GateTest, AnEmergencyStopShutsWhatADeadWorkerLeftOpenAndANewPermitOpensNothing) {
+    auto first = allowing(60s);
+    auto second = opened();
+    for (char const* whose : {"the dead one's", "its own"}) {
+        ASSERT_TRUE(world->comes_to_answer(World::address4));
+        second->disallow_all();
+        second->permit(boot_now() + 60s);
+        EXPECT_FALSE(world->answers(World::address4)) << whose;
+        EXPECT_TRUE(second->allow(World::address4));
+    }
+}
+
 TEST_F(GateTest, AddressesCanChangeWhileItStands) {
     auto gate = allowing(20s);
     EXPECT_TRUE(gate->set_addresses({World::other4}));
