@@ -79,11 +79,13 @@ bool Reconciler::comes_online(std::size_t place, Rights const& rights, Decision 
     if (found == decision.groups.end()) return true;  // it is about to be placed
     GroupDecision const& d = found->second;
     if (!d.wanted_online || d.maintenance_until != 0) return false;
-    if (d.draining_to) return true;
-    if (d.owner == self_) return glances_[place].goes;
+    if (d.owner == self_ && !d.draining_to) return glances_[place].goes;
+    if (d.owner == self_ && !rights.joined) return !waits_for_fence(first) || !(decision.paused[at(self_)] || rights.fenced_in_vain);  // until the move is called off
     if (!rights.joined) return possible_now(first, decision, self_) && !decision.paused[at(self_)] && !(rights.fenced_in_vain && waits_for_fence(first));  // until this node takes it over
-    if (rights.peer_unheard > longest_start(first)) return false;  // nobody will say which (tests/traces/seeds/25)
-    if (!rights.peer) return true;
+    Duration longest{0};  // with those that it waits for in turn
+    for (std::optional<std::size_t> i = place; i && rights.peer_unheard > longest; i = groups_[*i].after) longest += longest_start(*groups_[*i].spec);
+    if (rights.peer_unheard > longest) return false;  // nobody will say which (tests/traces/seeds/25)
+    if (d.draining_to || !rights.peer) return true;
     if (rights.peer->failed_groups.contains(first.name)) return false;
     std::map<std::string, ResourceState> there;  // what is to come online on the peer; what failed or is held isn't, nor what needs it
     for (auto const& r : first.resources) {

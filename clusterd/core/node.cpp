@@ -71,7 +71,7 @@ Rights Node::Impl::rights(Now now) const {
     r.joined = joined();
     r.fenced_in_vain = fencing.in_vain();
     r.peer = known_reports()[at(peer())];
-    if (!membership.around.can_talk) r.peer_unheard = now.mono - talked_at - membership.talk_patience();
+    if (!membership.around.can_talk) r.peer_unheard = now.mono - mute_since() - membership.talk_patience();
     return r;
 }
 
@@ -115,7 +115,8 @@ void Node::Impl::surround() {
     a.can_talk = talks() || last.mono - talked_at < membership.talk_patience();
     a.anything_running = reconciler.anything_running() || emergency;
     a.anything_online = reconciler.anything_online();
-    a.can_start = !unproven;
+    // A peer that lost its store gets a vote only from one that is alone: for that the disk is claimed all the same (tests/traces/seeds/30).
+    a.can_start = !unproven || (stored && membership.peer_heard(last) && a.can_talk && !membership.peer().newest.exists());
     // A fresh disk would let a node that lost its store found the cluster anew, whatever this pair has decided.
     bool const votes = membership.disk_id() != 0 && a.listed[2] == membership.disk_id();
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
@@ -214,6 +215,7 @@ void Node::Impl::settle(Now now, Effects& out) {
     for (int round = 0; round < 8; ++round) {
         auto const before_round = out.size();
         surround();
+        if (std::exchange(lets_in, unproven && membership.around.can_start) && !lets_in) step_down_if_unproven(now, out);
         membership.advance(now, out);
         note_loss();
         replication.advance(now, membership, sync_up, out);
@@ -224,7 +226,7 @@ void Node::Impl::settle(Now now, Effects& out) {
         bool const alone = membership.role() == Role::alone && membership.permitted(now);
         // Whoever is heard stops by itself, and says so on the disk: there is no power to be cut before it had the time.
         Instant const patient_until = membership.peer_heard(now) ? membership.alone_since() + 2 * spec().timing.permit : long_ago;
-        fencing.observe(now, {spec(), replication.acting().get(), peer(), alone ? membership.alone_since() : long_ago, membership.peer_certainly_stopped(now), peer_lost && !peer_off && !peer_left(), leaving, &released, patient_until}, out);
+        fencing.observe(now, {spec(), replication.acting().get(), peer(), alone ? membership.alone_since() : long_ago, membership.peer_certainly_stopped(now), peer_lost && !peer_off && !peer_left(), leaving || unproven, &released, patient_until}, out);
         route_commands(out);
         DecisionPtr const proposed = replication.proposed();
         lead(now, out);
@@ -360,7 +362,7 @@ void Node::Impl::on(Now, event::CommandAbandoned const& e, Effects&) { operation
 void Node::Impl::on(Now now, event::EmergencyStopped const& e, Effects& out) {
     emergency = false;
     unproven = !e.proven;
-    if (unproven && membership.role() == Role::alone && !membership.by_itself()) membership.step_down(now, "something here was killed and is still there, so it can start nothing", out);
+    step_down_if_unproven(now, out);
     reconciler.forget_states(now, e.proven, e.proven ? "stopped at the permit's end" : e.message, out);
     out.push_back(effect::RecordEvent{e.proven ? Severity::warning : Severity::critical, "", "", e.proven ? "everything here is stopped" : "not everything could be proven stopped: " + e.message,
                                       e.proven ? EventKind::all_stopped : EventKind::not_all_stopped});

@@ -61,6 +61,10 @@ void Node::Impl::give_up_if_stuck(Now now, Effects& out) {
                                                                       name_of(spec(), peer()) + " can take over. End what is left by hand, or restart the machine", EventKind::gives_up});
 }
 
+void Node::Impl::step_down_if_unproven(Now now, Effects& out) {
+    if (unproven && membership.role() == Role::alone && !membership.by_itself()) membership.step_down(now, "something here was killed and is still there, so it can start nothing", out);
+}
+
 void Node::Impl::give_up(Now now, char const* because, Effects& out) {
     giving_up = unheard = false;
     gave_up = true;

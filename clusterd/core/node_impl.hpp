@@ -47,6 +47,7 @@ struct Node::Impl {
     bool sync_up = false;
     Instant sync_came = long_ago;
     int brief_sessions = 0;  // in a row: it broke soon after it was made
+    bool lets_in = false;    // it can start nothing, and wants the disk only for a peer that lost its store
     Instant talked_at;       // when the channel was last good for something: it stood for long, or a decision came; before that, when this process began
     bool talks() const;      // more than heartbeats passes
     Duration session_lasts() const { return std::max<Duration>(std::chrono::seconds(3), 5 * spec().timing.suspect); }  // one that is good for something
@@ -180,6 +181,7 @@ struct Node::Impl {
     std::string kept_offline() const;
     std::string failed_for_good() const;
     bool peer_could_take_over(Now now) const;
+    void step_down_if_unproven(Now now, Effects& out);
     void give_up(Now now, char const* because, Effects& out);
     void give_up_if_nothing_can_be_stored(Now now, Effects& out);
     void give_up_if_unheard(Now now, Effects& out);

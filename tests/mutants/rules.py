@@ -339,6 +339,8 @@ mutant("claims-what-it-cannot-use", "a node that can start nothing wins the quor
        (MEMBERSHIP, "disk_is_a_vote() && «around.can_start» && !around.abstains", "true"))
 mutant("gives-up-but-keeps-its-permit", "a node that can't stop something says so, and keeps its permit",
        (DEPARTURE, "«membership.step_down(now, because, out);»", "static_cast<void>(because);"))
+mutant("stuck-lets-nobody-in", "a node that can start nothing leaves the disk to one that has no vote",
+       (NODE, "(«stored && membership.peer_heard(last)» &&", "false"))
 mutant("stays-though-it-can-store-nothing", "a node that can store nothing keeps a group offline which the other one could run",
        (DEPARTURE, "if («group.empty()») {", "true"))
 mutant("goes-though-all-is-online", "a node that can store nothing gives up its permit though everything runs",
@@ -507,9 +509,9 @@ mutant("unheard-begins-a-move", "where only heartbeats pass, a node stops what s
 mutant("unheard-cuts-a-stop-short", "where only heartbeats pass, a node gives up its permit while a moving group still stops in order",
        (DEPARTURE, "!runs && «!any_is(ResourceState::offline_pending)»;", "true"))
 mutant("unheard-waits-for-a-group", "where only heartbeats pass, a group waits for ever for one on the other node",
-       ("group_order.cpp", "if («rights.peer_unheard > longest_start(first)»)", "false && rights.peer_unheard > longest_start(first)"))
+       ("group_order.cpp", "if («rights.peer_unheard > longest»)", "false"))
 mutant("unheard-starts-out-of-order", "where only heartbeats pass, a group gives one on the other node no time to start",
-       ("group_order.cpp", "rights.peer_unheard > «longest_start(first)»)", "0 * longest_start(first)"))
+       ("group_order.cpp", "longest += «longest_start(*groups_[*i].spec)»;", "Duration{0}"))
 mutant("own-slot-forgotten-at-a-join", "a node that can store nothing stays for a decision that the other one would find on the disk",
        (DEPARTURE, "in_own_slot = «membership.slot_settled()» ?", "false"))
 mutant("gives-way-to-who-wont-claim", "a node gives up its permit for one that doesn't list the quorum disk",

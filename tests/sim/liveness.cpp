@@ -1,6 +1,7 @@
 // What is asked once the faults have stopped: everything wanted comes online in time, and lasts.
 #include "tests/sim/liveness.hpp"
 
+#include "clusterd/core/change.hpp"
 #include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
 #include "clusterd/core/protection.hpp"
@@ -30,6 +31,12 @@ bool needs_no_other(Cluster const& c, NodeIndex n) {
     return store_counts(c, n) && listed(c, at(other(n))) == 0 && listed(c, 2) == 0 && (!stored || (stored->stores[at(other(n))] == 0 && stored->stores[2] == 0));
 }
 
+bool stopped_by_revert(Cluster const& c, Decision const& d, GroupSpec const& g) {
+    if (d.unconfirmed.until_wall_ms == 0) return false;
+    auto const way = compare(d.config->spec, c.memory.by_xml.at(d.unconfirmed.previous_xml)->spec).makes_way();
+    return std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return way.contains(r.name); });
+}
+
 // Why not everything wanted is online; empty = it is.
 std::string missing(Cluster& c, Scenario const& s) {
     DecisionPtr newest;
@@ -39,12 +46,11 @@ std::string missing(Cluster& c, Scenario const& s) {
     bool const mute = s.rest.mute >= 0;  // then the other node has to run what it can
     NodeIndex const well = s.rest.mute == 0 ? NodeIndex::b : NodeIndex::a;
     if (mute && newest->paused[clusterd::at(well)]) return {};
-    if (!newest->making_way.empty()) return "something makes way for a configuration";
     bool const maintained = std::any_of(newest->groups.begin(), newest->groups.end(), [](auto const& g) { return g.second.maintenance_until != 0; });
     bool const lost_may_run = std::any_of(newest->groups.begin(), newest->groups.end(), [&](auto const& decided) {  // and nobody can take it over, so nobody switches that node off
         GroupSpec const* const g = find_group(newest->config->spec, decided.first);
         NodeIndex const owner = decided.second.owner;
-        return g && waits_for_fence(*g) && !c.permitted(owner) && (!possible_now(*g, *newest, other(owner)) || newest->paused[clusterd::at(other(owner))] || !decided.second.wanted_online);
+        return g && waits_for_fence(*g) && stopped_by_revert(c, *newest, *g) && !c.permitted(owner) && (!possible_now(*g, *newest, other(owner)) || newest->paused[clusterd::at(other(owner))] || !decided.second.wanted_online);
     });
     bool const in_its_way = maintained || mute || s.rest.sticks >= 0 || lost_may_run;  // it is not taken back before that has ended
     if (newest->unconfirmed.until_wall_ms != 0 && !in_its_way) return "a configuration waits to be confirmed or taken back";
@@ -54,6 +60,7 @@ std::string missing(Cluster& c, Scenario const& s) {
     };
     for (auto const& g : newest->config->spec.groups)
         if (auto const d = newest->groups.find(g.name); mute && d != newest->groups.end() && !possible_now(g, *newest, well) && runs_on(other(well), g, d->second)) return {};  // it stays for that
+    if (!newest->making_way.empty()) return "something makes way for a configuration";
     for (auto const& g : newest->config->spec.groups) {
         auto const it = newest->groups.find(g.name);
         if (mute && (it == newest->groups.end() || !possible_now(g, *newest, well))) continue;

@@ -28,6 +28,26 @@ void find_out(Bench& bench) {
     bench.rights.may_start = true;
 }
 
+TEST(After, WithoutReportsItWaitsAsLongAsAllBeforeItMayTake) {
+    for (bool const moves : {false, true}) {
+        Spec s = spec_of({group("web", {resource("server")}), group("app", {resource("logic")}), group("db", {resource("engine")})});
+        s.groups[0].after = "app";
+        s.groups[1].after = "db";
+        for (auto& g : s.groups) g.resources[0].online_timeout = std::chrono::seconds(10);
+        Bench bench(s);
+        bench.decision.groups["app"].owner = bench.decision.groups["db"].owner = b;
+        if (moves) bench.decision.groups["app"].draining_to = a;
+        bench.rights.joined = true;
+        find_out(bench);
+        bench.rights.peer_unheard = std::chrono::seconds(19);
+        bench.settle();
+        EXPECT_EQ(bench.state("server"), ResourceState::offline);
+        bench.rights.peer_unheard = std::chrono::seconds(21);
+        bench.settle();
+        EXPECT_EQ(bench.state("server"), ResourceState::online);
+    }
+}
+
 TEST(After, StartsOnceTheOtherGroupIsOnline) {
     Bench bench(two());
     find_out(bench);

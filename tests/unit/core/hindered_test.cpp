@@ -282,6 +282,21 @@ TEST(Hindered, WhoCanStoreNothingSinceItJoinedLetsGo) {
     EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands";
 }
 
+// Trace 30. The disk is of no use to the one, and the other has no vote.
+TEST(Hindered, WhoCanStartNothingStillLetsInOneThatLostItsStore) {
+    Pair p;
+    p.c.power_cut(b);
+    p.c.lose_store(b);
+    p.run(5 * s);
+    p.c.resource_sticks(a, "web-server", never);
+    p.c.kill_worker(a, 2 * s);
+    p.run(20 * s);
+    ASSERT_EQ(p.c.machine(a).resume.role, Role::seeking);
+    p.c.power_on(b);
+    p.run(60 * s);
+    EXPECT_TRUE(p.web_on(b));
+}
+
 // One storage was behind both of them: what still runs is better than nothing. Nor is a paused node one that would go on.
 TEST(Hindered, WhoCanStoreNothingStaysWhereTheOtherOneWouldTakeNothing) {
     for (bool paused : {false, true}) {
