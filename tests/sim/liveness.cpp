@@ -81,6 +81,10 @@ std::string missing(Cluster& c, Scenario const& s) {
             }
             return "group " + g.name + " belongs to " + name_of(d.owner) + ", which has no permit";
         }
+        if (old_copy(g, *newest, d.owner) && (!c.permitted(other(d.owner)) || newest->paused[clusterd::at(other(d.owner))])) {  // a configuration gave it the disk where it was (trace 32)
+            c.probe("a group stays offline, because what is left of its data is old");
+            continue;
+        }
         if (d.draining_to && !c.permitted(*d.draining_to) && waits_for_fence(g) && newest->paused[clusterd::at(d.owner)]) continue;  // nor does it switch off who may have begun (trace 29)
         if (s.resource_trouble) continue;  // what failed too often stays failed
         bool const sticks = s.rest.sticks == static_cast<int>(clusterd::at(d.owner));
