@@ -197,12 +197,15 @@ def reserved_disk_taken_by_hand(run):
             return "reserved by somebody else (key 0x0000000000001234)" in messages and group(run, run.alpha)["state"] != "online"
         wait_for("the cluster to say whose the disk is", told, limit=60)
         run.numbers["noticed_ms"] = round(boot_ms() - when)
-        wait_for("nothing to use the disk any more", lambda: not any("/run/data" in node.mounts() for node in (run.alpha, run.beta)), limit=60)
+        # A filesystem leaves the mount table before its last writes, which would land if the stranger let go at that moment.
+        wait_for("the filesystem to be stopped", lambda: any((each["name"], each["state"]) == ("data-fs", "offline") for each in group(run, run.alpha)["resources"]), limit=60)
+        run.expect(not any("/run/data" in node.mounts() for node in (run.alpha, run.beta)), "it is still mounted")
         request(200, "QQII", 0x1234, 0, 0, 0)
     finally:
         os.close(device)
     run.alpha.ctl("reset", "data", timeout=60)
     wait_for("data to be online again", lambda: group(run, run.alpha)["state"] == "online", limit=60)
+    run.alpha.ctl("move", "data", "--to", "alpha", check=True, timeout=60)  # it may have failed over meanwhile; the lab's audit counts each node's files as at the start
     audit_data(run)
 
 
