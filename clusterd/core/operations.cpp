@@ -57,6 +57,8 @@ struct Looked {
     ResourceSpec const* resource = nullptr;
     GroupDecision const* decision = nullptr;
     Report const* report = nullptr;  // the owner's
+    bool could_move = false;         // the other node is there, and could have it
+    std::string held_back{};         // why its owner starts nothing of it, and it stays there; empty: no reason
 };
 
 Looked look(Operations::View const& v, Found const& f) {
@@ -66,6 +68,11 @@ Looked look(Operations::View const& v, Found const& f) {
     if (it == v.acting->groups.end()) return l;
     l.decision = &it->second;
     l.report = v.reports[at(it->second.owner)];
+    NodeIndex const elsewhere = other(it->second.owner);
+    Report const* const there = v.reports[at(elsewhere)];
+    l.could_move = there && !there->giving_up && !there->leaving && !v.acting->paused[at(elsewhere)] && possible_now(*f.group, *v.acting, elsewhere);
+    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move)
+        l.held_back = "group " + f.group->name + ": the copy of " + *mirror + " on " + name_of(v.spec, it->second.owner) + " is old, and " + name_of(v.spec, elsewhere) + " can't take it now; see 'clusterctl status'";
     return l;
 }
 
@@ -90,6 +97,7 @@ bool group_online(Looked const& l, std::string* stuck) {
         all = all && e && e->state == ResourceState::online;
         if (stuck && e && e->state == ResourceState::failed && e->retry_wall_ms != 0) *stuck = r.name + ": " + e->message;
     }
+    if (stuck && !all && !l.held_back.empty()) *stuck = l.held_back;
     return all;
 }
 
@@ -104,7 +112,7 @@ bool Operations::owner_is_away(View const& view, Report const* owners, Open& o) 
 Operations::Verdict Operations::judge_online(View const& view, Open& o) const {
     Looked const l = look(view, o.command.target);
     if (!l.decision) return {Outcome::failed, "it is gone from the configuration"};
-    std::string stuck;
+    std::string stuck = l.held_back;
     bool done = false;
     if (l.resource) {
         auto const* e = report_of(l, l.resource->name);
@@ -119,9 +127,7 @@ Operations::Verdict Operations::judge_online(View const& view, Open& o) const {
     if (done) return {Outcome::done, o.command.target + " is online on " + name_of(view.spec, l.decision->owner)};
     if (l.decision->maintenance_until != 0) return {Outcome::failed, in_maintenance_now};
     bool const current = l.report && l.report->under >= o.under;
-    NodeIndex const elsewhere = other(l.decision->owner);
-    bool const moves_yet = l.report && l.report->failed_groups.contains(l.group->name) && view.reports[at(elsewhere)] && possible_now(*l.group, *view.acting, elsewhere) && !view.acting->paused[at(elsewhere)] && !view.reports[at(elsewhere)]->giving_up && !view.reports[at(elsewhere)]->leaving &&
-                           static_cast<int>(l.decision->failovers.size()) < l.group->failover_limit;
+    bool const moves_yet = l.report && l.report->failed_groups.contains(l.group->name) && l.could_move && static_cast<int>(l.decision->failovers.size()) < l.group->failover_limit;
     if (current && !stuck.empty() && !l.decision->draining_to && !moves_yet) return {Outcome::failed, stuck};
     if (current && !l.decision->wanted_online) return {Outcome::failed, "it was ordered offline meanwhile"};
     if (owner_is_away(view, l.report, o)) return {Outcome::failed, "it belongs to " + name_of(view.spec, l.decision->owner) + ", which isn't there; it comes online once that is back, or the other node can take it"};

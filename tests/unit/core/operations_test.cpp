@@ -18,9 +18,9 @@ using ::testing::IsEmpty;
 
 struct Waiting : Office {
     // The command was decided: `decision` holds it.
-    void accepted(Command c) {
+    void accepted(Command c, std::set<std::string> changed = {}) {
         c.id = "1";
-        operations.given(c);
+        operations.given(c, std::move(changed));
         operations.sent("1");
         Effects out;
         operations.answered({"1", true, decision.id, {}}, out);
@@ -464,6 +464,27 @@ TEST(Operations, WithoutQuorumNobodyKnowsWhatTheOwnerDoes) {
     effect::CommandUpdate const last = w.look();
     EXPECT_EQ(last.outcome, Outcome::failed);
     EXPECT_THAT(last.message, HasSubstr("no quorum"));
+}
+
+// Trace 32. Nothing starts there, and nothing fails: no report would ever end the wait.
+TEST(Operations, NobodyWaitsForAGroupWhoseOwnerHasAnOldCopy) {
+    for (auto [verb, target] : {std::pair{Verb::online, "web"}, {Verb::online, "disk"}, {Verb::apply, ""}}) {
+        Waiting w;
+        ResourceSpec& disk = spec_of(w.spec, "disk");
+        disk.type = "mirror";
+        disk.attributes = {{"drbd", "r0"}};
+        w.decision.old_copies["r0"] = {a, 0, "m1"};
+        w.decision.config = w.config;
+        w.say(a, ResourceState::offline);
+        Command c{"", verb, target};
+        c.config = w.config;
+        w.accepted(c, {"web"});
+        EXPECT_EQ(w.outcome(), Outcome::running) << "it is about to move to the newer copy";
+        w.heard[1] = false;
+        effect::CommandUpdate const last = w.look();
+        EXPECT_EQ(last.outcome, Outcome::failed);
+        EXPECT_THAT(last.message, HasSubstr("the copy of r0 on alpha is old"));
+    }
 }
 
 }  // namespace
