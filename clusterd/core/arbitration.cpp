@@ -41,7 +41,7 @@ void Membership::choose_claim() {
 void Membership::start_cycle_if_due(Now now, Effects& out) {
     if (!self_.has_disk || disk_busy()) return;
     bool const decision_waits = role_ == Role::alone && around.disk_newest > own_slot_.newest;
-    if (role_ == Role::joined && !seed_due()) return;
+    if (role_ == Role::joined && !seed_due() && !handing_down_due()) return;
     if (now.mono < next_cycle_ && !decision_waits) return;
     if (!own_slot_read_ || reread_) return;  // a new incarnation reads its own slot first: start_read_if_due
     Flight f;

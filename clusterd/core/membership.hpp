@@ -43,6 +43,7 @@ public:
         bool anything_online = false;
         bool owns_groups = false;        // by the newest decision; kept until the peer is heard
         bool seed_disk = false;          // a joined leader of a newly made cluster puts its first decision on the disk
+        bool hands_down = false;         // it is about to give up, and puts on the disk what only its own store holds
         bool can_talk = true;            // the sync channel stands, or hasn't been gone for talk_patience: without it a joined pair decides nothing
         bool can_start = true;           // the guard would let it: else its claim would only keep the other one from serving
         bool abstains = false;           // leaves, or gave up its permit: makes no offers, takes none, claims nothing
@@ -157,6 +158,7 @@ private:
     bool no_cluster_yet() const { return !around.newest.exists(); }
     bool disk_is_a_vote() const;
     bool seed_due() const { return role_ == Role::joined && around.seed_disk && !seeded_ && around.disk_newest.exists(); }
+    bool handing_down_due() const { return around.hands_down && (around.disk_newest > own_slot_.newest || !slot_settled()); }
     bool retired(Term alone_term) const { return alone_term < granted_term_; }
     bool quiet(Instant read_started) const;
     bool echo_fresh(Now now) const;

@@ -267,8 +267,8 @@ void Node::Impl::on(Now now, event::SyncDown const&, Effects& out) {
 void Node::Impl::on(Now, event::PeerLetsGo const&, Effects&) { peer_lets_go = peer_said.all = true; }
 
 void Node::Impl::on(Now now, event::PeerSays const& e, Effects&) {
-    if (e.word == Word::do_you_store) replication.prove();
-    else peer_stored = now.mono;
+    if (e.word == Word::this_is_stored) peer_stored = now.mono;
+    else if (membership.disk_votes()) replication.prove();  // who asks would go: not for a node that wouldn't claim this disk
 }
 
 void Node::Impl::on(Now now, event::SyncReceived const& e, Effects& out) {

@@ -44,6 +44,7 @@ bool Node::Impl::others_moved_away() const {
 // peer then goes to the quorum disk and takes over once this permit is over; what was killed runs no code of its own any more, and
 // the gate is closed. This node takes part again once nothing is left.
 void Node::Impl::give_up_if_stuck(Now now, Effects& out) {
+    membership.around.hands_down = false;
     if (gave_up) {
         bool const serves = membership.peer().role == Role::alone, may_yet = now.mono < back_at - store_pause + spec().timing.permit;
         bool const waits = now.mono < back_at && membership.peer_heard(now) && (serves || may_yet) && !(unheard && talks());
@@ -109,16 +110,23 @@ std::string Node::Impl::kept_offline() const {
     return kept;
 }
 
-// The other node could go on from all that was decided, and would take what it finds.
+// The other node could go on, and would take what it finds.
 bool Node::Impl::peer_could_take_over(Now now) const {
     DecisionPtr const& acting = replication.acting();
     if (!acting || acting->paused[at(peer())] || !disk_could_decide(now) || membership.peer().abstains || !membership.peer().store_listed) return false;
     DecisionPtr const& theirs = replication.follower_brought();
     if (theirs && theirs->id == membership.peer().newest && theirs->stores[2] != membership.disk_id()) return false;  // it was away when this disk got its vote, and won't claim it
+    auto const& r = reports[at(peer())];
+    return joined() ? (r ? !r->leaving && !r->giving_up : !talks()) : membership.role() == Role::alone;
+}
+
+// The last thing before this node goes: the other one will find all that was decided. A decision that only this node's store holds may have been forced, and
+// mustn't be lost: it is put on the quorum disk first (tests/traces/seeds/33).
+bool Node::Impl::hand_down() {
     DecisionId const in_own_slot = membership.slot_settled() ? membership.own_slot().newest : membership.confirmed_on_disk();  // also from before a join (tests/traces/seeds/23)
     DecisionId const known = std::max({membership.peer().newest, membership.peer_slot().newest, in_own_slot});
-    auto const& r = reports[at(peer())];
-    return known >= acting->id && (joined() ? (r ? !r->leaving && !r->giving_up : !talks()) : membership.role() == Role::alone);
+    membership.around.hands_down = known < replication.acting()->id;
+    return !membership.around.hands_down;
 }
 
 // A node that has quorum and can't store what is decided keeps both from deciding anything. Where that leaves a group offline, it goes: the other one decides with the
@@ -135,13 +143,15 @@ void Node::Impl::give_up_if_nothing_can_be_stored(Now now, Effects& out) {
     }
     kept_since = std::min(kept_since, now.mono);
     if (now.mono - kept_since < patience) return;  // a restart may be under way
-    if (asked_to_store == long_ago || peer_stored < asked_to_store) {  // both may have lost the same storage: then what runs here had better go on
+    bool const answered = asked_to_store != long_ago && peer_stored >= asked_to_store && now.mono - peer_stored < patience;  // handing down may have taken long
+    if (!answered) {  // both may have lost the same storage: then what runs here had better go on
         if (now.mono - asked_to_store < ask_pace) return;
         asked_to_store = now.mono;
         out.push_back(effect::Say{Word::do_you_store});
         return;
     }
     if (now.mono - peer_stored < ask_pace) return;  // if it was one storage, and that is back, this node finds out by then
+    if (!hand_down()) return;
     unstoppable.clear();
     back_at = now.mono + store_pause;
     give_up(now, "it gave up its permit: its state directory can't be written", out);
@@ -178,7 +188,7 @@ void Node::Impl::give_up_if_unheard(Now now, Effects& out) {
     Duration const patience = std::max(store_patience, spec().timing.permit) + (self() == NodeIndex::a ? Duration{0} : ask_pace);
     bool const mute = !leaving && joined() && !talks() && now.mono - mute_since() >= patience && peer_could_take_over(now);
     std::string const group = mute ? failed_for_good() : std::string();
-    if (group.empty()) return;
+    if (group.empty() || !hand_down()) return;
     unstoppable.clear();
     back_at = now.mono + store_pause;
     give_up(now, "it gave up its permit: only heartbeats pass between the nodes", out);

@@ -181,6 +181,7 @@ struct Node::Impl {
     std::string kept_offline() const;
     std::string failed_for_good() const;
     bool peer_could_take_over(Now now) const;
+    bool hand_down();
     void step_down_if_unproven(Now now, Effects& out);
     void give_up(Now now, char const* because, Effects& out);
     void give_up_if_nothing_can_be_stored(Now now, Effects& out);

@@ -81,6 +81,7 @@ void Replication::follow_membership(Membership& membership) {
     sent_ = {};
     blocked_.clear();
     membership.around.disk_newest = {};  // what lies in an area but wasn't named in time: the area is free again
+    on_disk_ = {};
     // What was to be stored but isn't yet belongs to a term that is over.
     to_store_ = tickets_.empty() ? stored_ : tickets_.back().decision;
 }
@@ -125,7 +126,9 @@ void Replication::propose(DecisionPtr decision) {
 
 // Alone: the disk is the second store. What an operator's force committed without it follows once it is back: else it is lost with this node, and the peer and the disk go
 // on from what was before. Joined, in a cluster's first decision: the disk has to know that there is one.
+// What is handed down may be of an earlier term. It isn't committed by that: it is only where the next leader looks.
 DecisionPtr Replication::owed_to_disk(Membership const& membership) const {
+    if (membership.around.hands_down && membership.disk_votes()) return acting_;
     if (proposed_) return alone_ || membership.around.seed_disk ? proposed_ : nullptr;
     bool const lacks_it = alone_ && base_committed_ && membership.disk_votes() && membership.confirmed_on_disk() < base_->id;
     return lacks_it ? base_ : nullptr;
@@ -146,13 +149,13 @@ void Replication::on_disk_stored(Now now, event::DiskDecisionStored const& e, Me
     disk_store_id_ = 0;
     if (!e.ok) {
         disk_store_after_ = now.mono + disk_retry;
-        blocked_ = "the decision can't be written to the quorum disk: " + e.error;
+        if (leading_ != 0 && !membership.around.hands_down) blocked_ = "the decision can't be written to the quorum disk: " + e.error;
         return;
     }
     blocked_.clear();
-    on_disk_ = disk_storing_;
-    if (id_of(proposed_ ? proposed_ : base_) != disk_storing_) return;  // of a term or a proposal that is over: it is named by no slot
-    membership.around.disk_newest = disk_storing_;
+    bool const handed_down = membership.around.hands_down && id_of(acting_) == disk_storing_;
+    if (!handed_down && id_of(proposed_ ? proposed_ : base_) != disk_storing_) return;  // of a term or a proposal that is over: it is named by no slot
+    membership.around.disk_newest = on_disk_ = disk_storing_;
     membership.around.disk_area = e.area;
 }
 

@@ -105,7 +105,7 @@ private:
     Instant unanswered_since_ = forever;
     std::uint64_t load_id_ = 0, disk_store_id_ = 0, next_disk_id_ = 1;
     std::uint64_t disks_seen_ = 0;
-    DecisionId on_disk_;     // newest put into my area there
+    DecisionId on_disk_;     // newest put into my area there, for my slot to name
     DecisionId disk_storing_;  // being put there, whatever is proposed by now
     Instant load_after_ = long_ago, disk_store_after_ = long_ago;
     DecisionId committed_now_;

@@ -516,3 +516,11 @@ mutant("own-slot-forgotten-at-a-join", "a node that can store nothing stays for 
        (DEPARTURE, "in_own_slot = «membership.slot_settled()» ?", "false"))
 mutant("gives-way-to-who-wont-claim", "a node gives up its permit for one that doesn't list the quorum disk",
        (DEPARTURE, "&& «theirs->stores[2] != membership.disk_id()»)", "false"))
+mutant("goes-with-what-only-it-knows", "a node gives up its permit though only its own store holds a forced decision",
+       (DEPARTURE, "return «!membership.around.hands_down»;", "true"))
+mutant("hands-nothing-down", "a node that can store nothing stays for ever for a decision that it found in its store",
+       (REPLICATION, "if («membership.around.hands_down» && membership.disk_votes()) return acting_;", "false"))
+mutant("joined-hands-nothing-down", "a joined node's slot never names what it hands down",
+       (ARBITRATION, "&& !«handing_down_due()»)", "false"))
+mutant("says-it-stores-without-a-vote", "a node that doesn't list the quorum disk lets the other one go for it",
+       (NODE, "else if («membership.disk_votes()») replication.prove();", "true"))

@@ -86,6 +86,50 @@ TEST(AnotherDisk, ThatThePeerDoesNotListIsNoReasonToGiveWay) {
     EXPECT_TRUE(p.on(a, "mail-ip"));
 }
 
+// Nobody can be asked then: what the other node brought to the join has to tell.
+TEST(AnotherDisk, ThatThePeerDoesNotListIsNoReasonToGiveWayWhereOnlyHeartbeatsPass) {
+    Exchange p;
+    p.c.conditions.fsync = {20 * ms, 20 * ms};
+    p.c.conditions.break_after = {ms, ms};
+    p.c.new_disk();
+    for (auto n : {a, b}) p.c.go_to_new_disk(n);
+    for (int i = 0; i < 50'000 && p.c.machine(a).stored->stores[2] != p.c.disk.id; ++i) p.run(ms / 10);
+    p.c.power_cut(b);
+    p.c.resource_breaks(a, "web-server");
+    p.run(15 * s);
+    p.c.conditions.fsync = {100 * ms, 100 * ms};
+    p.c.power_on(b);
+    for (int i = 0; i < 50'000 && p.c.machine(a).resume.role != Role::joined; ++i) p.run(ms / 10);
+    ASSERT_EQ(p.leader(), a);
+    p.run(50 * ms);  // it has heard what the other one brings, and still stores its own first decision
+    p.c.conditions.only_heartbeats = true;
+    p.run(30 * s);
+    ASSERT_EQ(p.c.machine(b).stored->stores[2], 0u);
+    ASSERT_FALSE(p.web_on(a));
+    EXPECT_EQ(p.c.machine(a).resume.role, Role::joined);
+    EXPECT_TRUE(p.on(a, "mail-ip"));
+}
+
+// A new worker hasn't seen what the other node has stored: that one doesn't encourage it.
+TEST(AnotherDisk, ThatThePeerDoesNotListIsNoReasonForANewWorkerToGiveWay) {
+    Exchange p;
+    p.c.conditions.fsync = {20 * ms, 20 * ms};
+    p.c.new_disk();
+    for (auto n : {a, b}) p.c.go_to_new_disk(n);
+    for (int i = 0; i < 50'000 && p.c.machine(a).stored->stores[2] != p.c.disk.id; ++i) p.run(ms / 10);
+    p.c.power_cut(b);
+    p.run(5 * s);
+    p.c.kill_worker(a, 20 * ms);
+    p.run(5 * s);
+    p.c.conditions.store[at(a)].failing = true;
+    p.c.power_on(b);
+    p.c.resource_breaks(a, "web-server");
+    p.run(30 * s);
+    ASSERT_EQ(p.c.machine(b).stored->stores[2], 0u);
+    ASSERT_FALSE(p.web_on(a));
+    EXPECT_TRUE(p.on(a, "mail-ip"));
+}
+
 TEST(AnotherDisk, OfANodeThatIsAloneIsNoVote) {
     Exchange p;
     p.c.power_cut(b);

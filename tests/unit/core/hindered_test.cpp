@@ -282,6 +282,35 @@ TEST(Hindered, WhoCanStoreNothingSinceItJoinedLetsGo) {
     EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands";
 }
 
+// Trace 33, with a decision that counts: it was forced, and after a restart only this node's store holds it.
+TEST(Hindered, WhoCanStoreNothingHandsDownWhatOnlyItKnows) {
+    for (Role const role : {Role::alone, Role::joined}) {
+        Pair p;
+        p.c.power_cut(b);
+        p.c.disk_fails(a, true);
+        p.run(5 * s);
+        p.c.force(a);
+        p.run(3 * s);
+        ASSERT_EQ(p.order(a, Verb::offline, "mail"), Outcome::done);
+        DecisionId const forced = p.c.machine(a).stored->id;
+        p.c.power_cut(a);
+        p.c.disk_fails(a, false);
+        p.c.conditions.fsync = {20 * ms, 20 * ms};
+        p.c.power_on(a);
+        if (role == Role::joined) p.c.power_on(b);
+        for (int i = 0; i < 100'000 && p.c.machine(a).resume.role != role; ++i) p.run(ms / 10);
+        p.c.conditions.store[at(a)].failing = true;
+        if (role == Role::alone) p.c.power_on(b);
+        p.run(5 * s);
+        ASSERT_EQ(p.c.machine(a).resume.role, role);
+        ASSERT_EQ(p.c.machine(a).stored->id, forced);
+        ASSERT_LT(std::max({p.c.machine(b).stored->id, p.c.disk.slot[0].newest, p.c.disk.slot[1].newest}), forced);
+        p.run(20 * s);
+        EXPECT_TRUE(p.web_on(b));
+        EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands";
+    }
+}
+
 // Trace 30. The disk is of no use to the one, and the other has no vote.
 TEST(Hindered, WhoCanStartNothingStillLetsInOneThatLostItsStore) {
     Pair p;
