@@ -142,9 +142,7 @@ TEST_P(NetworksOnCables, AnInterfaceThatWasMadeAnewIsPingedAgain) {
     ASSERT_TRUE(cables.run("ip link del v0"));
     ASSERT_TRUE(is(0, false));
     ASSERT_TRUE(cables.plug("v0", 7));
-    ASSERT_TRUE(is(0, true));
-    loop.run_for(500ms);  // longer than three pings: they are answered
-    EXPECT_EQ(watched->well[0], 1);
+    EXPECT_TRUE(settled({1}));  // for longer than three pings: they are answered, if only once the neighbour is found
 }
 
 TEST_P(NetworksOnCables, ATargetMustAnswerOverThatVeryInterface) {
