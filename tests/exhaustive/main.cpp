@@ -46,6 +46,7 @@ void note(World const& w, Choice last) {
     if (w.role(0) == Role::alone || w.role(1) == Role::alone) ++reached["one alone"];
     if (w.disk[0].state == Role::alone && w.disk[1].state == Role::alone) ++reached["both slots say alone"];
     if (last.move == Move::decide && w.role(last.node) == Role::joined) ++reached["a cycle ends after joining"];
+    if (last.move == Move::decide && w.role(last.node) == Role::joined && w.disk[static_cast<std::size_t>(last.node)].newest.index > 1) ++reached["a joined node hands down"];
 }
 
 // The first violation along `path`; steps that have become impossible are left out.
@@ -257,6 +258,8 @@ public:
                                 if (suspect >= permit || (drift == 1 && 1000 % permit != 0)) continue;
                                 Bounds const b{permit, suspect, drift == 1, restarts, memory, permit == 2, s == World::Start::b_off};
                                 from_.push_back(World::started(b, s));
+                                handing_down_.push_back(from_.back());
+                                handing_down_.back().bounds.hands_down = true;
                                 if (s == World::Start::cold || s == World::Start::joined) {
                                     Bounds one = b;
                                     one.one_vote = true;
@@ -270,7 +273,7 @@ public:
     bool take(std::uint64_t number, std::vector<Found>& found) {
         ++walks;
         sim::Random random(number);
-        auto const& from = number % 32 == 3 ? one_vote_ : number % 8 == 7 ? fencing_ : from_;
+        auto const& from = number % 32 == 3 ? one_vote_ : number % 8 == 7 ? fencing_ : number % 8 == 5 ? handing_down_ : from_;
         if (!walk(from[random.below(from.size())], random, 100, found, steps)) return false;
         std::printf("walk %llu finds it; again: exhaustive --walk %llu\n", static_cast<unsigned long long>(number), static_cast<unsigned long long>(number));
         return true;
@@ -278,7 +281,7 @@ public:
     std::uint64_t walks = 0, steps = 0;
 
 private:
-    std::vector<World> from_, fencing_, one_vote_;
+    std::vector<World> from_, fencing_, one_vote_, handing_down_;
 };
 
 bool walk_all(double seconds, Options const& o, Sum& sum, std::vector<Found>& found) {
@@ -318,7 +321,7 @@ Options parse(int count, char** words) {
 // Where all was looked at that must be.
 bool reached_all(Options const& o) {
     bool all = true;
-    for (char const* name : {"both joined", "one alone", "both slots say alone", "takeover by time", "takeover by stop mark", "a cycle ends after joining", "forced, and the peer comes back", "the other was switched off"}) {
+    for (char const* name : {"both joined", "one alone", "both slots say alone", "takeover by time", "takeover by stop mark", "a cycle ends after joining", "a joined node hands down", "forced, and the peer comes back", "the other was switched off"}) {
         if (o.only == "search" || o.one || reached.contains(name)) continue;
         std::printf("never reached: %s\n", name);
         all = false;

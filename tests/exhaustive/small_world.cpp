@@ -101,6 +101,8 @@ void World::after(int i, Effects& out) {
     perform(i, out);
     Member& n = at_(i);
     if (n.m.role() != Role::alone) n.took = false;
+    n.m.around.hands_down = bounds.hands_down && n.m.role() == Role::joined;
+    if (n.m.around.hands_down) n.m.around.disk_newest = {1, n.m.own_slot().newest.index + 1};
     if (n.m.role() != Role::seeking && n.m.permitted(at_time(n.clock))) n.m.around.anything_running = true;
     if (!n.stores && n.m.wanted_terms() != n.durable) {
         n.stores = true;

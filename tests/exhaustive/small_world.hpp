@@ -23,6 +23,7 @@ struct Bounds {
     bool force = false;           // an operator may force a node that seeks while the other is off, and switch that on at any time
     bool fence = false;           // a node that is alone may have the other switched off, and hear of it late
     bool one_vote = false;        // B has left and given its vote back, and is started again: A needs nobody, and no disk
+    bool hands_down = false;      // a joined node has another decision for its slot at every moment
 };
 
 enum class Move : std::uint8_t {
