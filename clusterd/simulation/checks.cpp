@@ -88,6 +88,10 @@ void Cluster::role_changed(Machine& m, Role from, Role to) {
         kept.clear();
         for (auto const& [name, r] : m.running)
             if (r.truth == Truth::on) kept.insert(name);
+        if (DecisionPtr const d = m.node->decision())  // what a move stops isn't lost by the link (tests/traces/seeds/35)
+            for (auto const& g : d->config->spec.groups)
+                if (auto const it = d->groups.find(g.name); it != d->groups.end() && it->second.draining_to)
+                    for (auto const& r : g.resources) kept.erase(r.name);
     }
     if (to == Role::joined) {
         probe("joined");
