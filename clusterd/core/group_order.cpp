@@ -1,7 +1,7 @@
 // Which groups wait with their start for others: `after` and `priority` of <group>. A part of the reconciler.
 //
 // Both order starts and nothing else. A group that has begun goes on, whatever happens to the other; and nothing is waited for that won't
-// come: a group ordered offline, failed, or on a node from which it can't be taken.
+// come: a group ordered offline, failed, with something that can't be killed, or on a node from which it can't be taken.
 #include "clusterd/core/reconciler.hpp"
 
 #include "clusterd/core/mirrors.hpp"
@@ -21,6 +21,19 @@ Duration longest_start(GroupSpec const& g) {
     Duration sum{0};
     for (auto const& r : g.resources) sum += r.online_timeout;
     return sum;
+}
+
+// What has failed is cleaned up as soon as all above it is. So one that is left as it is has outlived a kill, and waits for the next (tests/traces/seeds/34).
+bool outlives_kills(GroupSpec const& g, Report const& report) {
+    auto const told = [&](std::string const& name) {
+        auto const it = report.resources.find(name);
+        return it == report.resources.end() ? nullptr : &it->second;
+    };
+    auto const being_stopped = [&](std::string const& name) { return told(name) && told(name)->state == ResourceState::offline_pending; };
+    return std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
+        ResourceReport const* const e = told(r.name);
+        return e && e->state == ResourceState::failed && !e->stopped && std::ranges::none_of(with_dependents(g, r.name), being_stopped);
+    });
 }
 }  // namespace
 
@@ -79,12 +92,14 @@ bool Reconciler::comes_online(std::size_t place, Rights const& rights, Decision 
     if (found == decision.groups.end()) return true;  // it is about to be placed
     GroupDecision const& d = found->second;
     if (!d.wanted_online || d.maintenance_until != 0) return false;
+    if (d.owner == self_ && glances_[place].sum.unstoppable != 0) return false;
     if (d.owner == self_ && !d.draining_to) return glances_[place].goes;
     if (d.owner == self_ && !rights.joined) return !waits_for_fence(first) || !(decision.paused[at(self_)] || rights.fenced_in_vain);  // until the move is called off
     if (!rights.joined) return possible_now(first, decision, self_) && !decision.paused[at(self_)] && !(rights.fenced_in_vain && waits_for_fence(first));  // until this node takes it over
     Duration longest{0};  // with those that it waits for in turn
     for (std::optional<std::size_t> i = place; i && rights.peer_unheard > longest; i = groups_[*i].after) longest += longest_start(*groups_[*i].spec);
     if (rights.peer_unheard > longest) return false;  // nobody will say which (tests/traces/seeds/25)
+    if (rights.peer && !rights.peer->giving_up && outlives_kills(first, *rights.peer)) return false;  // giving up, it lets this node start it
     if (d.draining_to || !rights.peer) return true;
     if (rights.peer->failed_groups.contains(first.name)) return false;
     std::map<std::string, ResourceState> there;  // what is to come online on the peer; what failed or is held isn't, nor what needs it

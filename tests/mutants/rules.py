@@ -524,3 +524,7 @@ mutant("joined-hands-nothing-down", "a joined node's slot never names what it ha
        (ARBITRATION, "&& !«handing_down_due()»)", "false"))
 mutant("says-it-stores-without-a-vote", "a node that doesn't list the quorum disk lets the other one go for it",
        (NODE, "else if («membership.disk_votes()») replication.prove();", "true"))
+mutant("waits-for-what-the-peer-cant-kill", "a group waits for ever for one of which the other node can't kill something",
+       ("group_order.cpp", "&& «outlives_kills(first, *rights.peer)»)", "false"))
+mutant("waits-for-what-cant-be-killed", "a group waits for ever for one of which its own node can't kill something",
+       ("group_order.cpp", "&& «glances_[place].sum.unstoppable != 0»)", "false"))

@@ -148,6 +148,42 @@ TEST(After, DoesNotWaitForWhatFailedOnThePeerNorForWhatNeedsIt) {
     }
 }
 
+// Trace 34. It has restarts left, and is never restarted.
+TEST(After, DoesNotWaitForWhatCantBeKilledOnThePeer) {
+    Bench bench(two());
+    find_out(bench);
+    bench.decision.groups["db"].owner = b;
+    bench.rights.joined = true;
+    Report peer;
+    bench.rights.peer = &peer;
+    peer.resources["data"].state = ResourceState::failed;
+    peer.resources["engine"].state = ResourceState::offline_pending;
+    bench.settle();
+    EXPECT_THAT(bench.done(), IsEmpty()) << "an ordinary restart";
+    peer.resources["engine"].state = ResourceState::failed;
+    peer.giving_up = true;
+    bench.settle();
+    EXPECT_THAT(bench.done(), IsEmpty()) << "it is about to be taken over";
+    peer.giving_up = false;
+    bench.settle();
+    EXPECT_THAT(bench.done(), ElementsAre("start server"));
+}
+
+TEST(After, DoesNotWaitForWhatCantBeKilledHere) {
+    Bench bench(two());
+    bench.web().wanted_online = false;
+    bench.settle();
+    bench.clings = bench.immortal = {"engine"};
+    bench.slow = {"engine"};
+    bench.breaks("engine");
+    bench.web().wanted_online = true;
+    bench.decide();
+    EXPECT_EQ(bench.state("server"), ResourceState::offline) << "an ordinary restart, so far";
+    bench.slow.clear();
+    bench.pass(1s);
+    EXPECT_EQ(bench.state("server"), ResourceState::online);
+}
+
 TEST(After, WithoutThePeerItWaitsForTheTakeoverOnlyWhereThereWillBeOne) {
     Bench bench(two());
     find_out(bench);
