@@ -163,6 +163,17 @@ Ns waited_blindly(Cluster const& c) {
     return sum;
 }
 
+// How many starts may have to follow one another: three in a group; where groups wait for each other, all there are (trace 36).
+Ns starts_in_a_row(Spec const& spec) {
+    bool ordered = false;
+    Ns all = 0;
+    for (auto const& g : spec.groups) {
+        ordered = ordered || !g.after.empty() || g.priority != spec.groups.front().priority;
+        all += static_cast<Ns>(g.resources.size());
+    }
+    return ordered ? std::max<Ns>(all, 3) : 3;
+}
+
 }  // namespace
 
 void check_liveness(Cluster& c, Scenario const& s) {
@@ -176,7 +187,7 @@ void check_liveness(Cluster& c, Scenario const& s) {
     // A device that failed is asked again 10 s later; what it switched off comes back, and may take its groups home.
     Ns const fenced = c.spec().fences.empty() ? 0 : 30'000 * ms;
     Ns const hindered = s.rest.mute >= 0 ? 5000 * ms + 3 * std::max<Ns>(5000 * ms, t.permit.count()) : s.rest.only_heartbeats ? 12'000 * ms + waited_blindly(c) : 0;  // store_patience twice; talk_patience, and some short sessions
-    Ns const starts = 3 * (c.conditions.start.high + c.conditions.stop.high);
+    Ns const starts = starts_in_a_row(c.spec()) * c.conditions.start.high + 3 * c.conditions.stop.high;
     Ns const bound = t.permit_with_drift().count() * 101 / 100 + 2 * t.suspect.count() + 4 * cycle + 6 * fsync + starts + 4 * t.heartbeat.count() + 400 * ms + hung + fenced + hindered + trial_lasts(c);
     Ns from = c.now;
     std::string why = "not looked at";
