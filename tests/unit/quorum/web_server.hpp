@@ -196,7 +196,7 @@ private:
                     ++held;
                 }
                 if (keeps || now == Does::hang || now == Does::say) {
-                    ::recv(client, first, sizeof first, 0);
+                    ::recv(client, first, said.size(), 0);  // no more than was looked at: a body may have come since
                     if (keeps) kept += said;
                     if (keeps && n <= 0) std::this_thread::sleep_for(std::chrono::milliseconds(5));  // its sender is gone
                     if (now != Does::say || keeps) continue;
