@@ -1,4 +1,4 @@
-# Mutants: one copy of the core with every mutant of rules.py in it, and the worlds that must notice them linked against it.
+# Mutants: one copy of the core with every mutant of rules/ in it, and the worlds that must notice them linked against it.
 set(planted ${CMAKE_CURRENT_BINARY_DIR}/planted)
 set(mutated membership rejoin fencing arbitration replication node node_leading node_adoption node_change node_departure node_moves planner reconciler reconciler_events reconciler_report mirrors warm reconciler_warm commands report group_order)
 list(TRANSFORM mutated PREPEND ${planted}/clusterd/core/ OUTPUT_VARIABLE sources)
@@ -7,12 +7,13 @@ set(headers spec ids membership peer_clock)
 list(TRANSFORM headers PREPEND ${planted}/clusterd/core/)
 list(TRANSFORM headers APPEND .hpp)
 file(GLOB core_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/core/*)
+file(GLOB rule_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rules/*.py)
 add_custom_command(
   OUTPUT ${planted}/done
   BYPRODUCTS ${sources} ${headers}   # written only where they change: a changed list of names compiles nothing
   COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/plant.py ${PROJECT_SOURCE_DIR} ${planted}
   COMMAND ${CMAKE_COMMAND} -E touch ${planted}/done
-  DEPENDS plant.py rules.py ${core_files}
+  DEPENDS plant.py ${rule_files} ${core_files}
   COMMENT "Planting mutants in a copy of the core")
 
 # First on each link line: what they define is taken, and the rest from the core as it is.

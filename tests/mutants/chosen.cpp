@@ -1,4 +1,4 @@
-// Which mutant this program runs: CLUSTERD_MUTANT=NUMBER, a place in rules.py's list. 0 or nothing: none, the core as it is.
+// Which mutant this program runs: CLUSTERD_MUTANT=NUMBER, a place in the list of rules/. 0 or nothing: none, the core as it is.
 #include <cstdlib>
 
 namespace clusterd {

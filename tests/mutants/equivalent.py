@@ -1,4 +1,4 @@
-"""Mutants of rules.py that nothing notices because they break nothing, each with why. mutants.py --all tries them, too, and fails where one is noticed."""
+"""Mutants of rules/ that nothing notices because they break nothing, each with why. mutants.py --all tries them, too, and fails where one is noticed."""
 
 EQUIVALENT = {
     "taken-over-and-not-found-out": "a worker that was paused learns by the peer's clock that its permit is over, and the guard ends then whatever is there, found out or not",

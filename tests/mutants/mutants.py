@@ -196,7 +196,7 @@ def main():
             results[name] = by
             noticed = ", ".join("%s (%s)" % (w, by[w]) for w in WORLDS if by.get(w))
             if gone:
-                text = "TEXT IS GONE, adapt tests/mutants/rules.py: " + "; ".join(gone)
+                text = "TEXT IS GONE, adapt tests/mutants/rules/: " + "; ".join(gone)
             elif noticed:
                 text = "noticed by " + noticed + ("; BUT IT IS ON THE LIST OF THOSE THAT BREAK NOTHING" if name in EQUIVALENT else "")
             elif name in EQUIVALENT:

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes the copy of the core that holds all mutants: plant.py SOURCE_DIR OUT_DIR. The build calls it.
 
-Each edit of rules.py becomes a choice at run time: `(clusterd::mutant == 7 ? (instead) : (what it is))`. An edit may lie within another.
+Each edit of rules/ becomes a choice at run time: `(clusterd::mutant == 7 ? (instead) : (what it is))`. An edit may lie within another.
 An edit whose text is gone is left out here and reported by mutants.py: a changed rule must not break the build.
 """
 import os

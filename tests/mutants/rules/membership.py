@@ -1,0 +1,195 @@
+"""Who has a permit: grants, the quorum disk, terms, takeover and rejoin."""
+from rules.listing import ARBITRATION, DEPARTURE, MEMBERSHIP, NODE, PLANNER, REJOIN, REPLICATION, REPORTED, mutant
+
+# ---- the permit ----------------------------------------------------------------------------------------------------------------
+
+mutant("no-rho", "waits P where it must wait P(1+rho)",
+       ("spec.hpp", "return «permit + permit * rho_permille / 1000»;", "permit"))
+mutant("permit-from-receipt", "a grant's permit counts from its receipt, not from the echoed send time",
+       (MEMBERSHIP, "renew_permit(now, «h.echo.sent» + P(), out);", "now.mono"))
+mutant("echo-counts-while-not-joined", "a late grant renews the permit of a node that seeks",
+       (MEMBERSHIP, "if («role_ == Role::joined») {\n        r_last_ = now.mono;", "role_ != Role::alone"))
+mutant("echo-of-a-seeking-peer-grants", "any echo is a grant, whatever role it comes from",
+       (MEMBERSHIP, "bool const grants = «h.role == Role::joined» && h.own == joined_term_;", "true"))
+mutant("grant-of-another-term-counts", "a grant of any term renews the permit",
+       (MEMBERSHIP, "bool const grants = h.role == Role::joined && «h.own == joined_term_»;", "true"))
+mutant("echo-of-another-incarnation-counts", "a grant that echoes a predecessor's heartbeat counts",
+       (MEMBERSHIP, "if («h.echo.incarnation != self_.incarnation» || h.echo.sent > now.mono ||", "false"))
+mutant("echo-from-the-future-counts", "a grant that echoes a time that hasn't come yet counts",
+       (MEMBERSHIP, "if (h.echo.incarnation != self_.incarnation || «h.echo.sent > now.mono» ||", "false"))
+mutant("grant-of-another-process-counts", "joined with one incarnation, it takes grants of any",
+       (MEMBERSHIP, "if («h.incarnation != joined_with_») return;", "false"))
+mutant("r-last-not-moved", "hearing the peer while joined doesn't move r_last",
+       (MEMBERSHIP, "«r_last_ = now.mono;»\n        heard_while_joined", ""))
+mutant("r-last-not-moved-by-joining", "joining doesn't move r_last",
+       (MEMBERSHIP, "«r_last_ = last_grant_ = joined_since_ = now.mono;»", "last_grant_ = joined_since_ = now.mono;"))
+mutant("r-last-not-at-the-start", "a new process doesn't count its own start as r_last",
+       (MEMBERSHIP, "«last_joined_ = stored.joined;»\n    alone_term_", "last_joined_ = stored.joined; r_last_ = long_ago;"))
+mutant("r-last-forgotten-by-a-resume", "a worker that goes on forgets r_last",
+       (MEMBERSHIP, "«r_last_ = resume.r_last;»", "r_last_ = long_ago;"))
+mutant("slot-wait-forgotten-by-a-resume", "a worker that goes on alone forgets since when it has seen the peer's slot",
+       (MEMBERSHIP, "«takeover_slot_seen_ = resume.takeover_slot_seen;»", "takeover_slot_seen_ = long_ago;"))
+mutant("suspects-packets-not-grants", "any heartbeat keeps it from suspecting the peer",
+       (MEMBERSHIP, "«notice_standstill(now, h, out);»\n    see_term", "notice_standstill(now, h, out); last_grant_ = now.mono;"))
+mutant("two-heartbeats-of-one-moment", "two heartbeats may have the same send time",
+       (MEMBERSHIP, "now.mono >= next_heartbeat_) && «now.mono > last_sent_») {", "true"))
+mutant("alone-beyond-its-permit", "a node stays alone when its permit has ended",
+       (MEMBERSHIP, "if («!permitted(now)») seek(now, \"its permit ended", "false"))
+mutant("worker-doesn't-stop-anything", "the worker forgets the emergency stop at permit end - K",
+       (NODE, "bool const due = «end > long_ago» && now.mono", "false"))
+mutant("runs-until-the-very-end", "resources are still started within the last K of the permit",
+       (NODE, "return !emergency && now.mono < «membership.permit_end() - spec().timing.kill»;", "membership.permit_end()"))
+mutant("permit-given-back-in-silence", "guard and gate aren't told that the permit is given up",
+       (MEMBERSHIP, "permit_end_ = long_ago;\n    «out.push_back(effect::Permit{long_ago});»", "static_cast<void>(out);"))
+
+# ---- whose heartbeat it is -------------------------------------------------------------------------------------------------------
+
+mutant("unproven-incarnation-counts", "an incarnation counts as the peer's before it has echoed this node's",
+       (MEMBERSHIP, "if («!names_me») {\n            if (greeting_", "false"))
+mutant("former-incarnation-counts", "a late packet of an incarnation that is over makes it the peer again",
+       (MEMBERSHIP, "if («names_me && answers <= answered_») return;", "false"))
+mutant("joined-with-whoever-comes", "stays joined when the peer is another incarnation",
+       (MEMBERSHIP, "if («role_ == Role::joined && joined_with_ != h.incarnation») seek", "false"))
+mutant("peer-that-left-stays-joined", "stays joined when the peer shows that it left the term",
+       (MEMBERSHIP, "if («granted_term_ == joined_term_ && newer») seek", "false"))
+
+# ---- the slot and the cycle --------------------------------------------------------------------------------------------------------
+
+mutant("write-counts-from-its-end", "a disk permit counts from the cycle's end, not from its write's start",
+       (ARBITRATION, "become_alone(now, «done.started», out);", "now.mono"),
+       (ARBITRATION, "disk_is_a_vote()) renew_permit(now, «done.started» + P(), out);", "now.mono"),
+       (ARBITRATION, "if («now.mono < done.started + P()» && disk_is_a_vote()) renew_permit", "true"),
+       (ARBITRATION, "} else if («now.mono < done.started + P()» && may_claim()) {", "true"))
+mutant("read-counts-from-its-start", "the waits count from the start of the cycle that read the slot first, not from its end",
+       (ARBITRATION, "note_peer_slot(«now», done.peer);", "Now{done.started}"))
+mutant("last-read-counts-from-its-end", "a slot is quiet up to the end of the last read, not to its cycle's start",
+       (ARBITRATION, "!retired(y.alone_term) && !quiet(«done.started»)) return;", "now.mono"),
+       (ARBITRATION, "!retired(y.alone_term) && !quiet(«done.started»)) {\n        if (lost)", "now.mono"))
+mutant("failed-cycle-counts-as-read", "a cycle that failed counts as one that read an empty slot",
+       (ARBITRATION, "if («!done.ok») {\n        reread_ = true;", "false"))
+mutant("no-read-after-an-error", "it writes again after an error without having read",
+       (ARBITRATION, "if (!done.ok) {\n        «reread_ = true;»", ""))
+mutant("own-slot-not-learned", "a new process doesn't learn from its slot what it has told the peer",
+       (ARBITRATION, "«told_alone_ = std::max(told_alone_, done.own.alone_term);»", ""))
+mutant("alone-term-goes-back", "a seeking node's slot forgets its alone-term",
+       (ARBITRATION, "s.alone_term = «told_alone_»;", "role_ == Role::alone || step_ == Step::two ? told_alone_ : Term{0}"))
+mutant("claim-told-that-nobody-wrote", "a new incarnation tells the peer of a claim that was only stored ahead",
+       (ARBITRATION, "s.alone_term = «told_alone_»;", "alone_term_"))
+mutant("late-alone-cycle-counts-after-joining", "a cycle that was started in another role counts",
+       (ARBITRATION, "} else if («f.stint == stint_») {", "true"))
+mutant("area-that-the-slot-names-is-overwritten", "a decision is written over the one that the slot names",
+       (REPLICATION, "= «membership.own_slot().area == 0 ? 1 : 0»;", "membership.own_slot().area == 0 ? 0 : 1"))
+mutant("area-of-an-unsettled-slot-is-written", "a decision is written while it isn't certain which area the slot names",
+       (REPLICATION, "if (!owed || id_of(stored_) < owed->id || «!membership.slot_settled()» || disk_store_id_", "false"))
+
+# ---- the stop mark -----------------------------------------------------------------------------------------------------------------
+
+mutant("stop-mark-while-running", "the slot says stopped while something runs",
+       (ARBITRATION, "s.stopped_term = «role_ == Role::seeking && !around.anything_running && !permitted(now)» ?", "role_ == Role::seeking"))
+mutant("stop-mark-with-a-permit", "the slot says stopped while the permit holds",
+       (ARBITRATION, "!around.anything_running && «!permitted(now)» ?", "true"))
+mutant("stop-mark-while-not-found-out", "what isn't found out yet counts as not running",
+       (REPORTED, "[](Local const* l) { return «active(l->state)» || l->action != 0; }),", "l->state == ResourceState::online"))
+mutant("stop-mark-names-a-term-only-seen", "the mark names the highest term seen, not one it was joined or alone in",
+       (ARBITRATION, "!permitted(now) ? «std::max(was_in_, told_alone_)» : 0;", "wanted_.highest"))
+mutant("stop-mark-forgets-a-lost-claim", "who claimed the disk and lost leaves a mark that doesn't count",
+       (ARBITRATION, "!permitted(now) ? «std::max(was_in_, told_alone_)» : 0;", "was_in_"))
+mutant("claim-looks-like-a-stop-mark", "the write that claims the disk says that all is stopped",
+       (ARBITRATION, "«f.mine.stopped_term = 0;»", ""))
+mutant("leaves-without-a-mark", "a joined node that is stopped doesn't tell the disk so",
+       (DEPARTURE, "if («!spec().quorum_disk || votes[2] == 0 || !membership.disk_answers(now)») {", "true"))
+mutant("stop-mark-names-an-incarnation", "the mark counts for the peer's incarnation, whatever the term",
+       (MEMBERSHIP, "peer_slot_.stopped_term > 0 && «peer_slot_.stopped_term >= peer_slot_.alone_term &&\n                        peer_slot_.stopped_term >= last_joined_»;",
+        "peer_slot_.incarnation == peer_incarnation_"))
+mutant("stop-mark-below-the-last-joined-term-counts", "the mark counts though this node was joined in a higher term since",
+       (MEMBERSHIP, "«peer_slot_.stopped_term >= last_joined_»;", "true"))
+mutant("stop-mark-below-the-alone-term-counts", "the mark counts though the peer claimed a higher term since",
+       (MEMBERSHIP, "peer_slot_.stopped_term > 0 && «peer_slot_.stopped_term >= peer_slot_.alone_term» &&", "true"))
+mutant("last-joined-term-forgotten", "a new process doesn't know in which term its predecessor was joined",
+       (MEMBERSHIP, "«last_joined_ = stored.joined;»\n    alone_term_", "last_joined_ = 0;"))
+
+# ---- terms and arbitration -----------------------------------------------------------------------------------------------------------
+
+mutant("terms-without-parity", "both nodes may choose the same term",
+       ("ids.hpp", "return «leader_of(next) == n ? next : next + 1»;", "(static_cast<void>(n), next)"),
+       ("ids.hpp", "«constexpr Term next_term»", "inline Term next_term"))
+mutant("term-chosen-before-the-read", "the term is chosen before step 1 has read anything, and kept though a higher one appears",
+       (ARBITRATION, "«if (accepting_ != 0) return;»", "if (accepting_ != 0) return;\n        if (claim_ == 0) choose_claim();"),
+       (ARBITRATION, "if (claim_ != 0 && «(written || claim_ > foreign_)») return;", "(static_cast<void>(written), true)"))
+mutant("claim-not-stored-first", "`alone` is written before its term is stored",
+       (ARBITRATION, "choose_claim();\n            «if (durable_.highest < claim_ || durable_.alone < claim_) return;»", ""))
+mutant("claim-neither-stored-nor-learned", "`alone` is written before its term is stored, and a new process doesn't learn it from its slot",
+       (ARBITRATION, "choose_claim();\n            «if (durable_.highest < claim_ || durable_.alone < claim_) return;»", ""),
+       (ARBITRATION, "«alone_term_ = std::max(alone_term_, done.own.alone_term);»", ""),
+       (ARBITRATION, "see_term(«std::max({done.own.alone_term, done.own.stopped_term, done.peer.alone_term, done.peer.stopped_term})»);",
+        "std::max({done.peer.alone_term, done.peer.stopped_term})"))
+mutant("step-1-blind-to-alone", "step 1 doesn't wait for a peer that is alone",
+       (ARBITRATION, "«if (y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)) return;»", ""))
+mutant("step-2-blind-to-alone", "step 2 doesn't see that the peer is alone",
+       (ARBITRATION, "if («y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)») {\n        if (lost)", "false"))
+mutant("step-2-blind-to-higher", "step 2 doesn't see that the peer's alone-term is higher",
+       (ARBITRATION, "bool const lost = «y.alone_term > alone_term_»;", "false"))
+mutant("step-2-without-its-read", "step 2 doesn't look at what it reads",
+       (ARBITRATION, "if («y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)») {\n        if (lost)", "false"),
+       (ARBITRATION, "bool const lost = «y.alone_term > alone_term_»;", "false"))
+mutant("alone-blind-to-higher", "a node that is alone doesn't see that the peer's alone-term is higher",
+       (ARBITRATION, "if («peer_slot_.alone_term > alone_term_») {", "false"))
+mutant("waits-carried-over", "what was read before this seeking counts for its waits",
+       (MEMBERSHIP, "«peer_slot_known_ = false;\n    peer_slot_seen_ = forever;»", ""))
+mutant("retired-without-a-grant", "an alone-term is retired by joining, without a grant of the peer's",
+       ("membership.hpp", "return alone_term < «granted_term_»;", "joined_term_"))
+mutant("less-fit-goes-at-once", "the less fit node doesn't let the other go first",
+       (ARBITRATION, "if («less_fit() && y.beat < baseline_beat_ + 3») {", "false"))
+mutant("blank-disk-votes", "a disk that isn't listed gives permits",
+       (ARBITRATION, "if (now.mono < done.started + P() && «disk_is_a_vote()») renew_permit", "true"),
+       (ARBITRATION, "if («!forced_ && !disk_is_a_vote()») return;", "false"))
+mutant("blank-store-claims", "a node whose store isn't listed enters step 2",
+       (MEMBERSHIP, "return «(listed() || no_cluster_yet())» && disk_is_a_vote()", "true"))
+mutant("forced-against-a-living-peer", "a forced node stays alone though the peer shows that it has a right",
+       (MEMBERSHIP, "if («((forced_ && !by_my_offer) || old_copy) && h.role != Role::seeking») {", "false"))
+
+# ---- takeover ------------------------------------------------------------------------------------------------------------------------
+
+mutant("takeover-without-slot-wait", "takes over without waiting for what the peer may hold from the disk",
+       (MEMBERSHIP, "return «std::max(by_link, takeover_slot_seen_ + P_drift())»;", "by_link"))
+mutant("takeover-without-link-wait", "takes over without waiting for what the peer may hold from this node's grants",
+       (MEMBERSHIP, "Instant const by_link = «r_last_ + P_drift()»;", "alone_since_"))
+mutant("takeover-at-once", "the planner takes over as soon as it is alone",
+       (PLANNER, "if (!able(g, self) || !(let_go || «permits_are_over(g)»)) return;", "true"))
+
+# ---- rejoin --------------------------------------------------------------------------------------------------------------------------
+
+mutant("offer-said-before-stored", "an offer is sent before its term is stored",
+       (MEMBERSHIP, "bool const said = offer_.term != 0 && «durable_.highest >= offer_.term && durable_.joined >= offer_.term»;", "true"))
+mutant("offer-accepted-before-stored", "an offer is taken before its term is stored",
+       (REJOIN, "«if (durable_.highest < accepting_ || durable_.joined < accepting_) return;»", ""))
+mutant("offer-below-the-stored-term-accepted", "an offer below a term that it has stored is taken",
+       (REJOIN, "leader_of(t) == h.from && «t >= wanted_.highest && t > was_in_ && t > alone_term_» &&", "true"),
+       (REJOIN, "if («wanted_.highest > t || alone_term_ >= t») return;", "false"))
+mutant("offer-to-another-incarnation-accepted", "an offer that was made to its predecessor is taken",
+       (REJOIN, "bool const good = t != 0 && «h.offer.to == self_.incarnation && h.echo.incarnation == self_.incarnation» &&", "true"))
+mutant("joined-before-the-grant", "the offerer is joined once the peer has seen its offer, before it grants",
+       (MEMBERSHIP, "role_ != Role::joined && «h.role == Role::joined && h.own == offer_.term» &&", "h.highest >= offer_.term"))
+mutant("offer-never-void", "an offer that the peer can't take any more isn't replaced",
+       (MEMBERSHIP, "} else if («offer_.term != 0 && newer && (h.highest > offer_.term || h.own >= offer_.term)») {", "false"))
+mutant("both-offer", "the node with the older decision offers as well",
+       (REJOIN, "return «around.newest > peer_.newest || (around.newest == peer_.newest && first)»;", "(static_cast<void>(first), true)"))
+mutant("blank-store-offers", "a node with a blank store makes an offer",
+       (REJOIN, "if («!can_be_joined_again()») return false;", "false"))
+
+mutant("peer-awaited-for-ever", "as long as the peer is heard the disk isn't asked, also where it never joins",
+       (REJOIN, "return «std::min(heard_until, until)»;", "(static_cast<void>(until), heard_until)"))
+mutant("claims-too-late-for-what-runs", "it waits for a peer that is heard again and never joins, until a claim can't save what runs here",
+       (REJOIN, "if («serves && around.anything_online») until", "false"))
+mutant("forced-decisions-given-up", "who only hears heartbeats of a peer that was forced goes on without it, and undoes what it decided",
+       (REJOIN, "return «peer_.newest.term != joined_term_ && peer_.newest > std::max({around.newest, own_slot_.newest, shown_.newest})»;", "false"))
+mutant("joined-without-a-channel", "a pair is joined though only heartbeats pass, and then decides nothing",
+       (REJOIN, "!i_offer() || («!around.can_talk && can_be_alone(now)»)) {", "false"))
+mutant("joined-in-vain-for-ever", "joined when the disk didn't answer, a pair that can't talk stays so though it does",
+       (MEMBERSHIP, "else if («joined_in_vain() && can_be_alone(now) && now.mono - joined_since_ >= talk_patience()») seek", "false"))
+mutant("joined-with-another-cluster", "a node with the state of a former cluster is joined, and its old decisions count",
+       (REJOIN, "!around.abstains && «!peer_is_of_another_cluster()» &&", "true"), (REJOIN, "|| «peer_is_of_another_cluster()» || peer_incarnation_ == 0 ||", "false"))
+mutant("claim-of-an-old-look", "a claim that was long in storing is written without another look at the disk",
+       (ARBITRATION, "if («now.mono - looked_ > 2 * around.timing.heartbeat») f.step", "false"))
+mutant("forced-beside-a-peer-with-quorum", "an operator's force is carried out though the peer is heard to have quorum by then",
+       (MEMBERSHIP, "if («forcing_ && h.role != Role::seeking && !by_my_offer») {", "false"))
