@@ -53,6 +53,18 @@ QuorumState quorum_state(Membership const& m, Spec const& spec, Now now, Decisio
 
 void fill_groups(Node::Impl const& n, Now now, Status& s);
 
+// Why this node has given up its permit, or what it waits for to do so. Empty: it stays.
+std::string why_it_goes(Node::Impl const& n) {
+    std::string const peer = name_of(n.spec(), n.peer());
+    if (n.gave_up && n.unheard) return "gave up its permit, because only heartbeats pass between the nodes: let TCP port 7780 through on the links, and packets of full size";
+    if (n.gave_up && n.unstoppable.empty()) return "gave up its permit, because its state directory can't be written: make room, or repair the filesystem";
+    if (n.gave_up) return "gave up its permit, because " + n.unstoppable + " can't be stopped here: end what is left of it by hand, or restart the machine";
+    if (n.giving_up) return n.unstoppable + " can't be stopped here: what can moves to " + peer + ", then this node gives up its permit";
+    if (n.membership.around.hands_down) return "gives way to " + peer + " once the quorum disk has the decision that only this node has stored: if this lasts, that disk can't be written from here";
+    if (n.asked_to_store != long_ago) return "can store nothing, and gives way once " + peer + " says that it could go on: if this lasts, make room in the state directory, or repair its filesystem";
+    return {};
+}
+
 }  // namespace
 
 Status Node::status(Now now) const {
@@ -114,9 +126,7 @@ Status Node::status(Now now) const {
         if (m.only_vote()) s.warnings.push_back(other_name + " left, and this node goes on without any other vote; " + other_name + " can't begin before it has heard this one");
         else s.warnings.push_back("This node left while " + other_name + " went on by itself, so it waits for " + other_name + "; if that is lost for good: clusterctl quorum force");
     }
-    if (n.gave_up && n.unstoppable.empty()) s.warnings.push_back("gave up its permit, because its state directory can't be written: make room, or repair the filesystem");
-    else if (n.gave_up) s.warnings.push_back("gave up its permit, because " + n.unstoppable + " can't be stopped here: end what is left of it by hand, or restart the machine");
-    else if (n.giving_up) s.warnings.push_back(n.unstoppable + " can't be stopped here: what can moves to " + name_of(spec, n.peer()) + ", then this node gives up its permit");
+    if (std::string why = why_it_goes(n); !why.empty()) s.warnings.push_back(std::move(why));
     if (n.unproven) s.warnings.push_back("something here was killed and is still there, so nothing can be started on this node: end what is left by hand, or restart the machine; 'clusterctl events' names it");
     if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving)
         s.warnings.push_back(name_of(spec, n.peer()) + " gave up its permit: 'clusterctl status' on it says why");

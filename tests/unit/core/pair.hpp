@@ -43,6 +43,11 @@ struct Pair {
     }
     GroupDecision const& web(NodeIndex seen_by = a) { return c.machine(seen_by).node->decision()->groups.at("web"); }
     std::vector<ResourceStatus> web_resources(NodeIndex seen_by) { return c.machine(seen_by).node->status({c.clock(seen_by), 0, 0}).groups[0].resources; }
+    std::string warnings(NodeIndex n) {
+        std::string all;
+        for (auto const& w : c.machine(n).node->status({c.clock(n), 0, 0}).warnings) all += w + "\n";
+        return all;
+    }
     void dies(NodeIndex n, std::string const& resource) {
         c.resource_dies(n, resource);
         run(2 * s);

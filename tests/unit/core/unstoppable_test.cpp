@@ -16,11 +16,6 @@ struct Stuck : Pair {
         for (Ns const end = c.now + limit; c.now < end && !there(); c.run_until(c.now + 10 * ms)) {}
         return there();
     }
-    std::string warnings(NodeIndex n) {
-        std::string all;
-        for (auto const& w : c.machine(n).node->status({c.clock(n), 0, 0}).warnings) all += w + "\n";
-        return all;
-    }
     Role role(NodeIndex n) { return c.machine(n).resume.role; }
     static constexpr Ns killed_in_vain = 15 * s;  // 3 s to stop it, 10 s to kill it
 };
