@@ -218,6 +218,7 @@ void Membership::become_joined(Now now, Term term, char const* because) {
     joined_term_ = last_joined_ = term;
     was_in_ = std::max(was_in_, term);
     joined_with_ = peer_incarnation_;
+    peer_brought_ = peer_.newest;
     r_last_ = last_grant_ = joined_since_ = now.mono;
     offer_ = {};
     accepting_ = 0;

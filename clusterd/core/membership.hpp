@@ -165,7 +165,8 @@ private:
     Instant peer_awaited_until() const;
     bool can_be_alone(Now now) const { return only_vote() || (disk_votes() && disk_answers(now) && !peer_decided_apart()); }
     bool peer_decided_apart() const;
-    bool joined_in_vain() const { return role_ == Role::joined && !around.can_talk && around.newest.term < joined_term_; }
+    // Their term has no decision that both have, and can't get one. The leader goes, too: the follower may be waiting for what only that one has.
+    bool joined_in_vain() const { return role_ == Role::joined && !around.can_talk && (around.newest.term < joined_term_ || (peer_.newest.term < joined_term_ && may_claim())); }
     bool may_claim() const;
     bool rejoin_possible() const;  // an offer, mine or the peer's, can lead back without the disk
     bool i_offer() const;
@@ -214,6 +215,7 @@ private:
     Instant started_;
     Instant r_last_;                    // protocol.md, "echo"
     Instant joined_since_ = long_ago;
+    DecisionId peer_brought_;  // the peer's newest when they joined
     Instant last_grant_ = long_ago;     // receipt of the last fresh grant (or of joining)
     Instant newest_echoed_ = long_ago;  // newest send time of mine that a grant echoed
     Instant last_echo_ = long_ago;      // receipt of the last echo of this incarnation

@@ -27,7 +27,8 @@ bool Membership::can_be_joined_again() const {
 
 // It has decided what neither the disk nor this node knows, as who goes on by an operator's force does: to go on without it would undo that.
 bool Membership::peer_decided_apart() const {
-    return peer_.newest.term != joined_term_ && peer_.newest > std::max({around.newest, own_slot_.newest, shown_.newest});
+    DecisionId const theirs = peer_.newest.term == joined_term_ ? peer_brought_ : peer_.newest;  // one of this term that only it has never counted; what that was built on may have
+    return theirs > std::max({around.newest, own_slot_.newest, shown_.newest});
 }
 
 // Seeking: whoever hears the peer joins it and needs no disk. But not for ever: it may be unable to store that it joins, or to say what it decided.
@@ -40,6 +41,7 @@ Instant Membership::peer_awaited_until() const {
     bool const serves = permit_end_ > since;  // what runs here is to go on
     Instant until = since + (serves ? P() / 2 : std::max<Duration>(P(), std::chrono::seconds(1)));
     if (serves && around.anything_online) until = std::min(until, last_moment_to_claim() - fsync_p99());
+    if (!around.can_talk && !around.anything_online && peer_.disk_ok && peer_decided_apart()) until = since + 2 * std::max<Duration>(P(), std::chrono::seconds(1));  // it is to win the disk
     return std::min(heard_until, until);
 }
 

@@ -182,7 +182,13 @@ mutant("peer-awaited-for-ever", "as long as the peer is heard the disk isn't ask
 mutant("claims-too-late-for-what-runs", "it waits for a peer that is heard again and never joins, until a claim can't save what runs here",
        (REJOIN, "if («serves && around.anything_online») until", "false"))
 mutant("forced-decisions-given-up", "who only hears heartbeats of a peer that was forced goes on without it, and undoes what it decided",
-       (REJOIN, "return «peer_.newest.term != joined_term_ && peer_.newest > std::max({around.newest, own_slot_.newest, shown_.newest})»;", "false"))
+       (REJOIN, "return «theirs > std::max({around.newest, own_slot_.newest, shown_.newest})»;", "false"))
+mutant("leader-stays-joined-in-vain", "a leader whose first decision never reaches the follower stays joined, though that one waits for it to go",
+       ("membership.hpp", "|| («peer_.newest.term < joined_term_» && may_claim())", "false"))
+mutant("claims-before-who-knows-more", "where only heartbeats pass, a node is first at the disk though the peer has a decision that would be lost",
+       (REJOIN, "if («!around.can_talk && !around.anything_online && peer_.disk_ok && peer_decided_apart()») until", "false"))
+mutant("a-proposal-hides-what-was-forced", "joined in vain, a node goes on without what the peer decided by force, once that has proposed another decision",
+       (REJOIN, "? «peer_brought_» :", "DecisionId{}"))
 mutant("joined-without-a-channel", "a pair is joined though only heartbeats pass, and then decides nothing",
        (REJOIN, "!i_offer() || («!around.can_talk && can_be_alone(now)»)) {", "false"))
 mutant("joined-in-vain-for-ever", "joined when the disk didn't answer, a pair that can't talk stays so though it does",

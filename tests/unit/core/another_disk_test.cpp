@@ -103,6 +103,7 @@ TEST(AnotherDisk, ThatThePeerDoesNotListIsNoReasonToGiveWayWhereOnlyHeartbeatsPa
     ASSERT_EQ(p.leader(), a);
     p.run(50 * ms);  // it has heard what the other one brings, and still stores its own first decision
     p.c.conditions.only_heartbeats = true;
+    p.c.disk_hangs(a, true);  // else it would go on alone, having joined in vain
     p.run(30 * s);
     ASSERT_EQ(p.c.machine(b).stored->stores[2], 0u);
     ASSERT_FALSE(p.web_on(a));

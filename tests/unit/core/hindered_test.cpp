@@ -2,12 +2,28 @@
 // one, which is well, must not wait for it for ever, nor be ended by it.
 #include "tests/unit/core/pair.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace {
 
 using namespace clusterd;
 using namespace clusterd::sim;
+using testing::HasSubstr;
+
+// Beta is off and the disk fails; by force alpha runs web, and has taken mail offline. Only its own store knows that.
+DecisionId decide_by_force(Pair& p) {
+    p.c.power_cut(b);
+    p.c.disk_fails(a, true);
+    p.run(5 * s);
+    p.c.force(a);
+    p.run(3 * s);
+    EXPECT_TRUE(p.web_on(a));
+    EXPECT_EQ(p.order(a, Verb::offline, "mail"), Outcome::done);
+    return p.c.memory.committed;
+}
+
+DecisionId known_without_alpha(Pair& p) { return std::max({p.c.machine(b).stored->id, p.c.disk.slot[0].newest, p.c.disk.slot[1].newest}); }
 
 TEST(Hindered, WhoCanStoreNothingDoesNotKeepTheOtherOneFromGoingOn) {
     for (auto n : {a, b}) {
@@ -62,6 +78,7 @@ TEST(Hindered, WhereOnlyHeartbeatsPassAFailedGroupIsTakenOver) {
             p.run(30 * s);
             EXPECT_TRUE(p.web_on(other(n)));
             EXPECT_TRUE(p.nothing_on(n));
+            EXPECT_THAT(p.warnings(n), HasSubstr("gave up its permit, because only heartbeats pass"));
             p.c.conditions.*trouble = false;
             p.run(10 * s);
             EXPECT_EQ(p.c.machine(n).resume.role, Role::joined) << "soon, not after a minute";
@@ -286,13 +303,7 @@ TEST(Hindered, WhoCanStoreNothingSinceItJoinedLetsGo) {
 TEST(Hindered, WhoCanStoreNothingHandsDownWhatOnlyItKnows) {
     for (Role const role : {Role::alone, Role::joined}) {
         Pair p;
-        p.c.power_cut(b);
-        p.c.disk_fails(a, true);
-        p.run(5 * s);
-        p.c.force(a);
-        p.run(3 * s);
-        ASSERT_EQ(p.order(a, Verb::offline, "mail"), Outcome::done);
-        DecisionId const forced = p.c.machine(a).stored->id;
+        DecisionId const forced = decide_by_force(p);
         p.c.power_cut(a);
         p.c.disk_fails(a, false);
         p.c.conditions.fsync = {20 * ms, 20 * ms};
@@ -304,11 +315,59 @@ TEST(Hindered, WhoCanStoreNothingHandsDownWhatOnlyItKnows) {
         p.run(5 * s);
         ASSERT_EQ(p.c.machine(a).resume.role, role);
         ASSERT_EQ(p.c.machine(a).stored->id, forced);
-        ASSERT_LT(std::max({p.c.machine(b).stored->id, p.c.disk.slot[0].newest, p.c.disk.slot[1].newest}), forced);
+        ASSERT_LT(known_without_alpha(p), forced);
+        for (int i = 0; i < 20'000 && p.warnings(a).find("once the quorum disk") == std::string::npos; ++i) p.run(ms);
+        EXPECT_THAT(p.warnings(a), HasSubstr("gives way to beta once the quorum disk has the decision"));
         p.run(20 * s);
         EXPECT_TRUE(p.web_on(b));
         EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands";
     }
+}
+
+// The channel goes at any moment of the join that would have told beta, which has the disk and could go on by that.
+TEST(Hindered, WhatWasForcedOutlivesAJoinInVain) {
+    int only_alpha_knew = 0;
+    for (bool Conditions::*const trouble : {&Conditions::only_heartbeats, &Conditions::only_small})
+        for (Ns later = 0; later < 60 * ms; later += 4 * ms) {
+            Pair p;
+            DecisionId const forced = decide_by_force(p);
+            p.c.conditions.fsync = {20 * ms, 20 * ms};
+            p.c.conditions.break_after = {ms, ms};
+            p.c.power_on(b);
+            for (int i = 0; i < 100'000 && p.c.machine(a).resume.role != Role::joined; ++i) p.run(ms / 10);
+            p.run(later);
+            p.c.conditions.*trouble = true;
+            p.run(30 * s);
+            EXPECT_TRUE(p.web_on(a)) << later / ms << " ms";
+            only_alpha_knew += p.c.machine(a).resume.role == Role::joined && known_without_alpha(p) < forced;
+            p.c.disk_fails(a, false);
+            p.run(30 * s);
+            p.c.power_cut(a);
+            p.run(5 * s);
+            EXPECT_TRUE(p.web_on(b)) << later / ms << " ms";
+            EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands, " << later / ms << " ms";
+        }
+    EXPECT_GT(only_alpha_knew, 0);
+}
+
+// Both get the disk back at once, and beta would be the one to win it: it runs no less, and has the higher id.
+TEST(Hindered, WhatWasForcedGoesFirstToTheDisk) {
+    Pair p;
+    decide_by_force(p);
+    ASSERT_EQ(p.order(a, Verb::offline, "web"), Outcome::done);
+    DecisionId const forced = p.c.memory.committed;
+    p.c.conditions.fsync = {20 * ms, 20 * ms};
+    p.c.conditions.break_after = {ms, ms};
+    p.c.power_on(b);
+    for (int i = 0; i < 100'000 && p.c.machine(a).resume.role != Role::joined; ++i) p.run(ms / 10);
+    p.run(4 * ms);
+    p.c.conditions.only_heartbeats = true;
+    p.run(30 * s);
+    ASSERT_LT(known_without_alpha(p), forced);
+    p.c.disk_fails(a, false);
+    p.run(30 * s);
+    EXPECT_GT(known_without_alpha(p), forced);
+    EXPECT_TRUE(p.nothing_on(b)) << "the operator's word stands";
 }
 
 // Trace 30. The disk is of no use to the one, and the other has no vote.
@@ -338,20 +397,14 @@ TEST(Hindered, WhoCanStoreNothingStaysWhereTheOtherOneWouldTakeNothing) {
         p.run(60 * s);
         EXPECT_EQ(p.c.machine(a).resume.role, Role::joined);
         EXPECT_TRUE(p.c.permitted(a));
+        EXPECT_EQ(p.warnings(a).find("gives way once beta says that it could go on") == std::string::npos, paused) << p.warnings(a);
     }
 }
 
 // It was forced to go on without the disk: what it has decided neither that nor the other node knows.
 TEST(Hindered, WhoGoesOnByForceIsNotGivenUpBecauseOnlyHeartbeatsCome) {
     Pair p;
-    p.c.power_cut(b);
-    p.c.disk_fails(a, true);
-    p.run(5 * s);
-    p.c.force(a);
-    p.run(3 * s);
-    ASSERT_TRUE(p.web_on(a));
-    ASSERT_EQ(p.order(a, Verb::offline, "mail"), Outcome::done);
-    DecisionId const decided = p.c.memory.committed;
+    DecisionId const decided = decide_by_force(p);
     p.c.conditions.only_heartbeats = true;
     p.c.power_on(b);
     for (int i = 0; i < 300; ++i) {
