@@ -123,6 +123,14 @@ bool serviceable(Cluster const& c, Scenario const& s) {
     return disk_counts(c) && counts(NodeIndex::a) && counts(NodeIndex::b);
 }
 
+// A write that began just before a store's stall ended takes as long as all of the stall (trace 37).
+Ns longest_stall(Scenario const& s) {
+    Ns longest = 0;
+    for (Fault const& f : s.faults)
+        if (f.kind == Kind::store_stalls) longest = std::max(longest, f.lasts);
+    return longest;
+}
+
 // What the faults left behind: a worker that is about to be started again, and what was begun when the store or the disk was slow.
 void let_settle(Cluster& c, Scenario const& s) {
     Ns const until = c.now + 2 * c.spec().timing.permit.count() + 2000 * ms;
@@ -131,11 +139,14 @@ void let_settle(Cluster& c, Scenario const& s) {
         writing[clusterd::at(m.self)] = m.persisting ? m.persists.front().ticket : 0;
         asking[clusterd::at(m.self)] = m.disk_request_id;
     }
+    auto const still_stores = [&](Machine const& m) { return m.persisting && m.persists.front().ticket == writing[clusterd::at(m.self)]; };
     auto const unsettled = [&](Machine const& m) {
         auto const n = clusterd::at(m.self);
-        return (s.rest.up[n] && !m.node) || (m.persisting && m.persists.front().ticket == writing[n]) || (m.disk_busy && m.disk_request_id == asking[n]);
+        return (s.rest.up[n] && !m.node) || still_stores(m) || (m.disk_busy && m.disk_request_id == asking[n]);
     };
+    Ns const stalls_until = c.now + longest_stall(s);
     while (c.now < until && (unsettled(c.machines[0]) || unsettled(c.machines[1]))) c.run_until(c.now + 20 * ms);
+    while (c.now < stalls_until && (still_stores(c.machines[0]) || still_stores(c.machines[1]))) c.run_until(c.now + 20 * ms);
 }
 
 // An operator made something fail, which then waits for its next try: 5 s, and twice as long each time.
