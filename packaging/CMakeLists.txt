@@ -42,39 +42,4 @@ foreach(unit clusterd clusterd-remote)
   install(CODE "${install_unit}")
 endforeach()
 
-# ---- the Debian package: everything above but `source`, and `debian`
-add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-remote)  # what build-deb must have built
-install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
-install(FILES debian/copyright DESTINATION share/doc/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
-install(FILES debian/lintian-overrides DESTINATION share/lintian/overrides RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
-
-set(CPACK_GENERATOR DEB)
-set(CPACK_PACKAGE_NAME clusterd)
-set(CPACK_PACKAGE_VERSION ${PROJECT_VERSION})
-set(CPACK_PACKAGE_VENDOR "the clusterd authors")
-set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "failover cluster manager for two nodes")
-set(CPACK_PACKAGE_DESCRIPTION
-"Runs services on one of two machines and brings them back on the other when
-the first one fails: never on two nodes at once, and able to say why. The two
-nodes and a small shared disk decide by majority; a node runs something only
-while it holds a permit that ends by itself.
-
-This package has the daemon (clusterd), the operator's tool (clusterctl) and
-the agents for addresses, processes, scripts and health checks.")
-set(CPACK_INSTALL_CMAKE_PROJECTS "${PROJECT_BINARY_DIR};clusterd;Unspecified;/;${PROJECT_BINARY_DIR};clusterd;debian;/")
-set(CPACK_SET_DESTDIR ON)          # or the unit would name the programs in CPack's staging directory
-set(CPACK_INSTALL_PREFIX /usr)
-set(CPACK_STRIP_FILES ON)
-set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_SOURCE_DIR}/debian/finish.cmake)
-set(CPACK_CHANGELOG ${PROJECT_SOURCE_DIR}/CHANGELOG.md)
-set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
-set(CPACK_DEBIAN_PACKAGE_RELEASE 1)
-set(CPACK_DEBIAN_PACKAGE_MAINTAINER "clusterd maintainers <maintainers@users.noreply.clusterd.example>")
-set(CPACK_DEBIAN_PACKAGE_SECTION admin)
-set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libcurl4, nftables, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
-    ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm)
-include(CPack)
+include(packages.cmake)
