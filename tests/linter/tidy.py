@@ -1,0 +1,73 @@
+"""Runs clang-tidy on one file and keeps the findings that concern new files."""
+import os
+import re
+from pathlib import Path
+
+from . import tools, tree
+from .cache import Cache
+from .flags import compiler_flags
+from .tools import ROOT
+
+DIAGNOSTIC = re.compile(r"^(?:(?P<file>\S.*?):\d+:\d+: )?(?P<level>warning|error): ", re.MULTILINE)
+INCLUDED = re.compile(r"^\.+ (.*)\n", re.MULTILINE)  # The compiler's -H prints one such line for each header that it reads.
+SEARCH_PATH_VARIABLES = ("CPATH", "CPLUS_INCLUDE_PATH")
+
+
+def normalize(path):
+    """Makes a path relative to the top of the tree if it is inside the tree."""
+    inside = Path(os.path.normpath(ROOT / path))
+    return str(inside.relative_to(ROOT)) if inside.is_relative_to(ROOT) else path
+
+
+def toolchain_identity():
+    """Describes clang-tidy and the C++ library that it selects, which changes when another GCC is installed."""
+    program = os.stat(tools.find("clang-tidy"))
+    verbose = tools.run("clang-tidy", "--config-file=.clang-tidy", "/dev/null", "--", "-xc++", "-v").stderr
+    return [tools.output("clang-tidy", "--version"), program.st_size, program.st_mtime,
+            re.findall("Selected GCC installation.*", verbose), [os.environ.get(name) for name in SEARCH_PATH_VARIABLES]]
+
+
+class Tidy:
+    def __init__(self, all_files, exempt):
+        self.exempt = exempt
+        self.flags = compiler_flags(all_files)
+        rules = [path.read_text(encoding="utf-8") for path in [ROOT / ".clang-tidy", *sorted(Path(__file__).parent.glob("*.py"))]]
+        flags = [flag for flag in self.flags if flag != f"-I{ROOT}"]
+        self.cache = Cache([toolchain_identity(), rules, flags], all_files, exempt)
+
+    def arguments(self, path):
+        is_header = path.endswith(tree.HEADER_SUFFIXES)
+        disabled = []
+        if tree.is_test(path):
+            disabled.append("-clang-diagnostic-*")
+        if is_header:
+            disabled += ["-misc-unused-using-decls", "-misc-unused-alias-decls"]  # Other files use a header's declarations.
+        return ["--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--checks={','.join(disabled)}", str(ROOT / path),
+                "--", "-xc++-header" if is_header else "-xc++", "-H", *self.flags]
+
+    def is_reported(self, diagnostic):
+        """A compile error is always reported. A warning is reported unless it is in an exempt file or in a library."""
+        if diagnostic["level"] == "error" or not diagnostic["file"]:
+            return True
+        path = normalize(diagnostic["file"])
+        return not os.path.isabs(path) and path not in self.exempt
+
+    def findings_in(self, text):
+        diagnostics = list(DIAGNOSTIC.finditer(text))
+        ends = [diagnostic.start() for diagnostic in diagnostics[1:]] + [len(text)]
+        return [text[diagnostic.start():end].rstrip().replace(f"{ROOT}/", "")
+                for diagnostic, end in zip(diagnostics, ends) if self.is_reported(diagnostic)]
+
+    def check(self, path):
+        if self.cache.is_clean(path):
+            return []
+        result = tools.run("clang-tidy", *self.arguments(path))
+        findings = self.findings_in(result.stdout)
+        if result.returncode != 0:
+            reason = "it does not compile on its own with clang" if findings else INCLUDED.sub("", result.stderr).strip()
+            findings.append(f"{path}: clang-tidy failed with status {result.returncode}: {reason}")
+        if "file not found" in result.stdout:
+            findings.append("If the missing header belongs to a library, run 'sudo packaging/install-deps'.")
+        if not findings:
+            self.cache.record_clean(path, map(normalize, INCLUDED.findall(result.stderr)))
+        return findings
