@@ -10,6 +10,10 @@ from .tools import ROOT
 
 DIAGNOSTIC = re.compile(r"^(?:(?P<file>\S.*?):\d+:\d+: )?(?P<level>warning|error): ", re.MULTILINE)
 INCLUDED = re.compile(r"^\.+ (.*)\n", re.MULTILINE)  # The compiler's -H prints one such line for each header that it reads.
+# A header is compiled as a source file, because clang-tidy 14 discards all flags when it is given -xc++-header.
+# These checks would then report what is normal in a header.
+NOT_FOR_HEADERS = ["clang-diagnostic-pragma-once-outside-header", "clang-diagnostic-unused-const-variable",
+                   "clang-diagnostic-unused-function", "misc-unused-using-decls", "misc-unused-alias-decls"]
 SEARCH_PATH_VARIABLES = ("CPATH", "CPLUS_INCLUDE_PATH")
 
 
@@ -36,14 +40,12 @@ class Tidy:
         self.cache = Cache([toolchain_identity(), rules, flags], all_files, exempt)
 
     def arguments(self, path):
-        is_header = path.endswith(tree.HEADER_SUFFIXES)
-        disabled = []
-        if tree.is_test(path):
-            disabled.append("-clang-diagnostic-*")
-        if is_header:
-            disabled += ["-misc-unused-using-decls", "-misc-unused-alias-decls"]  # Other files use a header's declarations.
-        return ["--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--checks={','.join(disabled)}", str(ROOT / path),
-                "--", "-xc++-header" if is_header else "-xc++", "-H", *self.flags]
+        disabled = ["clang-diagnostic-*"] if tree.is_test(path) else []
+        if path.endswith(tree.HEADER_SUFFIXES):
+            disabled += NOT_FOR_HEADERS
+        checks = ",".join(f"-{name}" for name in disabled)
+        return ["--quiet", "--config-file=.clang-tidy", "--header-filter=.*", f"--checks={checks}", str(ROOT / path),
+                "--", "-xc++", "-H", *self.flags]
 
     def is_reported(self, diagnostic):
         """A compile error is always reported. A warning is reported unless it is in an exempt file or in a library."""

@@ -18,7 +18,8 @@ def find(tool):
     name = os.environ.get(OVERRIDES.get(tool, "")) or tool
     program = shutil.which(name)
     if not program:
-        raise LintError(f"{name} is not installed. Run 'sudo packaging/install-deps' and try again.")
+        alternative = f", or name the program in {OVERRIDES[tool]}" if tool in OVERRIDES else ""
+        raise LintError(f"{name} is not installed. Run 'sudo packaging/install-deps'{alternative}.")
     return os.path.abspath(program)
 
 

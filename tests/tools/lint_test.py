@@ -66,7 +66,7 @@ class LintTest(unittest.TestCase):
     def test_clean_files_pass_and_exempt_or_ignored_files_are_not_checked(self):
         self.write("CMakeLists.txt", 'target_compile_definitions(x PRIVATE DATA="${DIR}"\n  LEVEL=${level})\n')
         self.write("new.cpp", f'#include "{OLD_HEADER}"\n\nchar const* data = DATA;\nint level = LEVEL;\n')
-        self.write("new.hpp", "#pragma once\n\nconstexpr int limit = 3;\n")
+        self.write("part/new.hpp", f'#pragma once\n\n#include "{OLD_HEADER}"\n\nconstexpr int level = LEVEL;\n')
         self.write("script", '#!/usr/bin/env bash\necho "$1"\n')
         self.write("tests/helper.py", UNTYPED_PYTHON)
         self.write("tests/narrow.cpp", NARROWING)
@@ -79,6 +79,7 @@ class LintTest(unittest.TestCase):
             "header.hpp": (NULL_AS_ZERO, "modernize-use-nullptr"),
             "tests/tidy_test.cpp": (NULL_AS_ZERO, "modernize-use-nullptr"),
             "warning.cpp": (NARROWING, "clang-diagnostic-shorten-64-to-32"),
+            "warning.hpp": (f"inline {NARROWING}", "clang-diagnostic-shorten-64-to-32"),
             "tests/incomplete.hpp": ("Missing value();\n", "unknown type name"),
             "long.cpp": (function("++value;", 80), "readability-function-size"),
             "complex.cpp": (function("if (value > 0) --value;", 26), "readability-function-cognitive-complexity"),
