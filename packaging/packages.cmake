@@ -1,4 +1,5 @@
-# ---- the Debian package: everything above but `source`, and `debian`
+# The packages that CPack makes (build-deb and build-rpm).
+# The Debian package has everything that CMakeLists.txt installs except the component `source`, and the component `debian`.
 add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-remote)  # what build-deb must have built
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/copyright DESTINATION share/doc/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
@@ -29,8 +30,12 @@ set(CPACK_DEBIAN_PACKAGE_MAINTAINER "clusterd maintainers <maintainers@users.nor
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libcurl4, nftables, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libcurl4t64 | libcurl4, nftables, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst
     ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm ${CMAKE_CURRENT_SOURCE_DIR}/debian/postrm)
+
+# The RPM package has everything except the component `debian`. rpm/settings.cmake has its settings.
+install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT rpm EXCLUDE_FROM_ALL)
+set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/rpm/settings.cmake)
 include(CPack)

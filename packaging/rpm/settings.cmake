@@ -1,0 +1,36 @@
+# The settings of the .rpm. CPack reads this file when it runs, once for each kind of package, so that these settings
+# can replace the Debian ones of packages.cmake.
+if(NOT CPACK_GENERATOR STREQUAL "RPM")
+  return()
+endif()
+
+list(GET CPACK_INSTALL_CMAKE_PROJECTS 0 build_tree)
+set(CPACK_INSTALL_CMAKE_PROJECTS "")
+foreach(component Unspecified source rpm)
+  list(APPEND CPACK_INSTALL_CMAKE_PROJECTS ${build_tree} clusterd ${component} /)
+endforeach()
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/finish.cmake)
+
+set(CPACK_RPM_FILE_NAME RPM-DEFAULT)
+set(CPACK_RPM_PACKAGE_RELEASE_DIST ON)
+set(CPACK_RPM_PACKAGE_LICENSE Apache-2.0)
+set(CPACK_RPM_PACKAGE_GROUP Unspecified)
+set(CPACK_RPM_PACKAGE_DESCRIPTION "${CPACK_PACKAGE_DESCRIPTION}")
+set(CPACK_PACKAGE_RELOCATABLE OFF)  # The units name the programs by their full paths.
+set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none")
+
+# rpmbuild finds the linked libraries. These are the programs that clusterd runs, and libcurl, which it loads on demand.
+set(CPACK_RPM_PACKAGE_REQUIRES "iproute, libcurl, nftables, systemd")
+set(CPACK_RPM_PACKAGE_REQUIRES_POST systemd)
+set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
+set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")
+set(CPACK_RPM_POST_INSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/post)
+set(CPACK_RPM_PRE_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/preun)
+set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/postun)
+
+set(CPACK_RPM_USER_FILELIST "%config(noreplace) /etc/default/clusterd" "%license /usr/share/licenses/clusterd/LICENSE")
+# These directories belong to other packages. Owning one with different permissions would be a file conflict.
+set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION
+    /etc/default /usr/sbin /usr/libexec /usr/lib/systemd /usr/lib/systemd/catalog /usr/lib/systemd/system
+    /usr/lib/sysusers.d /usr/lib/tmpfiles.d /usr/share/licenses /usr/share/man /usr/share/man/man5 /usr/share/man/man8
+    /usr/share/bash-completion /usr/share/bash-completion/completions /usr/share/zsh /usr/share/zsh/site-functions)
