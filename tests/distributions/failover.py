@@ -1,0 +1,125 @@
+"""Boots two containers from a root in which clusterd is installed, and checks that a client sees a failover.
+
+Usage: failover.py ROOT [LOGS]. tests/distributions/run prepares the root and starts this in new mount and network namespaces.
+"""
+import http.client
+import os
+import signal
+import sys
+import uuid
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))
+
+import containers  # noqa: E402
+from machine import BRIDGE, Loop, Machine  # noqa: E402
+from probe import expect  # noqa: E402
+from tools import PATH, LabError, run, wait_for  # noqa: E402
+
+
+class InstalledMachine(Machine):
+    """A container whose files are those of a prepared root, with nothing from the machine that runs the test."""
+
+    def make_disk_from(self, installed):
+        for name in ("up", "work", "root"):
+            os.makedirs(os.path.join(self.directory, name))
+        layers = f"lowerdir={installed},upperdir={self.directory}/up,workdir={self.directory}/work"
+        run(["mount", "-t", "overlay", "overlay", "-o", layers, self.root])
+        self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
+        self.write("/etc/hostname", self.name + "\n")
+        self.write("/etc/systemd/network/10-host0.network",
+                   f"[Match]\nName=host0\n\n[Link]\nMACAddress={self.mac}\n\n"
+                   f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n")
+        self.write("/var/lib/web/nginx.conf", containers.nginx_conf(self.name))
+        os.mkdir(self.root + "/var/lib/web/tmp")
+
+    def run(self, arguments, **options):
+        # "cmake --install" uses /usr/local by default.
+        return super().run(["env", f"PATH={PATH}", *arguments], **options)
+
+
+class InstalledPair(containers.World):
+    def __init__(self, installed):
+        super().__init__(bin_dir=installed)
+        self.installed = installed
+
+    def up(self):
+        os.mkdir(self.base, mode=0o700)
+        run(["mount", "-t", "tmpfs", "-o", "mode=755", self.run_name, self.base])
+        run(["ip", "-batch", "-"], input=f"link add {BRIDGE} address 02:79:00:00:00:fe type bridge\n"
+            f"address add {containers.CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
+        image = os.path.join(self.base, "quorum.img")
+        run(["truncate", "--size=16M", image])
+        for number, name in enumerate(containers.NODES, 1):
+            self.loops.append(Loop(image))
+            self.nodes[name] = InstalledMachine(self.base, self.run_name, name, number, self.loops[-1].device)
+            self.nodes[name].make_disk_from(self.installed)
+
+
+def responding_node():
+    """Requests the web page from the cluster's address. The page contains the name of the node that serves it."""
+    connection = http.client.HTTPConnection(containers.ADDRESS, timeout=0.5)
+    try:
+        connection.request("GET", "/")
+        return connection.getresponse().read().decode().strip()
+    except (OSError, http.client.HTTPException) as error:
+        raise LabError(f"the client's request failed: {error}") from None
+    finally:
+        connection.close()
+
+
+def wait_until_served_by(name):
+    wait_for(f"the client to be served by {name}", lambda: responding_node() == name, limit=60)
+    containers.say(f"The client is served by {name}.")
+
+
+def set_up(pair):
+    alpha, beta = pair["alpha"], pair["beta"]
+    for node in (alpha, beta):
+        node.boot()
+        expect(os.path.isdir(node.root + "/etc/clusterd"), "the installation creates /etc/clusterd", "it is missing")
+        node.run(["getent", "group", "clusterd", "clusterd-admin"])
+        node.write("/etc/clusterd/cluster.xml", pair.cluster)
+    containers.say(alpha.run(["sh", "-c", '. /etc/os-release; echo "$PRETTY_NAME, $(command -v clusterd)"']).stdout.strip())
+    alpha.run(["clusterctl", "key", "new"])
+    beta.write("/etc/clusterd/key", alpha.run(["cat", "/etc/clusterd/key"]).stdout, 0o600)
+    alpha.run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
+    for node in (alpha, beta):
+        node.systemctl("enable", "--now", "clusterd")
+    containers.settled(pair, "alpha")
+    wait_until_served_by("alpha")
+
+
+def cut_power(pair):
+    pair["alpha"].power_cut()
+    wait_until_served_by("beta")
+
+
+def restore_power(pair):
+    pair["alpha"].boot()
+    containers.settled(pair, "beta")
+    wait_until_served_by("beta")
+
+
+def move_back(pair):
+    pair["beta"].run(["clusterctl", "move", "web", "--to", "alpha"])
+    containers.settled(pair, "alpha")
+    wait_until_served_by("alpha")
+
+
+STEPS = [
+    ("Two nodes boot and form a cluster", set_up),
+    ("The active node loses power, and the other one takes over", cut_power),
+    ("The node boots again and rejoins", restore_power),
+    ("The group moves back", move_back),
+]
+
+
+def main(installed, logs=None):
+    for number in (signal.SIGTERM, signal.SIGHUP, signal.SIGINT):
+        signal.signal(number, lambda received, _: sys.exit(128 + received))
+    containers.remove_leftovers()
+    return containers.in_a_world(InstalledPair(installed), STEPS, logs)
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))
