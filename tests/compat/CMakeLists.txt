@@ -1,0 +1,21 @@
+# Compatibility with each release that has a folder here: its stored state still opens, and its names still exist.
+# See docs/compatibility.md.
+find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+
+function(compat_test script input)
+  file(RELATIVE_PATH name ${CMAKE_CURRENT_SOURCE_DIR} ${input})
+  string(REGEX REPLACE "\\.(txt|tar\\.xz)$" "" name ${name})
+  add_test(NAME compat/${name}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${script} --bin ${PROJECT_BINARY_DIR}/bin ${input})
+  set_tests_properties(compat/${name} PROPERTIES LABELS compat TIMEOUT 300 SKIP_RETURN_CODE 77)
+endfunction()
+
+file(GLOB archives CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*.tar.xz)
+foreach(archive ${archives})
+  compat_test(stored_state_test.py ${archive})
+endforeach()
+
+file(GLOB interfaces CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/interface.txt)
+foreach(interface ${interfaces})
+  compat_test(interface_test.py ${interface})
+endforeach()

@@ -1,0 +1,128 @@
+#!/usr/bin/python3 -B
+"""Records the fixtures of a release by operating a pair of its programs in the lab. See docs/compatibility.md."""
+import argparse
+import datetime
+import json
+import pathlib
+
+import fixture
+from harness import LabError, lab_config, main, new_lab, require, wait_for
+
+RECORDED_AT = int(datetime.datetime(2026, 1, 1, 12, tzinfo=datetime.timezone.utc).timestamp())
+
+# Every group prefers alpha and ends up on beta, so a pair that has lost its decision looks different from one that has kept it.
+GROUPS = """\
+  <group name="moved" preferred="alpha"> <dummy name="moved-service"/> </group>
+  <group name="failed-over" preferred="alpha"> <dummy name="failing-service"> <restart limit="0"/> </dummy> </group>
+  <group name="stopped" preferred="alpha"> <dummy name="stopped-service"/> </group>
+  <group name="partial" preferred="alpha"> <dummy name="running-part"/> <dummy name="stopped-part"/> </group>
+  <group name="taken-over" preferred="alpha"> <dummy name="taken-over-service"/> </group>
+"""
+ADDED = '  <group name="added" preferred="beta"> <dummy name="added-service"/> </group>\n'
+ON_TRIAL = '  <group name="on-trial" preferred="beta"> <dummy name="trial-service"/> </group>\n'
+# This group is never started, so DRBD is not needed.
+MIRRORED = '  <group name="mirrored" preferred="beta" start="manual"> <mirror name="data" drbd="clusterd-fixture"/> </group>\n'
+
+
+def configuration(lab_disk, groups, version=1):
+    attribute = "url" if lab_disk == "witness" else "disk"
+    return f"""<cluster name="lab" version="{version}">
+  <node name="alpha"> <link address="{lab_config.HEARTBEAT_NET}.1"/> <link address="{lab_config.SERVICE_NET}.1"/> </node>
+  <node name="beta"> <link address="{lab_config.HEARTBEAT_NET}.2"/> <link address="{lab_config.SERVICE_NET}.2"/> </node>
+  <quorum {attribute}="{lab_config.quorum_of(lab_disk)}"/>
+{groups}</cluster>
+"""
+
+
+def apply(node, groups, version, *options):
+    pathlib.Path(node.directory, "next.xml").write_text(configuration(node.lab.disk_kind, groups, version))
+    fixture.ask(node, "apply", "/run/lab/next.xml", "--yes", "--reason", f"Change number {version - 1}", *options)
+
+
+def wait_until_online(node, group, owner):
+    wait_for(f"{group} to be online on {owner}",
+             lambda: any((each["name"], each["owner"], each["state"]) == (group, owner, "online")
+                         for each in fixture.status(node)["groups"]))
+
+
+def start_pair(alpha, beta):
+    fixture.start(alpha)
+    wait_until_online(alpha, "taken-over", "alpha")
+    fixture.start(beta)
+    wait_for("the nodes to join", lambda: all(fixture.status(node)["role"] == "joined" for node in (alpha, beta)))
+
+
+def operate_pair(alpha, beta, decision_format):
+    fixture.ask(alpha, "move", "moved", "--to", "beta", "--reason", "Balance the load")
+    fixture.ask(alpha, "fail", "failing-service")
+    wait_until_online(beta, "failed-over", "beta")
+    fixture.ask(beta, "offline", "stopped")
+    fixture.ask(beta, "offline", "stopped-part")
+    if decision_format >= 3:
+        apply(alpha, GROUPS + ADDED, 2)
+        wait_until_online(beta, "added", "beta")
+
+
+def operate_survivor(beta, decision_format):
+    """These orders are stored only in beta's state directory and on the quorum disk."""
+    wait_until_online(beta, "taken-over", "beta")
+    fixture.ask(beta, "pause", "alpha", "--reason", "Replace the power supply")
+    if decision_format >= 2:
+        fixture.ask(beta, "maintenance", "on", "moved")
+        fixture.ask(beta, "maintenance", "on", "failed-over", "--for", "2h")
+    if decision_format == 3:
+        apply(beta, GROUPS + ADDED + ON_TRIAL, 3, "--confirm", "1h")
+        wait_until_online(beta, "on-trial", "beta")
+    if decision_format == 4:
+        apply(beta, GROUPS + ADDED + MIRRORED, 3)
+        marked = beta.ctl("mirror", "fence-peer", env={"DRBD_RESOURCE": "clusterd-fixture"})
+        if marked.returncode != 4:  # For DRBD, 4 means that the peer is outdated.
+            raise LabError(f"mirror fence-peer exited with {marked.returncode}: {marked.stderr}")
+
+
+def check_format(beta, decision_format):
+    written = {path.read_bytes().partition(b"CDEC")[2][:1] for path in pathlib.Path(beta.directory, "state").glob("decision.*")}
+    if max(written) != bytes([decision_format]):
+        raise LabError(f"the fixture should have decision format {decision_format}, but has {written}")
+
+
+def record(bin_dir, stem, decision_format, disk, clean_stop):
+    with new_lab(bin_dir, disk=disk, xml=configuration(disk, GROUPS)) as lab:
+        alpha, beta = lab["alpha"], lab["beta"]
+        lab.prepare_cluster()
+        fixture.set_clock(lab, RECORDED_AT)
+        start_pair(alpha, beta)
+        operate_pair(alpha, beta, decision_format)
+        histories = {"alpha": fixture.history(alpha)}
+        alpha.power_cut()
+        operate_survivor(beta, decision_format)
+        histories["beta"] = fixture.history(beta)
+        report = {"recorded_at": RECORDED_AT, "disk": disk, "orders": fixture.orders(beta), "placement": fixture.placement(beta),
+                  "history": histories}
+        if clean_stop:
+            beta.terminate()
+        else:
+            beta.power_cut()
+        check_format(beta, decision_format)
+        alpha.boot()
+        report["quorum"] = fixture.quorum(alpha, lab_config.quorum_of(disk))
+        fixture.pack(lab, stem.with_suffix(".tar.xz"))
+    stem.with_suffix(".json").write_text(json.dumps(report, indent=1) + "\n")
+    print(f"Recorded {stem}")
+
+
+def record_all():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--bin", required=True, help="the directory with the release's programs and lab-wallclock.so")
+    parser.add_argument("directory", type=pathlib.Path, help="where to write the fixtures: tests/compat/RELEASE")
+    arguments = parser.parse_args()
+    require("lighttpd", "curl")
+    arguments.directory.mkdir(exist_ok=True)
+    record(arguments.bin, arguments.directory / "format1-orders", 1, "file", clean_stop=True)
+    record(arguments.bin, arguments.directory / "format2-maintenance", 2, "file", clean_stop=False)
+    record(arguments.bin, arguments.directory / "format3-revisions", 3, "file", clean_stop=False)
+    record(arguments.bin, arguments.directory / "format4-mirror-witness", 4, "witness", clean_stop=True)
+
+
+if __name__ == "__main__":
+    main("record", record_all)

@@ -1,0 +1,104 @@
+#!/usr/bin/python3 -B
+"""Starts the current daemons on copies of a fixture and compares what they report with what the release reported."""
+import argparse
+import json
+import pathlib
+import re
+import shutil
+
+import fixture
+from harness import LabError, lab_config, main, new_lab, require, wait_for
+
+
+def expect(what, recorded, read):
+    """Waits until read() returns everything that was recorded."""
+    def matches():
+        wrong = fixture.differences(recorded, read())
+        if wrong:
+            raise LabError("; ".join(wrong))
+        return True
+    wait_for(f"{what} to match the recording", matches, every=0.1)
+
+
+def wait_for_role(node, role):
+    wait_for(f"{node.name} to be {role}", lambda: fixture.status(node)["role"] == role, every=0.1)
+
+
+def restore(lab, archive, report, skip=()):
+    """Puts both nodes into the state of machines that have just booted with the fixture's files."""
+    for node in lab.nodes.values():
+        if node.ours():
+            node.power_cut()
+            node.boot()
+        shutil.rmtree(pathlib.Path(node.directory, "state"))
+        pathlib.Path(node.directory, "state").mkdir(mode=0o700)
+    fixture.unpack(lab, archive, skip)
+    for node in lab.nodes.values():
+        # The groups are removed from the configuration file, so that they can only come from what the release stored.
+        seed = pathlib.Path(node.directory, "cluster.xml")
+        seed.write_text(re.sub(r"<group .*</group>", "", seed.read_text(), flags=re.DOTALL))
+    fixture.set_clock(lab, report["recorded_at"] + 600)
+
+
+def expect_everything(node, report):
+    expect(f"the orders on {node.name}", report["orders"], lambda: fixture.orders(node))
+    expect(f"the groups on {node.name}", report["placement"], lambda: fixture.placement(node))
+    expect(f"the history on {node.name}", report["history"][node.name], lambda: fixture.history(node))
+
+
+def state_directories_are_enough_without_the_quorum_disk(lab, archive, report):
+    restore(lab, archive, report, skip=("disk.img", "witness/"))
+    for node in lab.nodes.values():
+        fixture.start(node)
+    for node in lab.nodes.values():
+        wait_for_role(node, "joined")
+        expect_everything(node, report)
+
+
+def last_owner_resumes_alone_and_its_peer_joins(lab, archive, report):
+    alpha, beta = lab["alpha"], lab["beta"]
+    restore(lab, archive, report)
+    if lab.disk_kind == "witness":
+        lab.witness.start()
+    expect("the quorum disk", report["quorum"], lambda: fixture.quorum(beta, lab_config.quorum_of(lab.disk_kind)))
+    fixture.start(beta)
+    wait_for_role(beta, "alone")
+    expect_everything(beta, report)
+    fixture.start(alpha)
+    wait_for_role(alpha, "joined")
+    expect_everything(alpha, report)
+    fixture.ask(alpha, "resume", "alpha")
+    fixture.ask(alpha, "move", "taken-over", "--to", "alpha")
+
+
+def quorum_disk_is_enough_when_the_newest_state_directory_is_lost(lab, archive, report):
+    """Only beta and the quorum disk had the last orders. A node with an empty state directory has no vote, so alpha must win the
+    quorum disk, read the decision and the configuration from it, and pass them on to beta."""
+    alpha, beta = lab["alpha"], lab["beta"]
+    restore(lab, archive, report, skip=("beta/state/",))
+    fixture.start(alpha)
+    wait_for_role(alpha, "alone")
+    expect("the orders on alpha", report["orders"], lambda: fixture.orders(alpha))
+    expect("the history on alpha", report["history"]["alpha"], lambda: fixture.history(alpha))
+    fixture.start(beta)
+    wait_for_role(beta, "joined")
+    expect("the orders on beta", report["orders"], lambda: fixture.orders(beta))
+
+
+def test():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--bin", required=True, help="the directory with the current programs and lab-wallclock.so")
+    parser.add_argument("archive", help="the fixture: tests/compat/RELEASE/NAME.tar.xz")
+    arguments = parser.parse_args()
+    report = json.loads(pathlib.Path(arguments.archive.removesuffix(".tar.xz") + ".json").read_text())
+    require(*(("lighttpd", "curl") if report["disk"] == "witness" else ()))
+    with new_lab(arguments.bin, disk=report["disk"], xml="") as lab:
+        # The first case needs the quorum disk of a new lab, which is still empty.
+        for case in (state_directories_are_enough_without_the_quorum_disk, last_owner_resumes_alone_and_its_peer_joins,
+                     quorum_disk_is_enough_when_the_newest_state_directory_is_lost):
+            print(case.__name__)
+            case(lab, arguments.archive, report)
+
+
+if __name__ == "__main__":
+    main("compat/stored-state", test)
