@@ -106,11 +106,22 @@ def move_back(pair):
     wait_until_served_by("alpha")
 
 
+def reload(pair):
+    alpha = pair["alpha"]
+    workers, servers = alpha.pids("clusterd-worker"), alpha.pids("nginx")
+    alpha.systemctl("reload", "clusterd")
+    wait_for("a new worker", lambda: alpha.pids("clusterd-worker") not in ([], workers))
+    containers.settled(pair, "alpha")
+    expect(alpha.pids("nginx") == servers, f"the web server keeps its processes {servers}", alpha.pids("nginx"))
+    wait_until_served_by("alpha")
+
+
 STEPS = [
     ("Two nodes boot and form a cluster", set_up),
     ("The active node loses power, and the other one takes over", cut_power),
     ("The node boots again and rejoins", restore_power),
     ("The group moves back", move_back),
+    ("The active node reloads, as it does in an upgrade", reload),
 ]
 
 

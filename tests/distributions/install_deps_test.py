@@ -108,7 +108,7 @@ class InstallDeps(unittest.TestCase):
         libraries = {"libboost-json1.83.0", "libcurl4t64", "libssl3t64", "libtinyxml2-11", "libfmt10", "libsodium23", "libmnl0",
                      "libnl-route-3-200", "libsystemd0", "libsgutils2-1.48", "libprometheus-cpp-core1.0"}
         (self.root / "dependencies").write_text("libfmt-dev\n  Depends: libfmt10\nlibc6-dev\n" + "\n".join(libraries))
-        self.assertEqual(self.listed(DEBIAN_13, "--runtime"), libraries | {"iproute2", "nftables"})
+        self.assertEqual(self.listed(DEBIAN_13, "--runtime"), libraries | {"iproute2", "nftables", "procps"})
         (self.root / "dependencies").write_text("\n".join(libraries - {"libfmt10"}))
         self.assertIn("does not offer", self.run_on(DEBIAN_13, "--runtime", status=1).stderr)
         self.assertEqual(self.calls, ["apt-get update -q"])
