@@ -8,7 +8,7 @@ import struct
 import tarfile
 import time
 
-from harness import LabError, json_lines
+from harness import LabError, clusterctl, json_lines
 
 GROUP_ORDERS = ("wanted", "maintenance", "maintenance_until", "failovers_in_window", "failovers_count_until")
 
@@ -20,7 +20,7 @@ def set_clock(lab, seconds):
 
 
 def start(node):
-    node.start(under=("env", f"LD_PRELOAD={node.lab.program('lab-wallclock.so')}", "LAB_WALLCLOCK=/run/lab/wallclock"))
+    node.start(wait=False, under=("env", f"LD_PRELOAD={node.lab.program('lab-wallclock.so')}", "LAB_WALLCLOCK=/run/lab/wallclock"))
 
 
 def pack(lab, archive):
@@ -50,12 +50,8 @@ def unpack(lab, archive, skip=()):
             path.chmod(member.mode)
 
 
-def ask(node, *arguments):
-    return node.ctl(*arguments, check=True).stdout
-
-
 def status(node):
-    return json.loads(ask(node, "--json", "status"))
+    return json.loads(clusterctl(node, "--json", "status"))
 
 
 def orders(node):
@@ -64,7 +60,7 @@ def orders(node):
     return {"revision": now["revision"], "confirm_until": now["confirm_until"], "old_copies": now.get("old_copies", []),
             "paused": {each["name"]: each["paused"] for each in now["nodes"]},
             "groups": {group["name"]: {field: group[field] for field in GROUP_ORDERS} for group in now["groups"]},
-            "configuration": ask(node, "show", "config")}
+            "configuration": clusterctl(node, "show", "config")}
 
 
 def placement(node):
@@ -78,20 +74,20 @@ def placement(node):
 
 def history(node):
     """The node's events, failovers and configuration revisions, each by its ID."""
-    revisions = json_lines(ask(node, "--json", "show", "config", "--history"))
+    revisions = json_lines(clusterctl(node, "--json", "show", "config", "--history"))
     for each in revisions:
-        each["xml"] = ask(node, "show", "config", "--revision", each["revision"])
-    events = json_lines(ask(node, "--json", "events", "--limit", "1000"))
+        each["xml"] = clusterctl(node, "show", "config", "--revision", each["revision"])
+    events = json_lines(clusterctl(node, "--json", "events", "--limit", "1000"))
     if len({each["id"] for each in events}) != len(events):
         raise LabError(f"{node.name} has used an event ID twice: {[each['id'] for each in events]}")
     return {"events": {each["id"]: each for each in events},
-            "failovers": {each["id"]: each for each in json_lines(ask(node, "--json", "failovers"))},
+            "failovers": {each["id"]: each for each in json_lines(clusterctl(node, "--json", "failovers"))},
             "revisions": {str(each["revision"]): each for each in revisions}}
 
 
 def quorum(node, place):
     """The contents of the quorum disk or witness, authenticated with the key."""
-    return json.loads(ask(node, "--json", "quorum", "show", place, "--key", "/run/lab/key"))
+    return json.loads(node.ctl("--json", "quorum", "show", place, "--key", "/run/lab/key", check=True).stdout)
 
 
 def differences(recorded, found, path=""):

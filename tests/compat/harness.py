@@ -13,7 +13,7 @@ from runner import tell_what_is_there  # noqa: E402
 from tools import PATH, LabError, Skip, run, wait_for  # noqa: E402
 from world import Lab, come_first, end_on_signals  # noqa: E402
 
-__all__ = ["LabError", "json_lines", "lab_config", "main", "new_lab", "require", "run", "wait_for"]
+__all__ = ["LabError", "api_socket", "clusterctl", "json_lines", "lab_config", "main", "new_lab", "require", "run", "wait_for"]
 
 
 def require(*programs):
@@ -41,6 +41,15 @@ def new_lab(bin_dir, *, disk, xml):
         clean = lab.down()
     if not clean:
         raise LabError(f"the lab in {lab.base} could not be removed")
+
+
+def api_socket(node):
+    return f"/proc/{node.init[0]}/root/run/clusterd/clusterd.sock"
+
+
+def clusterctl(node, *arguments, check=True):
+    """The output of clusterctl for a node. It runs outside the node's namespaces and cgroup, which take long to enter."""
+    return run([node.program("clusterctl"), "--socket", api_socket(node), *arguments], check=check).stdout
 
 
 def json_lines(text):

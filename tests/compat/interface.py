@@ -7,7 +7,7 @@ import re
 import socket
 import xml.etree.ElementTree
 
-from harness import json_lines, run
+from harness import api_socket, clusterctl, json_lines, run
 
 SCHEMA = pathlib.Path(__file__).resolve().parents[2] / "config/cluster.xsd"
 
@@ -67,7 +67,7 @@ class Interface:
 
     def _output(self, *arguments):
         """The exit status is ignored: check-standby, for example, prints its JSON and exits with 1 if a node is not ready."""
-        return self.node.ctl(*arguments).stdout
+        return clusterctl(self.node, *arguments, check=False)
 
     def has_daemon_option(self, option):
         return option in re.findall(r"--[\w-]+", run([self.node.program("clusterd"), "--help"]).stdout)
@@ -93,7 +93,7 @@ class Interface:
     @functools.cached_property
     def metrics(self):
         """Both nodes are queried, because only the node that recorded a move has the metrics of its phases."""
-        return {line for node in self.node.lab.nodes.values() for line in node.ctl("metrics", check=True).stdout.splitlines()}
+        return {line for node in self.node.lab.nodes.values() for line in clusterctl(node, "metrics").splitlines()}
 
     def has_xml_name(self, kind, name):
         """The name must be in the table that the parser uses, and in the schema."""
@@ -105,7 +105,8 @@ class Interface:
         body, expected = POSTED.get(path, (None, 200)) if method == "post" else (None, 200)
         if path.endswith("/{id}"):
             path = path.replace("{id}", self.existing_id(path))
-        return self.request(method, path, body)[0] == expected
+        # Without wait_ms, a route whose response is computed in the background returns 503 at first.
+        return self.request(method, path + "?wait_ms=20000", body)[0] == expected
 
     def existing_id(self, path):
         if path == "/v1/commands/{id}":
@@ -117,7 +118,7 @@ class Interface:
     def request(self, method, path, body):
         with socket.socket(socket.AF_UNIX) as local:
             local.settimeout(60)
-            local.connect(f"/proc/{self.node.init[0]}/root/run/clusterd/clusterd.sock")
+            local.connect(api_socket(self.node))
             connection = http.client.HTTPConnection("localhost")
             connection.sock = local
             connection.request(method.upper(), path, None if body is None else json.dumps(body))

@@ -47,7 +47,7 @@ def prepare(lab):
     lab.prepare_cluster()
     alpha.start()
     beta.start()
-    wait_for("the group to be online", lambda: web_is_online(alpha) and web_is_online(beta), every=0.1)
+    wait_for("the group to be online", lambda: web_is_online(alpha) and web_is_online(beta), limit=60, every=0.1)
     alpha.ctl("move", "web", "--to", "alpha", check=True)
     alpha.ctl("move", "web", "--to", "beta", check=True)
     wait_for("the move to be recorded", lambda: json_lines(beta.ctl("--json", "failovers", check=True).stdout), every=0.1)
@@ -68,7 +68,7 @@ def expect_all(node, lines):
         if missing:
             raise LabError("".join(f"\n  {line}: {problem}" for line, problem in missing.items()) + "\n")
         return True
-    wait_for("every released name to be found", all_found, every=0.2)
+    wait_for("every released name to be found", all_found, limit=60, every=0.2)
 
 
 def test():

@@ -6,7 +6,7 @@ import json
 import pathlib
 
 import fixture
-from harness import LabError, lab_config, main, new_lab, require, wait_for
+from harness import LabError, clusterctl, lab_config, main, new_lab, require, wait_for
 
 RECORDED_AT = int(datetime.datetime(2026, 1, 1, 12, tzinfo=datetime.timezone.utc).timestamp())
 
@@ -36,7 +36,7 @@ def configuration(lab_disk, groups, version=1):
 
 def apply(node, groups, version, *options):
     pathlib.Path(node.directory, "next.xml").write_text(configuration(node.lab.disk_kind, groups, version))
-    fixture.ask(node, "apply", "/run/lab/next.xml", "--yes", "--reason", f"Change number {version - 1}", *options)
+    node.ctl("apply", "/run/lab/next.xml", "--yes", "--reason", f"Change number {version - 1}", *options, check=True)
 
 
 def wait_until_online(node, group, owner):
@@ -53,11 +53,11 @@ def start_pair(alpha, beta):
 
 
 def operate_pair(alpha, beta, decision_format):
-    fixture.ask(alpha, "move", "moved", "--to", "beta", "--reason", "Balance the load")
-    fixture.ask(alpha, "fail", "failing-service")
+    clusterctl(alpha, "move", "moved", "--to", "beta", "--reason", "Balance the load")
+    clusterctl(alpha, "fail", "failing-service")
     wait_until_online(beta, "failed-over", "beta")
-    fixture.ask(beta, "offline", "stopped")
-    fixture.ask(beta, "offline", "stopped-part")
+    clusterctl(beta, "offline", "stopped")
+    clusterctl(beta, "offline", "stopped-part")
     if decision_format >= 3:
         apply(alpha, GROUPS + ADDED, 2)
         wait_until_online(beta, "added", "beta")
@@ -66,10 +66,10 @@ def operate_pair(alpha, beta, decision_format):
 def operate_survivor(beta, decision_format):
     """These orders are stored only in beta's state directory and on the quorum disk."""
     wait_until_online(beta, "taken-over", "beta")
-    fixture.ask(beta, "pause", "alpha", "--reason", "Replace the power supply")
+    clusterctl(beta, "pause", "alpha", "--reason", "Replace the power supply")
     if decision_format >= 2:
-        fixture.ask(beta, "maintenance", "on", "moved")
-        fixture.ask(beta, "maintenance", "on", "failed-over", "--for", "2h")
+        clusterctl(beta, "maintenance", "on", "moved")
+        clusterctl(beta, "maintenance", "on", "failed-over", "--for", "2h")
     if decision_format == 3:
         apply(beta, GROUPS + ADDED + ON_TRIAL, 3, "--confirm", "1h")
         wait_until_online(beta, "on-trial", "beta")

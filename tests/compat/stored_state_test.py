@@ -7,7 +7,7 @@ import re
 import shutil
 
 import fixture
-from harness import LabError, lab_config, main, new_lab, require, wait_for
+from harness import LabError, clusterctl, lab_config, main, new_lab, require, wait_for
 
 
 def expect(what, recorded, read):
@@ -17,11 +17,11 @@ def expect(what, recorded, read):
         if wrong:
             raise LabError("; ".join(wrong))
         return True
-    wait_for(f"{what} to match the recording", matches, every=0.1)
+    wait_for(f"{what} to match the recording", matches, limit=60, every=0.1)
 
 
 def wait_for_role(node, role):
-    wait_for(f"{node.name} to be {role}", lambda: fixture.status(node)["role"] == role, every=0.1)
+    wait_for(f"{node.name} to be {role}", lambda: fixture.status(node)["role"] == role, limit=60, every=0.1)
 
 
 def restore(lab, archive, report, skip=()):
@@ -67,8 +67,8 @@ def last_owner_resumes_alone_and_its_peer_joins(lab, archive, report):
     fixture.start(alpha)
     wait_for_role(alpha, "joined")
     expect_everything(alpha, report)
-    fixture.ask(alpha, "resume", "alpha")
-    fixture.ask(alpha, "move", "taken-over", "--to", "alpha")
+    clusterctl(alpha, "resume", "alpha")
+    clusterctl(alpha, "move", "taken-over", "--to", "alpha")
 
 
 def quorum_disk_is_enough_when_the_newest_state_directory_is_lost(lab, archive, report):
