@@ -93,9 +93,9 @@ class InstallDeps(unittest.TestCase):
         self.assertEqual(self.listed(DEBIAN_13, "--fuzz"), everything)
 
     def test_only_missing_packages_are_installed(self):
-        (self.root / "installed").write_text("\n".join(self.listed(DEBIAN_13, "--build") - {"mold"}))
+        (self.root / "installed").write_text("\n".join(self.listed(DEBIAN_13, "--build") - {"ccache"}))
         self.run_on(DEBIAN_13, "--build")
-        self.assertEqual(self.installation("apt-get"), {"mold"})
+        self.assertEqual(self.installation("apt-get"), {"ccache"})
 
     def test_root_is_needed_only_if_something_is_missing(self):
         self.assertIn("sudo packaging/install-deps --build", self.run_on(FEDORA, "--build", status=1, MOCK_UID="1000").stderr)
