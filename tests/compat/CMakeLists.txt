@@ -1,6 +1,10 @@
 # Compatibility with each release that has a folder here: its stored state still opens, and its names still exist.
 # See docs/compatibility.md.
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.9 QUIET COMPONENTS Interpreter)
+if(NOT Python3_FOUND)
+  message(STATUS "The compatibility tests are left out: they need Python 3.9 or later.")
+  return()
+endif()
 
 function(compat_test script input)
   file(RELATIVE_PATH name ${CMAKE_CURRENT_SOURCE_DIR} ${input})
