@@ -154,9 +154,9 @@ std::string post(host::Alert const& alert) {
     char error[CURL_ERROR_SIZE] = "";
     curl().easy_setopt(easy.get(), CURLOPT_ERRORBUFFER, error);
     curl().easy_setopt(easy.get(), CURLOPT_URL, url.c_str());
-    curl().easy_setopt(easy.get(), CURLOPT_PROTOCOLS_STR, "http,https");
+    allow_only_http(easy.get());
     curl().easy_setopt(easy.get(), CURLOPT_NOSIGNAL, 1L);
-    curl().easy_setopt(easy.get(), CURLOPT_QUICK_EXIT, 1L);  // else a resolver that doesn't answer holds it past its time-out
+    abandon_resolver_on_timeout(easy.get());
     curl().easy_setopt(easy.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(alert.timeout)));
     curl().easy_setopt(easy.get(), CURLOPT_USERAGENT, "clusterd");
     curl().easy_setopt(easy.get(), CURLOPT_HTTPHEADER, headers.get());

@@ -69,9 +69,9 @@ void set_up_fetch(CURL* easy, std::string const& url, std::string const& connect
     curl().easy_setopt(easy, CURLOPT_ERRORBUFFER, error);
     curl().easy_setopt(easy, CURLOPT_URL, url.c_str());
     curl().easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl().easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);  // else a resolver that doesn't answer holds it past its time-out
+    abandon_resolver_on_timeout(easy);
     curl().easy_setopt(easy, CURLOPT_PROXY, "");  // also none from the environment
-    curl().easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    allow_only_http(easy);
     curl().easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl().easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);  // a server that takes no new connections isn't well
     curl().easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);

@@ -1,6 +1,7 @@
 #include "clusterd/clusterctl/plan_text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -6,6 +6,7 @@
 #include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

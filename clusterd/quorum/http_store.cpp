@@ -145,10 +145,10 @@ std::unique_ptr<HttpStore::Request> HttpStore::request(std::string const& name, 
     curl().easy_setopt(easy, CURLOPT_PRIVATE, r.get());
     curl().easy_setopt(easy, CURLOPT_ERRORBUFFER, r->error);
     curl().easy_setopt(easy, CURLOPT_URL, r->url.c_str());
-    curl().easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    allow_only_http(easy);
     curl().easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
     curl().easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl().easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);  // a name server that hangs isn't waited for
+    abandon_resolver_on_timeout(easy);
     curl().easy_setopt(easy, CURLOPT_PROXY, "");       // also none from the environment: it might answer for the server
     curl().easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl().easy_setopt(easy, CURLOPT_USERAGENT, "clusterd");

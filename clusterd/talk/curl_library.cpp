@@ -52,4 +52,18 @@ Result<Done> load_curl() {
 
 CurlLibrary const& curl() { return library; }
 
+void allow_only_http(CURL* easy) {
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
+    library.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+    library.easy_setopt(easy, CURLOPT_PROTOCOLS, static_cast<long>(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
+}
+
+void abandon_resolver_on_timeout([[maybe_unused]] CURL* easy) {
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    library.easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+#endif
+}
+
 }  // namespace clusterd

@@ -33,4 +33,8 @@ struct CurlLibrary {
 Result<Done> load_curl();   // any number of times, from any thread
 CurlLibrary const& curl();  // once that has worked
 
+void allow_only_http(CURL* easy);  // HTTP and HTTPS
+// Without this, a name server that does not respond holds a request past its timeout. It has no effect before libcurl 7.87.
+void abandon_resolver_on_timeout(CURL* easy);
+
 }  // namespace clusterd
