@@ -1,11 +1,13 @@
-// The whole command line of clusterctl, in one place: main parses by it, the man page is written from it (packaging/man) and the shells
+// The whole command line of clusterctl, in one place: it is parsed here, the man page is written from it (packaging/man) and the shells
 // complete by it (complete.cpp).
+#include "clusterd/clusterctl/daemon.hpp"
 #include "clusterd/clusterctl/tool.hpp"
 #include "config/values.hpp"
 
 #include <CLI/CLI.hpp>
 
 #include <charconv>
+#include <cstdio>
 #include <cstdlib>
 
 namespace clusterd::tool {
@@ -70,6 +72,29 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_key(verbs, options, chosen);
     add_agent(verbs, options, chosen);
     add_show(verbs, options, chosen);
+}
+
+int run_command_line(int argc, char** argv) {
+    CLI::App app;
+    Options options;
+    Chosen chosen;
+    describe(app, options, chosen);
+    if (argc > 1 && std::string_view(argv[1]) == complete_argument) return complete(app, options, {argv + 2, argv + argc});
+    try {
+        app.parse(argc, argv);
+    } catch (CLI::ParseError const& e) {
+        return app.exit(e) == 0 ? exit_done : exit_usage;
+    }
+    auto const timeout = parse_timeout(options.timeout_text);
+    if (!timeout) {
+        std::fprintf(stderr, "clusterctl: --timeout '%s' %s\n", options.timeout_text.c_str(), timeout.error().c_str());
+        return exit_usage;
+    }
+    options.timeout = *timeout;
+    wait_at_most(*timeout);
+    if (!options.remote.empty() && app.get_option("--socket")->count() == 0) options.socket = options.remote;
+    identify_by(options.files);
+    return chosen();
 }
 
 }  // namespace clusterd::tool

@@ -1,5 +1,5 @@
 // The command line as the verbs describe it: CLI11 (ADR 0007) behind plain functions that carry its names. Its header costs 8 s of compiling a file;
-// only those include it that read the whole line (main, complete, the man pages).
+// only those include it that read the whole line (command_line, complete, the man pages).
 #pragma once
 
 #include <cstdint>

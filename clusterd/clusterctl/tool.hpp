@@ -72,6 +72,9 @@ void add_show(Syntax const& app, Options const& options, Chosen& chosen);
 // The global options and all verbs of above.
 void describe(CLI::App& app, Options& options, Chosen& chosen);
 
+// Parses the command line, runs the chosen command and returns its exit code.
+int run_command_line(int argc, char** argv);
+
 // `clusterctl --complete WORD...` is what the shells' completion asks (packaging/completion): the words typed so far, the last one
 // unfinished. Prints what could stand there, a line each, a tab and what it is behind it; ":files" where a file's name may stand.
 constexpr std::string_view complete_argument = "--complete";
