@@ -5,53 +5,36 @@ project(clusterd VERSION 0.1.0 LANGUAGES CXX C)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)
 endif()
 
-option(CLUSTERD_TESTS "Build the tests" ON)
+set(CLUSTERD_TESTS AUTO CACHE STRING "Build the tests: ON, OFF, or AUTO (if GoogleTest is installed)")
 option(CLUSTERD_CORE_ONLY "Build only the pure rooms and their tests (sanitizer runs)" OFF)
-option(CLUSTERD_FUZZ "Build the fuzz targets (preset fuzz)" OFF)
+option(CLUSTERD_FUZZ "Also build the fuzz targets (needs clang; preset asan)" OFF)
+option(CLUSTERD_UNITY "Compile the source files of a folder together" ON)
 set(CLUSTERD_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  # Paths count from the top of the tree: a clean clone elsewhere compiles only what differs.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
-endif()
-add_compile_options(-Wall -Wextra -Wconversion -Wshadow -Werror -Wno-missing-field-initializers $<$<COMPILE_LANGUAGE:CXX>:-Wno-psabi>)
-if(CLUSTERD_SANITIZE)
-  add_compile_options(-fsanitize=${CLUSTERD_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -g1
-                      $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)  # false under sanitizers (GCC bug 105562)
-  if(CLUSTERD_SANITIZE MATCHES "address")
-    add_compile_options(-fno-sanitize=null,alignment)  # half of the compiling, and ASan tells of a null pointer that is used
-  endif()
-  add_link_options(-fsanitize=${CLUSTERD_SANITIZE})
-  if(CLUSTERD_SANITIZE MATCHES "thread")
-    add_compile_options(-Wno-tsan)  # Asio's fences, which TSan doesn't model
-  endif()
-endif()
-
-if(NOT CLUSTERD_SANITIZE)
-  add_link_options(-Wl,-z,relro,-z,now)  # also: no symbol is looked up for the first time when it is urgent
-endif()
+include(packaging/cmake/compiler.cmake)
+include(packaging/cmake/unity.cmake)
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
 pkg_check_modules(TINYXML2 REQUIRED IMPORTED_TARGET tinyxml2)
 pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
-find_package(fmt REQUIRED)
-find_package(Boost 1.81 EXACT REQUIRED COMPONENTS json)
+find_package(fmt 9 REQUIRED)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
+pkg_check_modules(NLROUTE REQUIRED IMPORTED_TARGET libnl-route-3.0)
 if(NOT CLUSTERD_CORE_ONLY)
-  pkg_check_modules(NLROUTE REQUIRED IMPORTED_TARGET libnl-route-3.0)
   pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
-  pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
+  pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.75)
   pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl libcrypto)
   find_library(SGUTILS sgutils2 REQUIRED)   # has no .pc file
   pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
-  find_package(CLI11 REQUIRED)
+  find_package(CLI11 2.1 REQUIRED)
 endif()
 
 # room(NAME FOLDER [LINKS...]): a static library of every *.cpp in FOLDER but main.cpp. A folder without sources is headers only.
@@ -59,6 +42,7 @@ function(room name folder)
   file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
   list(FILTER sources EXCLUDE REGEX "/(main|loop_asio)\\.cpp$")
   if(sources)
+    unity_sources(sources ${name} ${sources})
     add_library(${name} STATIC ${sources})
     target_include_directories(${name} PUBLIC ${PROJECT_SOURCE_DIR})
     target_link_libraries(${name} PUBLIC ${ARGN})
@@ -69,13 +53,8 @@ function(room name folder)
   endif()
 endfunction()
 
-if(CLUSTERD_FUZZ)                                           # parsers need no more of it: half of the build is saved
-  add_library(core STATIC clusterd/core/names.cpp clusterd/core/protection.cpp clusterd/core/warm.cpp)
-  target_include_directories(core PUBLIC ${PROJECT_SOURCE_DIR})
-else()
-  room(core clusterd/core)                                 # PURE: standard library only
-  room(simulation clusterd/simulation core)                # PURE: two cores and the world around them, in virtual time
-endif()
+room(core clusterd/core)                                 # PURE: standard library only
+room(simulation clusterd/simulation core)                # PURE: two cores and the world around them, in virtual time
 room(config config core PkgConfig::TINYXML2 fmt::fmt)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
 
@@ -126,10 +105,5 @@ if(NOT CLUSTERD_CORE_ONLY)
   add_subdirectory(packaging)
 endif()
 
-if(CLUSTERD_FUZZ)
-  add_subdirectory(tests/fuzz)
-endif()
-if(CLUSTERD_TESTS)
-  enable_testing()
-  add_subdirectory(tests)
-endif()
+enable_testing()
+add_subdirectory(tests)

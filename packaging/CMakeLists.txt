@@ -10,22 +10,27 @@ install(FILES clusterd.sysusers DESTINATION lib/sysusers.d RENAME clusterd.conf)
 install(FILES clusterd.tmpfiles DESTINATION lib/tmpfiles.d RENAME clusterd.conf)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION share/doc/clusterd COMPONENT source)  # a Debian package names Debian's own copy
 
-# Manual pages and the shells' completion, from the tables that the code uses. Part of clusterctl's target, so that who has built what
-# `cmake --install` needs has them, too.
+# Manual pages and the shells' completion, from the tables that the code uses. The pages are written by running
+# programs of this build, so a cross build has none.
 set(PAGES ${CMAKE_CURRENT_BINARY_DIR}/man)
 file(MAKE_DIRECTORY ${PAGES})
-add_executable(man-pages man/main.cpp man/roff.cpp)
+unity_sources(sources man-pages man/main.cpp man/roff.cpp)
+add_executable(man-pages ${sources})
 target_include_directories(man-pages PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_definitions(man-pages PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
 target_link_libraries(man-pages PRIVATE clusterctlverbs)
+target_compile_options(man-pages PRIVATE -O0)  # It runs once and is not installed.
 set(EXAMPLE ${PROJECT_SOURCE_DIR}/config/examples/first.xml)
 add_custom_command(OUTPUT ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 ${PAGES}/cluster.xml.5
                    COMMAND man-pages ${PAGES} $<TARGET_FILE:clusterd> ${EXAMPLE}
                    DEPENDS man-pages clusterd ${EXAMPLE})
-add_custom_target(pages DEPENDS ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 ${PAGES}/cluster.xml.5)
-add_dependencies(clusterctl pages)
-install(FILES ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 DESTINATION share/man/man8)
-install(FILES ${PAGES}/cluster.xml.5 DESTINATION share/man/man5)
+if(CMAKE_CROSSCOMPILING)
+  add_custom_target(pages)
+else()
+  add_custom_target(pages ALL DEPENDS ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 ${PAGES}/cluster.xml.5)
+  install(FILES ${PAGES}/clusterctl.8 ${PAGES}/clusterd.8 DESTINATION share/man/man8)
+  install(FILES ${PAGES}/cluster.xml.5 DESTINATION share/man/man5)
+endif()
 install(FILES completion/clusterctl.bash DESTINATION share/bash-completion/completions RENAME clusterctl)
 install(FILES completion/clusterctl.zsh DESTINATION share/zsh/vendor-completions RENAME _clusterctl)
 
@@ -43,3 +48,4 @@ foreach(unit clusterd clusterd-remote)
 endforeach()
 
 include(packages.cmake)
+add_dependencies(package-files pages)

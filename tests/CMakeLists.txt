@@ -1,15 +1,39 @@
 # unit/ROOM/*.cpp make one program unit_ROOM. Pure rooms are also built under sanitizers (CLUSTERD_CORE_ONLY).
-find_package(GTest REQUIRED)
+include(CheckLinkerFlag)
+check_linker_flag(CXX -fuse-ld=mold HAVE_MOLD)
+if(HAVE_MOLD)
+  add_link_options(-fuse-ld=mold)   # for the tests' many programs only: the product is linked as a distribution would link it
+endif()
+
+if(NOT CLUSTERD_CORE_ONLY)
+  add_subdirectory(lab)   # packaging/demo needs the lab's programs, with or without the tests
+endif()
+if(NOT CLUSTERD_TESTS)
+  return()
+endif()
+find_package(GTest 1.12 QUIET)
+if(NOT GTest_FOUND OR NOT (CLUSTERD_CORE_ONLY OR TARGET lab-programs))
+  if(NOT CLUSTERD_TESTS STREQUAL AUTO)
+    message(FATAL_ERROR "The tests need GoogleTest 1.12 or later, FUSE 3 and Python. Run packaging/install-deps.")
+  endif()
+  message(STATUS "The tests are not built: they need GoogleTest 1.12 or later, FUSE 3 and Python (packaging/install-deps).")
+  return()
+endif()
 include(GoogleTest)
+
+# Only this file is compiled with the paths of the two trees, so the compiler cache serves the tests of any clone.
+add_library(test_paths STATIC paths.cpp)
+target_include_directories(test_paths PUBLIC ${PROJECT_SOURCE_DIR})
+target_compile_definitions(test_paths PRIVATE SOURCE_DIR="${PROJECT_SOURCE_DIR}" BINARY_DIR="${PROJECT_BINARY_DIR}")
 
 function(unit_tests room_name)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/unit/${room_name}/*.cpp)
   if(sources)
+    unity_sources(sources unit_${room_name} ${sources})
     add_executable(unit_${room_name} ${sources})
-    target_include_directories(unit_${room_name} PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-    target_link_libraries(unit_${room_name} PRIVATE ${room_name} ${ARGN} GTest::gtest_main GTest::gmock)
+    target_include_directories(unit_${room_name} PRIVATE ${PROJECT_SOURCE_DIR})
+    target_link_libraries(unit_${room_name} PRIVATE ${room_name} ${ARGN} test_paths GTest::gtest_main GTest::gmock)
     target_compile_options(unit_${room_name} PRIVATE -O0)   # the tests' own code: half of its compiling is optimising
-    target_compile_definitions(unit_${room_name} PRIVATE SOURCE_DIR="${PROJECT_SOURCE_DIR}" BINARY_DIR="${PROJECT_BINARY_DIR}")
     # Most tests only wait, so many run at a time (tests/run); those of heavy_ROOM compute, too, or start servers.
     set(common TEST_PREFIX unit/${room_name}/ DISCOVERY_TIMEOUT 60)
     if(DEFINED heavy_${room_name})
@@ -40,14 +64,15 @@ if(NOT CLUSTERD_CORE_ONLY)
     target_compile_definitions(unit_hosts PRIVATE SANITIZED=${sanitized})
   endif()
   if(TARGET unit_hosts AND TARGET cluster-agent)
-    add_dependencies(unit_hosts cluster-agent)   # run as a process, with a fake guard as its parent
+    add_dependencies(unit_hosts cluster-agent lab-harm)   # run as a process, with a fake guard as its parent
   endif()
   unit_tests(api loop PkgConfig::CURL clusterctlverbs)
   if(TARGET unit_api AND TARGET clusterctl)
-    add_dependencies(unit_api clusterctl cluster-agent clusterd-remote)   # run as processes; clusterctl against a fake daemon
+    add_dependencies(unit_api clusterctl cluster-agent clusterd-remote pages)   # run as processes; clusterctl against a fake daemon
   endif()
   set(heavy_resources "SambaShares.*")
   unit_tests(resources)
+  add_dependencies(unit_resources lab-faultdisk)   # for the disk that hangs
   unit_tests(agents)
   unit_tests(agenthost)
   unit_tests(guardclient)
@@ -74,7 +99,7 @@ if(CMAKE_BUILD_TYPE STREQUAL Release AND NOT CLUSTERD_SANITIZE)
   list(APPEND folders mutants)
 endif()
 if(NOT CLUSTERD_CORE_ONLY)
-  list(APPEND folders guard lab system)
+  list(APPEND folders guard compat distributions system)
 endif()
 foreach(folder ${folders})
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

@@ -1,6 +1,8 @@
 // A disk that fails, hangs and keeps reservations, for each of its nodes apart: tests/lab/faultdisk.cpp, for as long as the object lives.
 #pragma once
 
+#include "tests/paths.hpp"
+
 #include <fcntl.h>
 #include <sys/mount.h>
 #include <sys/wait.h>
@@ -31,7 +33,7 @@ class FaultDisk {
 public:
     // In a folder of its own below `dir`. Needs private_mounts() and /dev/fuse.
     FaultDisk(std::string const& dir, std::vector<std::string> nodes) : at_(dir + "/faulty"), nodes_(std::move(nodes)) {
-        std::string const program = std::string(BINARY_DIR) + "/bin/lab-faultdisk", image = dir + "/image";
+        std::string const program = binary_dir() + "/bin/lab-faultdisk", image = dir + "/image";
         std::filesystem::create_directory(at_);
         std::ofstream(image).close();
         std::filesystem::resize_file(image, 8 << 20);

@@ -2,6 +2,7 @@
 # C++ runtime: the linker is the C one, and tests/guard checks that libc is the only library NEEDED.
 file(GLOB guard_sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cpp)
 set(CMAKE_CXX_IMPLICIT_LINK_LIBRARIES "")   # or CMake adds libstdc++ to what the C linker links
+unity_sources(guard_sources clusterd ${guard_sources})
 add_executable(clusterd ${guard_sources})
 target_include_directories(clusterd PRIVATE ${PROJECT_SOURCE_DIR})
 target_compile_options(clusterd PRIVATE -fno-exceptions -fno-rtti -fno-threadsafe-statics)

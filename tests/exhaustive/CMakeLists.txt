@@ -1,5 +1,6 @@
 # The small world: every interleaving to a depth, and long random walks, over two Memberships and the quorum disk.
-add_executable(exhaustive main.cpp small_world.cpp)
+unity_sources(sources exhaustive small_world.cpp main.cpp)
+add_executable(exhaustive ${sources})
 target_include_directories(exhaustive PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(exhaustive PRIVATE core)
 set_target_properties(exhaustive PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)

@@ -2,6 +2,7 @@
 #include "tests/guard/world.hpp"
 
 #include "clusterd/guard/protocol.hpp"
+#include "tests/paths.hpp"
 
 #include <fcntl.h>
 #include <gmock/gmock.h>
@@ -24,7 +25,7 @@ using testing::Not;
 
 TEST(GuardProgram, NeedsNothingButLibc) {
     if (SANITIZED) GTEST_SKIP() << "a sanitizer adds its own libraries";
-    FILE* pipe = popen("readelf -d " GUARD_PROGRAM, "r");
+    FILE* pipe = popen(("readelf -d " + binary_dir() + "/bin/clusterd").c_str(), "r");
     ASSERT_TRUE(pipe);
     std::vector<std::string> needed;
     char line[512];

@@ -1,6 +1,7 @@
 // When the guard feeds the machine's watchdog device, and when not. The device is a stand-in (fake_watchdog.cpp): that a real one resets is
 // the kernel's business.
 #include "tests/guard/world.hpp"
+#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -39,7 +40,7 @@ protected:
     }
     void TearDown() override { close(hardware_); }
     void start(int least = 1) {
-        world.start({{"LD_PRELOAD", FAKE_WATCHDOG_LIBRARY}, {"FAKE_WATCHDOG", device_}, {"FAKE_WATCHDOG_MIN", std::to_string(least)}});
+        world.start({{"LD_PRELOAD", binary_dir() + "/bin/lab-watchdog.so"}, {"FAKE_WATCHDOG", device_}, {"FAKE_WATCHDOG_MIN", std::to_string(least)}});
         worker = world.worker();
     }
     std::ptrdiff_t fed() const {

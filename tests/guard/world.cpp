@@ -1,5 +1,6 @@
 // The world of the guard's tests; see world.hpp.
 #include "tests/guard/world.hpp"
+#include "tests/paths.hpp"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -102,9 +103,9 @@ World::World(bool with_cgroups) : cgroups(with_cgroups) {
     char name[] = "/tmp/guard-test-XXXXXX";
     dir = mkdtemp(name);
     fs::create_directory(dir + "/bin");
-    fs::copy_file(GUARD_PROGRAM, dir + "/bin/clusterd");
-    fs::copy_file(FAKE_CHILD, dir + "/bin/clusterd-worker");
-    fs::copy_file(FAKE_CHILD, dir + "/bin/cluster-agent");
+    fs::copy_file(binary_dir() + "/bin/clusterd", dir + "/bin/clusterd");
+    fs::copy_file(binary_dir() + "/tests/guard/guard_fake_child", dir + "/bin/clusterd-worker");
+    fs::copy_file(binary_dir() + "/tests/guard/guard_fake_child", dir + "/bin/cluster-agent");
     std::ofstream(dir + "/key") << "not a real key\n";
     fs::permissions(dir + "/key", fs::perms::owner_read | fs::perms::owner_write);
     std::ofstream(dir + "/cluster.xml") << "<cluster/>\n";

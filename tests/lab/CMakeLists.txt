@@ -1,10 +1,11 @@
 # The lab: two nodes, a switch and a client in namespaces (lab.py), and the scenarios that are played in it (scenarios/).
 # A scenario that this machine can't do says so, and its test exits with 77; with CI=true that is a failure unless ALLOW_SKIP=1.
-if(CLUSTERD_CORE_ONLY)
+pkg_check_modules(FUSE3 QUIET IMPORTED_TARGET fuse3)
+find_package(Python3 3.9 QUIET COMPONENTS Interpreter)
+if(NOT FUSE3_FOUND OR NOT Python3_FOUND)
+  message(STATUS "The lab is not built: it needs FUSE 3 and Python 3.9 or later (packaging/install-deps --demo).")
   return()
 endif()
-pkg_check_modules(FUSE3 REQUIRED IMPORTED_TARGET fuse3)
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
 add_executable(lab-probe probe.cpp owners.cpp)
 add_executable(lab-faultdisk faultdisk.cpp)
@@ -14,6 +15,8 @@ add_library(lab-harm MODULE harm.cpp)             # preloaded: agents that leak,
 target_link_libraries(lab-harm PRIVATE ${CMAKE_DL_LIBS})
 set_target_properties(lab-probe lab-faultdisk lab-wallclock lab-harm PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin
                       LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin PREFIX "")
+add_library(guard_fake_watchdog MODULE ../guard/fake_watchdog.cpp)   # the guard's tests have it, too
+set_target_properties(guard_fake_watchdog PROPERTIES PREFIX "" OUTPUT_NAME lab-watchdog LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 
 # The worker of a version to come, whose heartbeats and sync channel have another format (99): scenarios/versions.py puts it on one node.
 # Its two files stand first on the link line, so those of the rooms are not taken.
@@ -32,12 +35,6 @@ set_target_properties(worker_to_come PROPERTIES OUTPUT_NAME clusterd-worker RUNT
 # Everything that lab.py wants to find: what packaging/demo builds. A whole build can't show that something is missing in it, so a test does.
 add_custom_target(lab-programs)
 add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent clusterctl lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
-if(TARGET unit_hosts)
-  add_dependencies(unit_hosts lab-harm)
-endif()
-if(TARGET unit_resources)
-  add_dependencies(unit_resources lab-faultdisk)   # for the disk that hangs
-endif()
 if(CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME lab-programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_MAKE_PROGRAM} ${PROJECT_BINARY_DIR})
   set_tests_properties(lab-programs PROPERTIES LABELS unit)

@@ -1,24 +1,21 @@
 # Mutants: one copy of the core with every mutant of rules/ in it, and the worlds that must notice them linked against it.
 set(planted ${CMAKE_CURRENT_BINARY_DIR}/planted)
-set(mutated membership rejoin fencing arbitration replication node node_leading node_adoption node_change node_departure node_moves planner reconciler reconciler_events reconciler_report mirrors warm reconciler_warm commands report group_order)
-list(TRANSFORM mutated PREPEND ${planted}/clusterd/core/ OUTPUT_VARIABLE sources)
-list(TRANSFORM sources APPEND .cpp)
-set(headers spec ids membership peer_clock)
-list(TRANSFORM headers PREPEND ${planted}/clusterd/core/)
-list(TRANSFORM headers APPEND .hpp)
 file(GLOB core_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/core/*)
 file(GLOB rule_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rules/*.py)
+list(TRANSFORM core_files REPLACE ".*/" "${planted}/clusterd/core/" OUTPUT_VARIABLE copies)
 add_custom_command(
   OUTPUT ${planted}/done
-  BYPRODUCTS ${sources} ${headers}   # written only where they change: a changed list of names compiles nothing
+  BYPRODUCTS ${copies}   # written only where they change: a changed list of names compiles nothing
   COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/plant.py ${PROJECT_SOURCE_DIR} ${planted}
   COMMAND ${CMAKE_COMMAND} -E touch ${planted}/done
   DEPENDS plant.py ${rule_files} ${core_files}
   COMMENT "Planting mutants in a copy of the core")
 
-# First on each link line: what they define is taken, and the rest from the core as it is.
+# The include path makes the batches use the copy. These objects are first on each link line, so libcore.a contributes nothing.
+list(FILTER core_files INCLUDE REGEX "\\.cpp$")
+batch_sources(sources mutated_core ${core_files})
 add_library(mutated_core OBJECT ${sources} chosen.cpp ${planted}/done)   # done: without it the command above belongs to nothing
-target_include_directories(mutated_core PRIVATE ${planted} ${PROJECT_SOURCE_DIR})
+target_include_directories(mutated_core PRIVATE ${planted})
 target_compile_options(mutated_core PRIVATE -w)
 
 function(mutant_world name)
@@ -26,9 +23,9 @@ function(mutant_world name)
   target_link_libraries(mutant_${name} PRIVATE ${ARGN} core)
   set_target_properties(mutant_${name} PROPERTIES LINKER_LANGUAGE CXX RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endfunction()
-mutant_world(traces sim_cluster GTest::gtest_main)
-mutant_world(pairs sim_cluster GTest::gtest_main)
-mutant_world(unit_core sim_cluster GTest::gtest_main GTest::gmock)
+mutant_world(traces sim_cluster test_paths GTest::gtest_main)
+mutant_world(pairs sim_cluster test_paths GTest::gtest_main)
+mutant_world(unit_core sim_cluster test_paths GTest::gtest_main GTest::gmock)
 mutant_world(exhaustive)
 mutant_world(sim_run sim_cluster Threads::Threads)
 

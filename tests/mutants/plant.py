@@ -11,9 +11,6 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import rules  # noqa: E402
 
 DECLARATION = "namespace clusterd { extern int mutant; }\n"
-# Every file that is compiled with mutants in it; a header counts for these only.
-SOURCES = ["membership.cpp", "rejoin.cpp", "fencing.cpp", "arbitration.cpp", "replication.cpp", "node.cpp", "node_leading.cpp", "node_adoption.cpp", "node_change.cpp", "node_departure.cpp", "node_moves.cpp", "planner.cpp", "reconciler.cpp", "reconciler_events.cpp", "reconciler_report.cpp", "mirrors.cpp", "warm.cpp", "reconciler_warm.cpp", "commands.cpp", "report.cpp", "group_order.cpp"]
-HEADERS = ["spec.hpp", "ids.hpp", "membership.hpp", "peer_clock.hpp"]
 
 
 class Edit:
@@ -93,13 +90,11 @@ def write_if_changed(path, text):
 
 def main():
     source, out = sys.argv[1:3]
-    planted = {file for _, edits in rules.MUTANTS.values() for file, _, _ in edits}
-    if planted - set(SOURCES + HEADERS):
-        raise SystemExit("plant.py: add to SOURCES or HEADERS, and to CMakeLists.txt: %s" % ", ".join(planted - set(SOURCES + HEADERS)))
+    files = os.listdir(os.path.join(source, "clusterd/core"))
     there = os.path.join(out, "clusterd/core")
-    for file in set(os.listdir(there) if os.path.isdir(there) else []) - set(SOURCES + HEADERS):
-        os.remove(os.path.join(there, file))  # of an older list: it would be found before the core's own
-    for file in SOURCES + HEADERS:
+    for file in set(os.listdir(there) if os.path.isdir(there) else []) - set(files):
+        os.remove(os.path.join(there, file))
+    for file in files:
         with open(os.path.join(source, "clusterd/core", file), encoding="utf-8") as f:
             text = f.read()
         write_if_changed(os.path.join(there, file), DECLARATION + render(text, 0, len(text), edits_of(file, text)))

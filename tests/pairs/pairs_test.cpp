@@ -2,6 +2,7 @@
 // by a blank one, and the link whole, cut, or whole from A to B only. The expected ends stand in table.txt, one row each.
 // CLUSTER_REWRITE=1 writes the table anew: read every changed line before committing it.
 #include "tests/sim/script.hpp"
+#include "tests/paths.hpp"
 
 #include <cstdlib>
 #include <fstream>
@@ -98,7 +99,7 @@ std::vector<Row> rows() {
 }
 
 std::map<std::string, std::string> table() {
-    std::ifstream in(PAIRS_TABLE);
+    std::ifstream in(source_dir() + "/tests/pairs/table.txt");
     std::map<std::string, std::string> t;
     for (std::string line; std::getline(in, line);) {
         if (line.empty() || line[0] == '#') continue;
@@ -130,7 +131,7 @@ TEST(Pairs, EveryPairOfStatesEndsAsTheTableSays) {
         if (it == expected.end()) ADD_FAILURE() << "no row for: " << row.key() << "; it ends as: " << end;
         else EXPECT_EQ(end, it->second) << row.key();
     }
-    if (rewrite) std::ofstream(PAIRS_TABLE) << text;
+    if (rewrite) std::ofstream(source_dir() + "/tests/pairs/table.txt") << text;
     else EXPECT_EQ(expected.size(), rows().size());
 }
 

@@ -3,6 +3,7 @@
 // A file is text: comments tell the story; then blocks of commands (tests/sim/script.hpp), a line of dashes, and what happened.
 // CLUSTER_REWRITE=1 writes what happens now into the file. Commit that only if you understand what caused every changed line.
 #include "tests/sim/script.hpp"
+#include "tests/paths.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -17,7 +18,7 @@ namespace fs = std::filesystem;
 
 std::vector<std::string> files() {
     std::vector<std::string> all;
-    for (auto const& f : fs::directory_iterator(TRACES_DIR))
+    for (auto const& f : fs::directory_iterator(source_dir() + "/tests/traces/data"))
         if (f.path().extension() == ".txt") all.push_back(f.path().filename().string());
     std::sort(all.begin(), all.end());
     return all;
@@ -56,7 +57,7 @@ std::string replay(std::vector<std::string> const& lines) {
 class Traces : public testing::TestWithParam<std::string> {};
 
 TEST_P(Traces, HappensAsRecorded) {
-    fs::path const path = fs::path(TRACES_DIR) / GetParam();
+    fs::path const path = fs::path(source_dir() + "/tests/traces/data") / GetParam();
     auto const lines = lines_of(path);
     ASSERT_FALSE(lines.empty());
     EXPECT_EQ(lines[0].rfind("# ", 0), 0U) << "a trace begins with its story";

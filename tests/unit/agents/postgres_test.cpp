@@ -19,7 +19,13 @@ namespace {
 
 using ::testing::HasSubstr;
 
-constexpr char programs[] = "/usr/lib/postgresql/15/bin/";
+// Debian keeps each major version's programs in a folder of their own. Any installed version will do.
+std::string postgres_programs() {
+    std::error_code none_installed;
+    for (auto const& version : std::filesystem::directory_iterator("/usr/lib/postgresql", none_installed))
+        if (std::filesystem::exists(version.path() / "bin/postgres")) return version.path() / "bin/";
+    return "/usr/bin/";
+}
 
 std::string error(std::string const& sqlstate, std::string const& message) {
     return write_postgres_message('E', std::string("SFATAL\0C", 8) + sqlstate + '\0' + "M" + message + '\0' + '\0');
@@ -147,19 +153,19 @@ protected:
         _exit(127);
     }
     bool make_cluster() {
-        if (geteuid() != 0 || access((std::string(programs) + "postgres").c_str(), X_OK) != 0 || !getpwnam("postgres")) return false;
+        if (geteuid() != 0 || access((postgres_programs() + "postgres").c_str(), X_OK) != 0 || !getpwnam("postgres")) return false;
         std::filesystem::create_directory(folder_ + "/data");
         chown((folder_ + "/data").c_str(), getpwnam("postgres")->pw_uid, getpwnam("postgres")->pw_gid);
         std::string const password = file("initial", "se same\n", 0644);
         int status = -1;
-        waitpid(as_postgres({std::string(programs) + "initdb", "-D", folder_ + "/data", "-N", "-A", "scram-sha-256", "--pwfile=" + password, "--locale=C.UTF-8"}), &status, 0);
+        waitpid(as_postgres({postgres_programs() + "initdb", "-D", folder_ + "/data", "-N", "-A", "scram-sha-256", "--pwfile=" + password, "--locale=C.UTF-8"}), &status, 0);
         return status == 0;
     }
     // The users' ways in; the first that fits counts.
     void let_in(std::string const& lines) const { std::ofstream(folder_ + "/data/pg_hba.conf") << lines; }
     void start(std::vector<std::string> const& settings = {}) {
         port_ = RefusingPort().port();
-        std::vector<std::string> words{std::string(programs) + "postgres", "-D", folder_ + "/data", "-p", std::to_string(port_), "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "fsync=off"};
+        std::vector<std::string> words{postgres_programs() + "postgres", "-D", folder_ + "/data", "-p", std::to_string(port_), "-c", "listen_addresses=127.0.0.1", "-c", "unix_socket_directories=", "-c", "fsync=off"};
         for (auto const& each : settings) words.insert(words.end(), {"-c", each});
         server_ = as_postgres(words);
     }
@@ -184,7 +190,7 @@ protected:
 };
 
 TEST_F(Postgres, ForReal) {
-    if (!make_cluster()) GTEST_SKIP() << "PostgreSQL 15, its user and root are needed";
+    if (!make_cluster()) GTEST_SKIP() << "PostgreSQL, its user and root are needed";
     let_in("host all trusted 127.0.0.1/32 trust\nhost all old 127.0.0.1/32 md5\nhost all plain 127.0.0.1/32 password\nhost all all 127.0.0.1/32 scram-sha-256\n");
     start({"max_connections=4", "superuser_reserved_connections=0"});
     CheckOutcome seen = once_up();
@@ -194,7 +200,7 @@ TEST_F(Postgres, ForReal) {
     std::string const password = file("password", "se same\n");
     seen = check(port_, {{"user", "postgres"}, {"password-file", password}});
     EXPECT_EQ(seen.result, Health::ok) << seen.message;
-    EXPECT_THAT(seen.message, HasSubstr("serves (PostgreSQL 15"));
+    EXPECT_THAT(seen.message, ::testing::ContainsRegex("serves \\(PostgreSQL [0-9]+"));
     EXPECT_THAT(seen.message, HasSubstr("SELECT 1: 1"));
     std::map<std::string, std::string> login{{"user", "postgres"}, {"password-file", password}};
     auto const asked = [&](std::string const& query) {
@@ -243,7 +249,7 @@ TEST_F(Postgres, ForReal) {
 
 // Real ones that can't serve: one that waits for what it is to recover from, and one that has no slot left.
 TEST_F(Postgres, StartingUpAndFullForReal) {
-    if (!make_cluster()) GTEST_SKIP() << "PostgreSQL 15, its user and root are needed";
+    if (!make_cluster()) GTEST_SKIP() << "PostgreSQL, its user and root are needed";
     let_in("host all all 127.0.0.1/32 trust\n");
     std::ofstream(folder_ + "/data/standby.signal");
     start({"hot_standby=off", "restore_command=/bin/false"});

@@ -2,6 +2,7 @@
 #include "fake_daemon.hpp"
 
 #include "clusterd/api/access.hpp"
+#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -130,7 +131,7 @@ TEST_F(AccessByGroup, ACallerCanGiveUpRightsAndGainNone) {
 
 TEST_F(AccessByGroup, ClusterctlSaysWhatIsMissingAndEndsWith5) {
     std::string const tool = daemon->directory() + "/clusterctl";  // where that user can run it
-    std::filesystem::copy_file(BINARY_DIR "/bin/clusterctl", tool);
+    std::filesystem::copy_file(binary_dir() + "/bin/clusterctl", tool);
     auto const run = [&](std::string const& groups, std::string const& verb) {
         std::string const line = "setpriv --reuid 64123 --regid 64123 " + groups + " " + tool + " --socket " + daemon->socket() + " " + verb + " 2>&1";
         FILE* const out = popen(line.c_str(), "re");

@@ -1,5 +1,6 @@
 // The shells' completion as it is used: bash and zsh on a terminal, a line typed, the tab key pressed, and what stands there then.
 #include "tool_process.hpp"
+#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,14 +16,14 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-constexpr char scripts[] = SOURCE_DIR "/packaging/completion/";
+std::string const scripts = source_dir() + "/packaging/completion/";
 
 class Shell {
 public:
     Shell(std::vector<std::string> command, std::string const& socket) {
         pid_ = forkpty(&terminal_, nullptr, nullptr, nullptr);
         if (pid_ == 0) {
-            std::string const path = "PATH=" BINARY_DIR "/bin:/usr/bin:/bin", asked = "CLUSTERD_SOCKET=" + socket;
+            std::string const path = "PATH=" + binary_dir() + "/bin:/usr/bin:/bin", asked = "CLUSTERD_SOCKET=" + socket;
             std::vector<std::string> environment{path, asked, "TERM=dumb", "HOME=/nonexistent", "LC_ALL=C.UTF-8", "COLUMNS=200", "LINES=100"};
             std::vector<char*> argv, env;
             for (auto& word : command) argv.push_back(word.data());

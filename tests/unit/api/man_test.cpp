@@ -2,6 +2,7 @@
 #include "clusterd/clusterctl/tool.hpp"
 #include "config/types.hpp"
 #include "tool_process.hpp"
+#include "tests/paths.hpp"
 
 #include <CLI/CLI.hpp>
 #include <gmock/gmock.h>
@@ -18,7 +19,7 @@ using ::testing::HasSubstr;
 
 // As on a terminal with 80 columns; what man complains of fails the test.
 std::vector<std::string> rendered(std::string const& page) {
-    std::string const file = BINARY_DIR "/packaging/man/" + page;
+    std::string const file = binary_dir() + "/packaging/man/" + page;
     EXPECT_TRUE(std::filesystem::exists(file)) << file;
     std::string const command = "MANWIDTH=80 MANROFFOPT= LC_ALL=C.UTF-8 TERM=dumb man --warnings=w -E UTF-8 -P cat -l " + file + " 2>&1 | col -bx";
     std::FILE* const pipe = popen(command.c_str(), "r");

@@ -1,5 +1,6 @@
 // docs/openapi.json names every route, and no other, with who may use it. That the answers are as it says is seen with real nodes: lab, api_as_documented.
 #include "clusterd/api/routes.hpp"
+#include "tests/paths.hpp"
 
 #include <boost/json.hpp>
 #include <gtest/gtest.h>
@@ -17,7 +18,7 @@ std::string word(api::Access access) {
 }
 
 TEST(OpenApi, NamesEveryRouteAndWhoMayUseIt) {
-    std::ifstream in(SOURCE_DIR "/docs/openapi.json");
+    std::ifstream in(source_dir() + "/docs/openapi.json");
     std::stringstream text;
     text << in.rdbuf();
     auto const document = boost::json::parse(text.str());

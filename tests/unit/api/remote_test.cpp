@@ -1,5 +1,6 @@
 // clusterd-remote as a process, between a real clusterctl with a certificate and the API: who gets in, what they may do, and what stays outside.
 #include "tool_process.hpp"
+#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -46,7 +47,7 @@ protected:
     void SetUp() override {
         ASSERT_TRUE(files_->made) << std::ifstream(files_->dir + "/log").rdbuf();
         std::string const dir = files_->dir + "/";
-        server = std::make_unique<Process>(std::vector<std::string>{BINARY_DIR "/bin/clusterd-remote", "--address", "127.0.0.1", "--port", "0", "--certificate", dir + "node.crt", "--key-file",
+        server = std::make_unique<Process>(std::vector<std::string>{binary_dir() + "/bin/clusterd-remote", "--address", "127.0.0.1", "--port", "0", "--certificate", dir + "node.crt", "--key-file",
                                                                     dir + "node.key", "--clients-ca", dir + "ca.pem", "--revoked", dir + "revoked.pem", "--operator", "bob", "--socket", daemon.socket()},
                                            "", std::vector<std::string>{});
         ASSERT_TRUE(server->says("\n"));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "fake_daemon.hpp"
+#include "tests/paths.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -29,7 +30,7 @@ public:
         int in[2], out[2], err[2];
         if (pipe2(in, O_CLOEXEC) != 0 || pipe2(out, O_CLOEXEC) != 0 || pipe2(err, O_CLOEXEC) != 0)
             throw std::runtime_error("pipe2");
-        if (arguments.empty() || !arguments[0].starts_with('/')) arguments.insert(arguments.begin(), BINARY_DIR "/bin/clusterctl");
+        if (arguments.empty() || !arguments[0].starts_with('/')) arguments.insert(arguments.begin(), binary_dir() + "/bin/clusterctl");
         environment.insert(environment.end(), {"PATH=/usr/bin:/bin", "TZ=UTC", "LC_ALL=C.UTF-8"});
         auto const pointers = [](std::vector<std::string>& strings) {
             std::vector<char*> p;

@@ -1,5 +1,6 @@
 // The examples are valid for the parser and for the schema, and mean what they say.
 #include "files.hpp"
+#include "tests/paths.hpp"
 
 #include <gtest/gtest.h>
 #include <tinyxml2.h>
@@ -48,7 +49,7 @@ TEST_P(Example, MeansTheSameWhenWrittenAnew) {
 INSTANTIATE_TEST_SUITE_P(All, Example, testing::ValuesIn(test::xml_files("config/examples")), test::file_name);
 
 TEST(Examples, WebIsReadIntoEveryField) {
-    auto const spec = parse_config(test::read(SOURCE_DIR "/config/examples/web.xml"), "web.xml").spec;
+    auto const spec = parse_config(test::read(source_dir() + "/config/examples/web.xml"), "web.xml").spec;
     ASSERT_TRUE(spec);
     Spec wanted;
     wanted.cluster = "shop";
@@ -94,7 +95,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
 }
 
 TEST(Examples, TwoGroupsIsReadWithItsPoliciesAndOr) {
-    auto const spec = parse_config(test::read(SOURCE_DIR "/config/examples/two-groups.xml"), "f").spec;
+    auto const spec = parse_config(test::read(source_dir() + "/config/examples/two-groups.xml"), "f").spec;
     ASSERT_TRUE(spec && spec->groups.size() == 2);
     GroupSpec const& cache = spec->groups[0];
     GroupSpec const& reports = spec->groups[1];

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config/parse.hpp"
+#include "tests/paths.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>
@@ -24,7 +25,7 @@ inline std::string read(std::filesystem::path const& path) {
 
 inline std::vector<std::filesystem::path> xml_files(std::string const& folder) {
     std::vector<std::filesystem::path> paths;
-    for (auto const& entry : std::filesystem::directory_iterator(std::string(SOURCE_DIR) + "/" + folder)) {
+    for (auto const& entry : std::filesystem::directory_iterator(source_dir() + "/" + folder)) {
         if (entry.path().extension() == ".xml") paths.push_back(entry.path());
     }
     std::sort(paths.begin(), paths.end());
@@ -57,7 +58,7 @@ inline std::string told(ParseResult const& result) {
 
 // xmllint's exit code: 0 valid, 3 not valid, 1 not XML.
 inline int xmllint(std::filesystem::path const& path, std::string& output) {
-    std::string const command = "xmllint --nonet --noout --schema '" SOURCE_DIR "/config/cluster.xsd' '" + path.string() + "' 2>&1";
+    std::string const command = "xmllint --nonet --noout --schema '" + source_dir() + "/config/cluster.xsd' '" + path.string() + "' 2>&1";
     FILE* const pipe = popen(command.c_str(), "r");
     if (pipe == nullptr) return -1;
     char buffer[4096];

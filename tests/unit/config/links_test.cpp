@@ -1,5 +1,6 @@
 // Every link of README.md and docs/ to a page, a picture or a heading of this tree leads somewhere.
 #include "files.hpp"
+#include "tests/paths.hpp"
 
 #include <map>
 #include <regex>
@@ -34,8 +35,8 @@ std::string anchor_of(std::string const& heading) {
 
 TEST(Links, LeadSomewhere) {
     std::map<fs::path, std::set<std::string>> anchors;
-    std::vector<fs::path> pages{fs::path(SOURCE_DIR) / "README.md"};
-    for (auto const& entry : fs::recursive_directory_iterator(fs::path(SOURCE_DIR) / "docs")) {
+    std::vector<fs::path> pages{fs::path(source_dir()) / "README.md"};
+    for (auto const& entry : fs::recursive_directory_iterator(fs::path(source_dir()) / "docs")) {
         if (entry.path().extension() == ".md") pages.push_back(entry.path());
     }
     for (fs::path const& page : pages) {

@@ -2,6 +2,7 @@
 // agents, docs/configuration.md for the other elements. A change of the table that a page doesn't follow fails here.
 #include "config/types.hpp"
 #include "files.hpp"
+#include "tests/paths.hpp"
 
 #include <gtest/gtest.h>
 #include <map>
@@ -12,7 +13,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path const docs = fs::path(SOURCE_DIR) / "docs";
+fs::path const docs = fs::path(source_dir()) / "docs";
 
 std::vector<std::string> lines_of(std::string const& text) {
     std::vector<std::string> lines;
@@ -206,7 +207,7 @@ TEST(Pages, ConfigurationHasEveryOtherElement) {
 }
 
 TEST(Pages, LinkToFilesThatExist) {
-    std::vector<fs::path> files{fs::path(SOURCE_DIR) / "README.md"};
+    std::vector<fs::path> files{fs::path(source_dir()) / "README.md"};
     for (auto const& entry : fs::recursive_directory_iterator(docs))
         if (entry.path().extension() == ".md") files.push_back(entry.path());
     for (fs::path const& file : files) {

@@ -1,5 +1,6 @@
 // What parse_config promises beside the files of data/broken: limits, warnings, fields, messages.
 #include "files.hpp"
+#include "tests/paths.hpp"
 
 namespace clusterd {
 namespace {
@@ -262,7 +263,7 @@ TEST(Messages, NameTheOtherPlaceByTheGivenFileName) {
 
 // Every way of damaging a valid file by one byte gives a spec or a problem, and never both nothing.
 TEST(Robustness, NoOneByteOfAnExampleCrashesIt) {
-    std::string const xml = test::read(SOURCE_DIR "/config/examples/two-groups.xml");
+    std::string const xml = test::read(source_dir() + "/config/examples/two-groups.xml");
     for (std::size_t i = 0; i < xml.size(); ++i) {
         for (char c : {'<', '>', '"', '&', '\0', '\xc3', '('}) {
             std::string damaged = xml;

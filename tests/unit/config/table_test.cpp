@@ -3,6 +3,7 @@
 #include "config/types.hpp"
 #include "config/values.hpp"
 #include "files.hpp"
+#include "tests/paths.hpp"
 
 #include <gtest/gtest.h>
 #include <tinyxml2.h>
@@ -65,7 +66,7 @@ Shape of_schema(XMLElement const& holder) {
 class Schema : public testing::Test {
 protected:
     void SetUp() override {
-        ASSERT_EQ(document_.LoadFile(SOURCE_DIR "/config/cluster.xsd"), tinyxml2::XML_SUCCESS);
+        ASSERT_EQ(document_.LoadFile((source_dir() + "/config/cluster.xsd").c_str()), tinyxml2::XML_SUCCESS);
         for (auto const* e = document_.RootElement()->FirstChildElement(); e != nullptr; e = e->NextSiblingElement()) {
             named_[e->Name()][text_of(*e, "name")] = e;
         }

@@ -2,6 +2,8 @@
 //
 // Reads libcore.a's undefined symbols with nm and holds each against what a pure library needs: memory, strings, containers and
 // exceptions. Anything else fails the test by its name, so that a new kind of call is looked at before it is let in.
+#include "tests/paths.hpp"
+
 #include <gtest/gtest.h>
 
 #include <array>
@@ -87,7 +89,7 @@ std::string joined(std::vector<std::string> const& all) {
 }
 
 TEST(Purity, TheCoreCallsNothingButMemoryStringsAndContainers) {
-    std::string const library = BINARY_DIR "/libcore.a";
+    std::string const library = binary_dir() + "/libcore.a";
     auto const symbols = undefined_symbols(library);
     ASSERT_GT(symbols.size(), 10U) << library << ": read too few symbols to say anything";
     auto const bad = impure_symbols(library);

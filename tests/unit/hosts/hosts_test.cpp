@@ -1,5 +1,6 @@
 // The worker's side of the agent hosts, with real cluster-agent processes: what hangs, what dies, and who hears of it.
 #include "tests/unit/hosts/world.hpp"
+#include "tests/paths.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -171,7 +172,7 @@ TEST_F(WithAgents, OneThatCantBeKilledIsReplacedAndOnlyWhatHangsInItIsLeftAlone)
 
 TEST_F(WithAgents, AHostThatLeaksEndsAndChecksGoOn) {
     if (SANITIZED) GTEST_SKIP() << "a sanitizer's own memory is beyond any limit";
-    guard.preload = std::string(BINARY_DIR) + "/bin/lab-harm.so";
+    guard.preload = binary_dir() + "/bin/lab-harm.so";
     std::string const orders = directory + "/harm";
     setenv("CLUSTERD_TEST_HARM", orders.c_str(), 1);
     guard.said_in = directory + "/said";

@@ -5,6 +5,7 @@
 #include "clusterd/hosts/hosts.hpp"
 #include "clusterd/shell/loop_asio.hpp"
 #include "clusterd/wire/host_message.hpp"
+#include "tests/paths.hpp"
 
 #include <gtest/gtest.h>
 
@@ -94,7 +95,7 @@ private:
         if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, frames) != 0 ||
             socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, control) != 0)
             return;
-        std::string const program = std::string(BINARY_DIR) + "/bin/cluster-agent";
+        std::string const program = binary_dir() + "/bin/cluster-agent";
         std::string const worker = "CLUSTERD_WORKER_FD=" + std::to_string(frames[1]),
                           guard = "CLUSTERD_GUARD_FD=" + std::to_string(control[1]);
         char const* run = std::getenv("CLUSTERD_RUN_DIR");

@@ -2,6 +2,7 @@
 #include "clusterd/metrics/text.hpp"
 
 #include "clusterd/wire/event_kinds.hpp"
+#include "tests/paths.hpp"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -19,7 +20,7 @@ namespace {
 using std::chrono::milliseconds;
 
 std::string read(std::string const& path) {
-    std::ifstream file(SOURCE_DIR "/" + path, std::ios::binary);
+    std::ifstream file(source_dir() + "/" + path, std::ios::binary);
     EXPECT_TRUE(file) << path;
     std::ostringstream text;
     text << file.rdbuf();
@@ -164,7 +165,7 @@ TEST(Metrics, PromtoolHasNothingToSay) {
 
 TEST(Metrics, AlertRulesComeWhenTheyShould) {
     if (std::system("command -v promtool >/dev/null") != 0) GTEST_SKIP() << "promtool is needed (sudo packaging/install-deps)";
-    EXPECT_EQ(std::system("cd " SOURCE_DIR "/packaging/prometheus && promtool check rules clusterd.rules.yml >/dev/null && promtool test rules rules_test.yml"), 0);
+    EXPECT_EQ(std::system(("cd " + source_dir() + "/packaging/prometheus && promtool check rules clusterd.rules.yml >/dev/null && promtool test rules rules_test.yml").c_str()), 0);
 }
 
 TEST(Metrics, RulesAndDashboardNameOnlyWhatThereIs) {

@@ -3,6 +3,7 @@
 
 #include "clusterd/wire/disk.hpp"
 #include "tests/unit/quorum/support.hpp"
+#include "tests/paths.hpp"
 
 #include <csignal>
 #include <fcntl.h>
@@ -17,7 +18,7 @@ using testing::HasSubstr;
 
 namespace {
 
-constexpr char program[] = BINARY_DIR "/bin/clusterd-disk";
+std::string const program = binary_dir() + "/bin/clusterd-disk";
 
 struct DiskProcess : testing::Test {
     TempDir dir;

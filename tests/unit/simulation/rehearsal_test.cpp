@@ -1,6 +1,7 @@
 // What `clusterctl rehearse` finds: planted flaws of a configuration with the fewest faults that show them, and nothing in a good one.
 #include "clusterd/simulation/rehearsal.hpp"
 #include "config/parse.hpp"
+#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -106,7 +107,7 @@ TEST(Rehearsal, EachFaultAloneComesFirst) {
 
 class Example : public ::testing::TestWithParam<std::string> {};
 TEST_P(Example, StaysOnlineWhereverANodeCouldRunIt) {
-    std::ifstream in(std::string(SOURCE_DIR) + "/config/examples/" + GetParam() + ".xml");
+    std::ifstream in(source_dir() + "/config/examples/" + GetParam() + ".xml");
     std::stringstream text;
     text << in.rdbuf();
     auto const config = config_of(text.str());
@@ -114,7 +115,7 @@ TEST_P(Example, StaysOnlineWhereverANodeCouldRunIt) {
 }
 std::vector<std::string> examples() {
     std::vector<std::string> names;
-    for (auto const& entry : std::filesystem::directory_iterator(std::string(SOURCE_DIR) + "/config/examples"))
+    for (auto const& entry : std::filesystem::directory_iterator(source_dir() + "/config/examples"))
         if (entry.path().extension() == ".xml") names.push_back(entry.path().stem());
     std::sort(names.begin(), names.end());
     return names;

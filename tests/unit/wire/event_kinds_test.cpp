@@ -1,6 +1,7 @@
 // Every kind of event is explained, and the pages say what the table says: docs/events.md for people, packaging/clusterd.catalog for
 // `journalctl -x`. CLUSTERD_WRITE_PAGES=1 writes both anew.
 #include "clusterd/wire/event_kinds.hpp"
+#include "tests/paths.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -39,7 +40,7 @@ std::string catalog() {
 }
 
 void expect_file(char const* name, std::string const& text) {
-    fs::path const path = fs::path(SOURCE_DIR) / name;
+    fs::path const path = fs::path(source_dir()) / name;
     if (std::getenv("CLUSTERD_WRITE_PAGES") != nullptr) std::ofstream(path) << text;
     std::ifstream in(path);
     std::stringstream seen;
@@ -63,7 +64,7 @@ TEST(EventKinds, EachIsNamedOnceAndExplained) {
 
 // Every enumerator has a row: without one info_of() would call it a note.
 TEST(EventKinds, NoEnumeratorIsForgotten) {
-    std::ifstream in(fs::path(SOURCE_DIR) / "clusterd/core/event_kind.hpp");
+    std::ifstream in(fs::path(source_dir()) / "clusterd/core/event_kind.hpp");
     std::size_t found = 0;
     for (std::string line; std::getline(in, line);) {
         auto const equals = line.find(" = ");

@@ -1,0 +1,34 @@
+# Options of the compiler and the linker that apply to every target.
+
+find_program(CCACHE ccache)
+if(CCACHE)
+  # Paths count from the top of the tree, so a clean clone elsewhere compiles only what differs.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+endif()
+
+# Warnings are errors only in the preset `ci`, so that a newer compiler's new warning never stops a user's build.
+add_compile_options(-Wall -Wextra -Wconversion -Wno-sign-conversion -Wno-missing-field-initializers -Wno-psabi)
+if(NOT CLUSTERD_UNITY)
+  add_compile_options(-Wshadow)
+elseif(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # In a batch, the full -Wshadow objects to names from other files, and GCC mistakes each source file for a header.
+  add_compile_options(-Wshadow=local -Wno-subobject-linkage)
+endif()
+
+# The linker takes a whole batch when a program needs one function of it. These options drop the unused rest again.
+add_compile_options(-ffunction-sections -fdata-sections)
+add_link_options(-Wl,--gc-sections)
+
+if(CLUSTERD_SANITIZE)
+  add_compile_options(-fsanitize=${CLUSTERD_SANITIZE} -fno-sanitize-recover=all -fno-omit-frame-pointer -g1
+                      $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)  # It is false under sanitizers (GCC bug 105562).
+  add_link_options(-fsanitize=${CLUSTERD_SANITIZE})
+  if(CLUSTERD_SANITIZE MATCHES "address")
+    add_compile_options(-fno-sanitize=null,alignment)  # They double the compile time, and ASan reports the use of a null pointer.
+  endif()
+  if(CLUSTERD_SANITIZE MATCHES "thread")
+    add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)  # Asio uses fences, which TSan does not model.
+  endif()
+else()
+  add_link_options(-Wl,-z,relro,-z,now)  # With `now`, no symbol is looked up for the first time during an emergency stop.
+endif()

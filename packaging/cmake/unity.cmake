@@ -1,0 +1,53 @@
+# Unity builds: the source files of a folder are compiled together, so that its headers are parsed and its templates are
+# instantiated once instead of once per file. docs/building.md describes the effect.
+#
+# CMake's own UNITY_BUILD is not used because it writes absolute paths into the generated files. With relative paths, a
+# clone in another directory finds its objects in the compiler cache.
+
+# unity_batch(FOLDER NAME...) compiles these files (named without .cpp) together, and apart from the rest of their folder.
+function(unity_batch folder)
+  foreach(name IN LISTS ARGN)
+    if(NOT EXISTS ${PROJECT_SOURCE_DIR}/${folder}/${name}.cpp)
+      message(FATAL_ERROR "packaging/cmake/unity-batches.cmake names ${folder}/${name}.cpp, which does not exist. Update that entry.")
+    endif()
+    set_property(GLOBAL PROPERTY unity_batch_of_${folder}/${name}.cpp ${ARGV1})
+  endforeach()
+endfunction()
+
+include(${CMAKE_CURRENT_LIST_DIR}/unity-batches.cmake)
+
+# batch_sources(RESULT TARGET FILE...) generates one source file for each batch among FILE..., and sets RESULT to their paths.
+# The generated files include FILE... by their paths from the top of the tree, so the include path decides which copy is used.
+function(batch_sources result target)
+  set(batches "")
+  foreach(file IN LISTS ARGN)
+    cmake_path(ABSOLUTE_PATH file NORMALIZE)
+    cmake_path(RELATIVE_PATH file BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
+    cmake_path(GET file PARENT_PATH batch)
+    get_property(first GLOBAL PROPERTY unity_batch_of_${file})
+    if(NOT CLUSTERD_UNITY)
+      cmake_path(GET file STEM first)
+    endif()
+    string(MAKE_C_IDENTIFIER "${batch}/${first}" batch)
+    list(APPEND batches ${batch})
+    string(APPEND text_of_${batch} "#include \"${file}\"\n")
+  endforeach()
+  list(REMOVE_DUPLICATES batches)
+  set(generated "")
+  foreach(batch IN LISTS batches)
+    set(path ${PROJECT_BINARY_DIR}/unity/${target}/${batch}.cpp)
+    file(CONFIGURE OUTPUT ${path} CONTENT "${text_of_${batch}}" @ONLY)
+    list(APPEND generated ${path})
+  endforeach()
+  set(${result} ${generated} PARENT_SCOPE)
+endfunction()
+
+# unity_sources(RESULT TARGET FILE...) sets RESULT to the sources that TARGET should compile: the batches, or with
+# CLUSTERD_UNITY=OFF the files themselves.
+function(unity_sources result target)
+  set(sources ${ARGN})
+  if(CLUSTERD_UNITY)
+    batch_sources(sources ${target} ${ARGN})
+  endif()
+  set(${result} ${sources} PARENT_SCOPE)
+endfunction()
