@@ -93,6 +93,11 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(cluster-agent agents/host libexec/clusterd agenthost)
   room(remote clusterd/remote Boost::headers PkgConfig::SSL Threads::Threads)
   program(clusterd-remote clusterd/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
+  if(CMAKE_BUILD_TYPE STREQUAL Release)
+    # Beast, coroutines and TLS make this the slowest file to compile, and the program only forwards requests.
+    target_compile_options(remote PRIVATE -O1)
+    target_compile_options(clusterd-remote PRIVATE -O1)
+  endif()
   room(clusterctlverbs clusterd/clusterctl wire config quorum simulation talk Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/clusterctl bin clusterctlverbs)   # for everybody who may look
