@@ -53,6 +53,8 @@ foreach(path ${scenario_files})
                    --results ${PROJECT_BINARY_DIR}/lab-results.jsonl --logs ${PROJECT_BINARY_DIR}/lab-logs)
   set_tests_properties(lab/${file} PROPERTIES LABELS lab TIMEOUT 900 SKIP_RETURN_CODE 77)
 endforeach()
+# The longest files start first, also in a new build tree, where CTest does not know their times yet.
+set_tests_properties(lab/links lab/hostile lab/isolation lab/reservations lab/addresses lab/starts lab/processes lab/gate PROPERTIES COST 100)
 set_tests_properties(lab/load PROPERTIES RUN_SERIAL TRUE)   # takes all of both cores
 
 # What the README's first command shows, without its building.

@@ -1,0 +1,113 @@
+#!/usr/bin/env python3
+"""Tests how tests/run judges results. A copy of the script runs the real CMake and CTest on a project of shell commands."""
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+FAILS_ONCE = "test -e seen || { touch seen; echo 1 instants with two owners; exit 1; }"
+SKIPS = "echo SKIPPED because there is no tape drive; exit 77"
+needs_root = unittest.skipUnless(os.geteuid() == 0, "the whole of tests/run needs root")
+
+
+class Run(unittest.TestCase):
+    def setUp(self):
+        self.tree = pathlib.Path(tempfile.mkdtemp(prefix="clusterd-run-test-"))
+        self.addCleanup(shutil.rmtree, self.tree)
+        for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run"):
+            self.script(name, "exit 0")
+        (self.tree / "tests/tools").mkdir()
+        for name in ("tests/run", "tests/tools/summary.py"):
+            shutil.copy(TOP / name, self.tree / name)
+        (self.tree / "tests/expected-skips").write_text("# A comment.\nunit/expected*\n")
+        trees = {"release": "release", "ci": "release", "asan": "asan"}
+        (self.tree / "CMakePresets.json").write_text(json.dumps({
+            "version": 6,
+            "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{trees[name]}"} for name in trees],
+            "buildPresets": [{"name": name, "configurePreset": name} for name in trees]}))
+        self.tests = {"unit/fine": "true", "lab/fine": "true", "lab/load": "true", "asan/fine": "true"}
+
+    def script(self, name, command):
+        path = self.tree / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(f"#!/bin/sh\n{command}\n")
+        path.chmod(0o755)
+
+    def run_script(self, *options, ci=""):
+        lines = ["cmake_minimum_required(VERSION 3.25)", "project(fake NONE)", "enable_testing()"]
+        for name, command in self.tests.items():
+            label = name.split("/")[0]
+            lines += [f'if(CMAKE_BINARY_DIR MATCHES "/{"asan" if label == "asan" else "release"}$")',
+                      f"add_test(NAME {name} COMMAND {self.tree}/{name})",
+                      f"set_tests_properties({name} PROPERTIES LABELS {label} SKIP_RETURN_CODE 77)", "endif()"]
+            if command is not None:
+                self.script(name, command)
+        (self.tree / "CMakeLists.txt").write_text("\n".join(lines) + "\n")
+        done = subprocess.run([self.tree / "tests/run", *options], env={**os.environ, "CI": ci}, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
+        self.assertEqual(done.returncode == 0, "All green" in done.stdout, done.stdout)
+        return done
+
+    def assert_passes(self, done, text):
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn(text, done.stdout)
+
+    def assert_fails(self, done, text):
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn(text, done.stdout)
+
+    @needs_root
+    def test_a_clean_run_counts_the_tests_of_all_stages(self):
+        self.assert_passes(self.run_script(ci="true"), "\n4 passed, 0 failed, 0 skipped\n")
+
+    def test_a_unit_test_that_fails_once_fails_the_run(self):
+        self.tests["unit/once"] = FAILS_ONCE
+        self.assert_fails(self.run_script("--quick"), "FAILED: unit/once")
+
+    @needs_root
+    def test_two_owners_seen_once_fail_the_run(self):
+        self.tests["lab/once"] = FAILS_ONCE
+        self.assert_fails(self.run_script(), "FAILED: lab/once")
+
+    @needs_root
+    def test_a_sanitizer_report_seen_once_fails_the_run(self):
+        self.tests["asan/once"] = FAILS_ONCE
+        self.assert_fails(self.run_script(), "FAILED: asan/once")
+
+    @needs_root
+    def test_a_finding_of_the_fuzzer_fails_the_run(self):
+        self.script("tests/fuzz/run", "exit 1")
+        self.assert_fails(self.run_script(), "FAILED: Each fuzz target")
+
+    @needs_root
+    def test_a_lint_error_ends_the_run_before_the_build(self):
+        self.script("tests/lint", "exit 1")
+        self.assert_fails(self.run_script(), "FAILED: Lint")
+        self.assertFalse((self.tree / "build/release").exists())
+
+    @needs_root
+    def test_keep_going_reports_every_failure_and_still_fails(self):
+        self.tests.update({"unit/bad": "false", "lab/bad": "false", "asan/bad": "false"})
+        self.assert_fails(self.run_script("--keep-going"), "\n4 passed, 3 failed, 0 skipped\n")
+
+    def test_a_missing_test_program_is_a_failure_and_not_a_skip(self):
+        self.tests["unit/expected-but-missing"] = None
+        self.assert_fails(self.run_script("--quick"), "FAILED: unit/expected-but-missing")
+
+    def test_an_unexpected_skip_is_listed_and_fails_only_in_ci(self):
+        self.tests["unit/tape"] = SKIPS
+        line = "Skipped unexpectedly: unit/tape: because there is no tape drive"
+        self.assert_passes(self.run_script("--quick"), line)
+        self.assert_fails(self.run_script("--quick", ci="true"), line)
+
+    def test_an_expected_skip_passes_in_ci_with_the_reason_that_googletest_printed(self):
+        self.tests["unit/expected"] = r"printf 'a_test.cpp:7: Skipped\nno tape drive\n[  SKIPPED ] A.B\n'; exit 77"
+        self.assert_passes(self.run_script("--quick", ci="true"), "Skipped: unit/expected: no tape drive\n")
+
+
+if __name__ == "__main__":
+    unittest.main()

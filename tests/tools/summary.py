@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""Summarises CTest's JUnit reports for tests/run: the failed tests, and the skipped tests with their reasons.
+
+Exits with status 1 if a test failed or if no test ran. With --strict, a skip that is not on the expected list fails too.
+"""
+import argparse
+import fnmatch
+import pathlib
+import re
+import sys
+from typing import Iterator, NamedTuple
+from xml.etree import ElementTree
+
+
+class Outcome(NamedTuple):
+    name: str
+    state: str  # passed, failed or skipped
+    reason: str = ""
+
+
+def skip_reason(output: str, fallback: str) -> str:
+    """GoogleTest prints the reason below a line that ends in "Skipped". Scripts print a line that starts with SKIPPED."""
+    found = re.findall(r": Skipped\n(?!\[)(.+)", output) or re.findall(r"^SKIPPED:? (.+)", output, re.MULTILINE)
+    return "; ".join(dict.fromkeys(found)) or fallback
+
+
+def outcomes(report: pathlib.Path) -> Iterator[Outcome]:
+    for case in ElementTree.parse(report).iter("testcase"):
+        name, status = case.get("name", ""), case.get("status")
+        skipped = case.find("skipped")
+        message = "" if skipped is None else skipped.get("message", "")
+        if status == "run":
+            yield Outcome(name, "passed")
+        elif status == "disabled":
+            yield Outcome(name, "skipped", "the test is disabled")
+        elif message.startswith("SKIP_"):
+            yield Outcome(name, "skipped", skip_reason(case.findtext("system-out", ""), "no reason was given"))
+        else:  # CTest also reports a test as skipped if its program is missing.
+            yield Outcome(name, "failed", message)
+
+
+def expected_patterns(path: pathlib.Path) -> list[str]:
+    lines = (line.strip() for line in path.read_text(encoding="utf-8").splitlines())
+    return [line for line in lines if line and not line.startswith("#")]
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--expected", type=pathlib.Path, required=True, help="the list of expected skips")
+    parser.add_argument("--strict", action="store_true", help="fail if any other test was skipped")
+    parser.add_argument("reports", type=pathlib.Path, nargs="*")
+    arguments = parser.parse_args()
+
+    patterns = expected_patterns(arguments.expected)
+    results = [outcome for report in arguments.reports for outcome in outcomes(report)]
+    skipped = [each for each in results if each.state == "skipped"]
+    failed = [each for each in results if each.state == "failed"]
+    unexpected = [each for each in skipped if not any(fnmatch.fnmatchcase(each.name, pattern) for pattern in patterns)]
+
+    for each in skipped:
+        print(f"Skipped{' unexpectedly' if each in unexpected else ''}: {each.name}: {each.reason}")
+    for each in failed:
+        print(f"FAILED: {each.name} {each.reason}".rstrip())
+    if unexpected and arguments.strict:
+        print(f"In CI, only the tests in {arguments.expected} may be skipped. Install or enable what the other tests need.")
+    print(f"{len(results) - len(skipped) - len(failed)} passed, {len(failed)} failed, {len(skipped)} skipped")
+    return int(bool(failed or not results or (unexpected and arguments.strict)))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
