@@ -26,7 +26,7 @@ std::vector<Problem> ProblemList::take() {
     return std::move(problems_);
 }
 
-std::string quoted(std::string_view value) {
+std::string Quoted::operator()(std::string_view value) const {
     static constexpr std::size_t longest = 60;
     std::string text = "\"";
     std::size_t end = std::min(value.size(), longest);

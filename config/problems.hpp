@@ -26,6 +26,9 @@ private:
 };
 
 // A value from the file as a message may show it: in quotes, printable, shortened.
-std::string quoted(std::string_view value);
+// This is an object because a call of a function named `quoted` would find std::quoted by argument-dependent lookup.
+inline constexpr struct Quoted {
+    std::string operator()(std::string_view value) const;
+} quoted;
 
 }  // namespace clusterd

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/result.hpp"
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
