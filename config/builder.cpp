@@ -255,6 +255,7 @@ void SpecBuilder::group(Element const& e) {
     if (index == config_max_groups)
         problems_.error(e.GetLineNum(), given.what() + ": more than " + std::to_string(config_max_groups) + " groups");
     children(e, {}, [&](Element const& r) { resource(r, made); });
+    if (given.text("order") == "listed") order_as_listed(made);
     if (e.FirstChildElement() == nullptr)
         problems_.warning(e.GetLineNum(), given.what() + ": a group without resources does nothing");
     spec_.groups.push_back(std::move(made));

@@ -37,6 +37,7 @@ private:
     void timing(Element const& element);
     void network(Element const& element);
     void group(Element const& element);
+    void order_as_listed(GroupSpec& group);  // in builder_order.cpp
     void resource(Element const& element, GroupSpec& group);
     void health(Element const& element, ResourceSpec& resource);
     void restart(Element const& element, ResourceSpec& resource);

@@ -163,10 +163,9 @@ void SpecBuilder::check_disks() {
             auto const disk = r.type == "filesystem" ? disks.find(device_of(r)) : disks.end();
             if (disk == disks.end()) continue;
             Disk const& on = disk->second;
-            auto const depends = names_in(r.depends);
             if (on.group != g.name)
                 problems_.error(r.line, what(r) + "its disk " + quoted(on.name) + " at " + at(on.line) + " is in another group; a disk and what is on it move together");
-            else if (std::find(depends.begin(), depends.end(), on.name) == depends.end())
+            else if (!with_dependencies(g, r.name).contains(on.name))
                 problems_.warning(r.line, what(r) + "it is on the disk " + quoted(on.name) + " and doesn't depend on it; say depends=" + quoted(on.name));
         }
     }
@@ -338,7 +337,8 @@ void SpecBuilder::check_possible() {
         }
         std::string const what = "<group name=" + quoted(group.name) + ">: ";
         if (!group.possible[0] && !group.possible[1]) {
-            problems_.error(group.line, what + "no node is possible for all of its resources; look at their attribute 'possible'");
+            problems_.error(group.line, what + "no node is possible for all of its resources. A group runs all of its resources on one node, even those that 'depends' joins with 'or', so "
+                                               "it cannot have a different address on each node. Change their attribute 'possible', or use one group per node");
         } else if (group.preferred && !group.possible[clusterd::at(*group.preferred)]) {
             problems_.error(group.line, what + "attribute 'preferred': node " +
                                             quoted(nodes_[clusterd::at(*group.preferred)].name) +

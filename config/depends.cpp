@@ -84,7 +84,7 @@ private:
         if (token == ")") return fail("has ) where a name was expected");
         if (token == "and" || token == "or" || token == "not") return fail("has '" + token + "' where a name was expected");
         if (check_name(token))
-            return fail("has '" + token.substr(0, 40) + "', which isn't a name; commas and other signs aren't used");
+            return fail("has '" + token.substr(0, 40) + "', which isn't a name; separate names with spaces, 'and' or 'or'");
         return Dependency{Dependency::Kind::name, token, {}};
     }
 

@@ -77,6 +77,7 @@ Result<OcfMetadata> parse_ocf_metadata(std::string_view xml) {
                 m.monitor_interval = timeout_of(attribute(*a, "interval"));
                 m.monitor_timeout = timeout_of(attribute(*a, "timeout"));
             }
+            if (attribute(*a, "name") == "promote") m.promotable = true;
             if (attribute(*a, "name") == "stop") m.stop_timeout = timeout_of(attribute(*a, "timeout"));
         }
     return m;

@@ -21,6 +21,7 @@ struct OcfMetadata {
     std::vector<OcfParameter> parameters;
     Duration start_timeout{0}, stop_timeout{0};  // 0: it suggests none
     Duration monitor_interval{0}, monitor_timeout{0};  // of its plain monitor, likewise
+    bool promotable = false;                           // it offers the action `promote`
 };
 Result<OcfMetadata> parse_ocf_metadata(std::string_view xml);
 

@@ -2,14 +2,15 @@
 #include "config/parse.hpp"
 
 #include "config/builder.hpp"
+#include "config/encoding.hpp"
 #include "config/scan.hpp"
+#include "config/standard_text.hpp"
 
 namespace clusterd {
 namespace {
 constexpr std::size_t small_disk_holds = (1u << 20) - 8192;  // clusterd/wire/disk.cpp: geometry_for
-}  // namespace
 
-ParseResult parse_config(std::string_view xml, std::string const& file_name, Standing standing) {
+ParseResult parse_standard_text(std::string_view xml, std::string const& file_name, Standing standing) {
     ParseResult result;
     if (auto problem = scan_xml(xml)) {
         result.problems.push_back(std::move(*problem));
@@ -30,6 +31,24 @@ ParseResult parse_config(std::string_view xml, std::string const& file_name, Sta
     result.telling = builder.telling();
     if (!problems.any_error()) result.spec = std::move(spec);
     result.problems = problems.take();
+    return result;
+}
+
+}  // namespace
+
+// Text that is valid as it is never gets rewritten here. That is why a stored configuration keeps its meaning at an upgrade.
+ParseResult parse_config(std::string_view xml, std::string const& file_name, Standing standing) {
+    ParseResult result = parse_standard_text(xml, file_name, standing);
+    if (result.spec || xml.size() > config_max_bytes) return result;
+    DecodedText const decoded = decode_config(xml);
+    if (decoded.problem) {
+        result.problems = {*decoded.problem};
+        return result;
+    }
+    std::string text = respell_config(decoded.text);
+    if (text == xml) return result;
+    result = parse_standard_text(text, file_name, standing);
+    result.rewritten = std::move(text);
     return result;
 }
 

@@ -39,6 +39,7 @@ struct ParseResult {
     std::optional<Spec> spec;       // set where no problem is an error
     Telling telling;                // counts where there is a spec
     std::vector<Problem> problems;  // by line
+    std::string rewritten;          // the text to store instead, if it was readable only as standard text (standard_text.hpp)
 };
 
 // What counts was accepted, perhaps by an older clusterd: rules that are newer than that are warnings there, so that a node that is upgraded

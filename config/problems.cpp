@@ -1,6 +1,8 @@
 // See problems.hpp, and `format` of parse.hpp.
 #include "config/problems.hpp"
 
+#include "config/characters.hpp"
+
 #include <algorithm>
 
 namespace clusterd {
@@ -31,7 +33,14 @@ std::string Quoted::operator()(std::string_view value) const {
     std::string text = "\"";
     std::size_t end = std::min(value.size(), longest);
     while (end < value.size() && end > 0 && (static_cast<unsigned char>(value[end]) & 0xc0) == 0x80) --end;  // whole characters
-    for (char c : value.substr(0, end)) text += static_cast<unsigned char>(c) < ' ' || c == 0x7f ? '?' : c;
+    for (std::size_t at = 0; at < end;) {
+        Character const character = character_at(value, at);
+        if (character.kind >= CharacterClass::space)
+            text += "<" + code_point(character) + ">";
+        else
+            text += character.code < ' ' || character.code == 0x7f ? "?" : value.substr(at, character.bytes);
+        at += character.bytes;
+    }
     return text + (end < value.size() ? "...\"" : "\"");
 }
 

@@ -4,6 +4,7 @@
 #include "config/depends.hpp"
 #include "config/nearest.hpp"
 #include "config/secrets.hpp"
+#include "config/value_advice.hpp"
 #include "config/values.hpp"
 #include "config/words.hpp"
 
@@ -228,11 +229,11 @@ void ElementAttributes::read(tinyxml2::XMLElement const& element, tinyxml2::XMLA
         bad_.push_back(name);
     } else if (auto const why = why_not(*found, value)) {
         bool const shown = !may_hold_a_secret(found->kind) && !value.empty();
-        problems.error(line, place + ": " + (shown ? quoted(value) + " " : "the value ") + *why);
+        problems.error(line, place + ": " + (shown ? quoted(value) + " " : "the value ") + exact_reason(element.Name(), *found, value, *why));
         bad_.push_back(name);
     } else {
-        if (auto const trap = found->kind == Kind::command ? command_trap(value) : std::nullopt)
-            problems.warning(line, place + " " + *trap);
+        if (problems.wants_advice())
+            for (std::string const& warning : value_warnings(*found, value)) problems.warning(line, place + " " + warning);
         given_[name] = {std::move(value), line};
     }
 }

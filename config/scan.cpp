@@ -1,7 +1,9 @@
 // See scan.hpp. One pass, a stack of at most config_max_depth names.
 #include "config/scan.hpp"
 
+#include "config/characters.hpp"
 #include "config/problems.hpp"
+#include "config/scan_advice.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -19,24 +21,6 @@ bool name_start(char c) {
 }
 bool name_char(char c) {
     return name_start(c) || std::isdigit(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.' || c == ':';
-}
-
-// Length of the UTF-8 character at `at`, 0 where there is none (overlong, surrogate, too high, cut off).
-std::size_t utf8_length(std::string_view text, std::size_t at) {
-    auto const byte = [&](std::size_t i) { return at + i < text.size() ? static_cast<unsigned char>(text[at + i]) : 0U; };
-    auto const tail = [&](std::size_t i) { return (byte(i) & 0xc0U) == 0x80U; };
-    unsigned const b = byte(0);
-    if (b < 0x80) return 1;
-    if (b >= 0xc2 && b <= 0xdf) return tail(1) ? 2 : 0;
-    if (b >= 0xe0 && b <= 0xef) {
-        bool const bad = (b == 0xe0 && byte(1) < 0xa0) || (b == 0xed && byte(1) > 0x9f);
-        return !bad && tail(1) && tail(2) ? 3 : 0;
-    }
-    if (b >= 0xf0 && b <= 0xf4) {
-        bool const bad = (b == 0xf0 && byte(1) < 0x90) || (b == 0xf4 && byte(1) > 0x8f);
-        return !bad && tail(1) && tail(2) && tail(3) ? 4 : 0;
-    }
-    return 0;
 }
 
 // "lt", "#x41": one of XML's own five, or a character that XML allows. The dot of &...; and & are already off.
@@ -70,7 +54,11 @@ public:
         while (at_ < xml_.size() && !problem_) {
             if (xml_[at_] == '<')
                 markup();
-            else if (open_.empty() && !blank(xml_[at_]))
+            else if (blank(xml_[at_]))
+                skip(1);
+            else if (auto const comment = starts_text() ? foreign_comment(xml_.substr(at_)) : std::nullopt)
+                fail(*comment);
+            else if (open_.empty())
                 fail("text outside of <cluster>");
             else if (xml_[at_] == '&')
                 reference();
@@ -103,16 +91,27 @@ private:
         return false;
     }
 
+    // Nothing but spaces lies between this character and the last tag or the start of the line.
+    bool starts_text() const {
+        std::size_t const before = xml_.substr(0, at_).find_last_not_of(" \t");
+        return before == std::string_view::npos || xml_[before] == '>' || xml_[before] == '\n';
+    }
+    bool fail_at_odd_character(std::string_view tag) {
+        auto const odd = odd_character_in_tag(xml_.substr(at_, 256));
+        if (odd) fail((tag.empty() ? "a tag " : "the tag <" + std::string(tag) + "> ") + *odd);
+        return odd.has_value();
+    }
+
     bool check_characters() {
         int line = 1;
         for (std::size_t i = 0; i < xml_.size();) {
             auto const c = static_cast<unsigned char>(xml_[i]);
-            std::size_t const length = utf8_length(xml_, i);
+            std::size_t const length = c < 0x80 ? 1 : character_at(xml_, i).bytes;
             if (c == 0)
                 problem_ = Problem{line, false, "a NUL byte; a configuration is text"};
             else if ((c < ' ' && !blank(xml_[i])) || c == 0x7f)
                 problem_ = Problem{line, false, "a control character (" + std::to_string(c) + ")"};
-            else if (length == 0)
+            else if (c >= 0x80 && length == 1)
                 problem_ = Problem{line, false, "bytes that aren't UTF-8; save the file as UTF-8"};
             if (problem_) return false;
             line += c == '\n';
@@ -149,6 +148,7 @@ private:
         } else if (starts("<![CDATA[")) {
             fail("CDATA isn't read; values stand in attributes");
         } else if (starts("<!")) {
+            if (auto const odd = odd_character_in_tag(xml_.substr(at_ + 1, 8))) fail("the start of a comment " + *odd);
             fail("DOCTYPE and entity declarations aren't read; take them out");
         } else if (starts("<?")) {
             fail("processing instructions (<? ... ?>) aren't read; <?xml ...?> stands only at the very start");
@@ -159,8 +159,9 @@ private:
         }
     }
 
-    std::string_view name() {
+    std::string_view name(std::string_view tag = {}) {
         std::size_t const begin = at_;
+        if (fail_at_odd_character(tag)) return {};
         if (at_ < xml_.size() && name_start(xml_[at_])) {
             while (at_ < xml_.size() && name_char(xml_[at_])) skip(1);
         }
@@ -211,6 +212,8 @@ private:
                 return;
             } else if (starts("/>"))
                 return skip(2);
+            else if (fail_at_odd_character(opened))
+                return;
             else if (!apart)
                 fail("<" + std::string(opened) + ">: a blank was expected before the next attribute");
             else
@@ -219,7 +222,7 @@ private:
     }
 
     void attribute(std::string_view of, std::vector<std::string_view>& seen) {
-        std::string_view const attribute_name = name();
+        std::string_view const attribute_name = name(of);
         if (problem_) return;
         std::string const what = "<" + std::string(of) + ">: attribute '" + std::string(attribute_name) + "'";
         if (std::find(seen.begin(), seen.end(), attribute_name) != seen.end()) {
@@ -238,25 +241,36 @@ private:
             fail(what + " has no value; write " + std::string(attribute_name) + "=\"...\"");
         skip_blanks();
         char const quote = at_ < xml_.size() ? xml_[at_] : '\0';
-        if (quote != '"' && quote != '\'') fail(what + ": the value must stand in quotes");
+        if (quote != '"' && quote != '\'' && !fail_at_odd_character(of)) fail(what + ": the value must stand in quotes");
         skip(1);
         std::size_t const begin = at_;
         int const line = line_;
         while (!problem_) {
             if (at_ == xml_.size() || xml_[at_] == '<') {
                 line_ = line;  // the line where the quote was opened is the one to look at
+                if (auto const odd = typographic_closing_quote(xml_.substr(begin, at_ - begin))) fail(what + " " + *odd);
                 fail(what +
                      (at_ == xml_.size() ? " has a quote that isn't closed" : " holds < (write &lt;), or its quote isn't closed"));
             } else if (at_ - begin > config_max_attribute) {
                 fail(what + " has more than " + std::to_string(config_max_attribute) + " bytes");
             } else if (xml_[at_] == quote) {
-                return skip(1);
+                return end_of_value(what, xml_.substr(begin, at_ - begin));
             } else if (xml_[at_] == '&') {
                 reference();
             } else {
                 skip(1);
             }
         }
+    }
+
+    void end_of_value(std::string const& what, std::string_view value) {
+        bool const double_quote = xml_[at_] == '"';
+        skip(1);
+        if (!ended_by_inner_quote(value, xml_.substr(at_, config_max_attribute))) return;
+        if (auto const odd = typographic_closing_quote(value)) fail(what + " " + *odd);
+        if (fail_at_odd_character({})) return;
+        fail(what + (double_quote ? ": a \" inside the value ends it; write ' or &quot; there" : ": a ' inside the value ends it; write \" or &apos; there") +
+             (value.ends_with('\\') ? " (a backslash does not escape a quote in XML)" : value.ends_with('=') ? ", or add the missing closing quote" : ""));
     }
 
     void reference() {

@@ -80,11 +80,6 @@ std::optional<std::string> command_trap(std::string const& value) {
                        ", which only a shell understands, and none is run; use sh -c '...' where that is meant";
             }
         }
-        std::size_t const equals = word.find('=');
-        if (word.substr(0, 2) == "--" && equals != std::string::npos && names_a_secret(word.substr(2, equals - 2))) {
-            return "gives " + quoted(word.substr(0, equals)) +
-                   ", which every user of the node can read in the list of processes; use environment-file=";
-        }
     }
     return std::nullopt;
 }

@@ -126,6 +126,7 @@ std::optional<std::string> why_no_share(std::map<std::string, std::string> const
         if (!smb && value.find_first_of("\"\\#{};") != std::string::npos) return "a path without quotes and the like is expected";
         return smb ? why_no_smb_name(value) : why_no_nfs_name(value);
     }
+    if (attribute == "export-id" && !kernel && export_id(all, "") == 0) return "nfs-ganesha uses 0 for its own NFSv4 root; choose another number, or use server=\"kernel\"";
     if (attribute == "clients") return why_no_clients(value);
     if (attribute == "options" && smb) {
         auto const parsed = parse_smb_options(value);

@@ -11,7 +11,7 @@ namespace clusterd {
 
 namespace {
 
-constexpr std::string_view about_durations = "A duration is a whole number and a unit (us, ms, s, min, h, d), such as 300ms or 15min.";
+constexpr std::string_view about_durations = "A duration is a number and a unit (us, ms, s, min, h, d), such as 300ms, 1.5s or 15min.";
 
 std::string list(std::vector<TypeInfo> const& table, std::string_view title) {
     std::size_t width = 0;

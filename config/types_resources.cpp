@@ -255,6 +255,10 @@ TypeInfo ocf() {
                      .min = "1",
                      .max = "100"},
                     {.name = "check-every", .kind = Kind::duration, .description = "how often that is", .default_value = "1min", .min = "1s", .max = "1d"},
+                    {.name = "protection",
+                     .kind = Kind::choice,
+                     .description = "for a workload that only the agent can stop. fence: the group is taken over only after the lost node is fenced; permit: accept the risk",
+                     .choices = {"permit", "fence"}},
                 },
             .example = R"(<ocf name="db" agent="heartbeat:pgsql"> <param name="pgdata" value="/srv/db"/> </ocf>)"};
 }
@@ -293,8 +297,8 @@ TypeInfo file_share() {
                      .choices = {"root", "all", "none"}},
                     {.name = "export-id",
                      .kind = Kind::integer,
-                     .description = "nfs: part of clients' file handles, the same on both nodes; without it made of the resource's name",
-                     .min = "1",
+                     .description = "nfs: part of clients' file handles, the same on both nodes; without it made of the resource's name; 0 is the kernel server's NFSv4 root",
+                     .min = "0",
                      .max = "65535"},
                     {.name = "grace",
                      .kind = Kind::yes_no,

@@ -75,7 +75,7 @@ bool host_bits_are(IpAddress const& a, int length, bool one) {
 }  // namespace
 
 Result<Duration> parse_duration(std::string_view text) {
-    static constexpr char const* allowed = "a duration is a whole number and a unit (us, ms, s, min, h, d), such as 300ms or 15min";
+    static constexpr char const* allowed = "a duration is a number and a unit (us, ms, s, min, h, d), such as 300ms, 1.5s or 15min";
     std::size_t end = 0;
     while (end < text.size() && text[end] >= '0' && text[end] <= '9') ++end;
     if (end == 0) return Error{std::string("isn't a duration; ") + allowed};

@@ -11,6 +11,7 @@
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/parse.hpp"
+#include "config/standard_text.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -168,7 +169,7 @@ int edit(Options const& options, How const& how) {
     run_editor(draft.path());
     try {
         CheckedFile file = checked_file(draft.path());
-        if (file.xml == before) return nothing_to_do(options);  // nor is it a word for a configuration on trial
+        if (file.xml == standard_text(before)) return nothing_to_do(options);  // nor is it a word for a configuration on trial
         int const code = apply_checked(options, std::move(file), "the edited configuration", how);
         if (code != exit_done) {
             draft.keep();

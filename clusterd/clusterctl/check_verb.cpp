@@ -2,8 +2,10 @@
 #include "clusterd/clusterctl/config_file.hpp"
 #include "clusterd/clusterctl/tool.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/advice.hpp"
 #include "config/ocf_metadata.hpp"
 #include "config/parse.hpp"
+#include "config/standard_text.hpp"
 
 #include <fmt/format.h>
 #include <tinyxml2.h>
@@ -12,6 +14,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -118,15 +121,6 @@ std::string not_valid_here(std::string const& agent, ResourceSpec const& r, Grou
     return fmt::format("its validate-all says on this machine: {}", said.empty() ? fmt::format("exit code {}", code) : said);
 }
 
-// What these agents bring is no process: only their own stop takes it away, and nothing does at the end of a permit. Null: another agent.
-char const* what_outlives(std::string_view agent) {
-    if (agent == "heartbeat/IPaddr2" || agent == "heartbeat/IPaddr" || agent == "heartbeat/IPv6addr")
-        return "an address that only its agent takes away isn't silenced when its node goes dark, and may then answer on both nodes; <ip-address> is silenced";
-    if (agent == "heartbeat/Filesystem" || agent == "heartbeat/LVM-activate" || agent == "heartbeat/ZFS")
-        return "what only its agent gives back isn't ended when its node goes dark, and both nodes may then write to it; <filesystem> is ended by the guard";
-    return nullptr;
-}
-
 // Parameters are the agent's own: it says which it has. Where it isn't installed on this machine nothing can be said about them.
 void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
     for (auto const& g : spec.groups)
@@ -136,7 +130,6 @@ void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
             if (agent.starts_with("ocf:")) agent.erase(0, 4);
             agent.replace(agent.find(':'), 1, "/");
             std::string const path = "/usr/lib/ocf/resource.d/" + agent, what = fmt::format("<ocf name=\"{}\">: ", r.name);
-            if (char const* const warning = what_outlives(agent)) problems.push_back({r.line, true, what + warning});
             if (access(path.c_str(), X_OK) != 0) {
                 problems.push_back({r.line, true, what + path + " isn't installed on this machine: its parameters are not checked"});
                 continue;
@@ -146,6 +139,9 @@ void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
                 problems.push_back({r.line, true, what + metadata.error()});
                 continue;
             }
+            if (metadata->promotable && !ocf_runs_standalone(r))
+                problems.push_back({r.line, true, what + "the agent offers the actions promote and demote, which clusterd never calls. It runs as a single instance on the owner; a setup "
+                                                         "with a primary and a replica does not work"});
             auto const wrongs = check_against(*metadata, r);
             for (auto const& wrong : wrongs) problems.push_back({r.line, true, what + wrong});
             if (!wrongs.empty()) continue;  // they say more than what follows from them
@@ -208,8 +204,10 @@ int check(std::string const& path, bool json) {
 
 CheckedFile checked_file(std::string const& path) {
     CheckedFile file;
-    file.xml = contents(path);
+    file.xml = standard_text(contents(path));
     auto result = parse_config(file.xml, path);
+    if (!result.rewritten.empty()) file.xml = std::move(result.rewritten);
+    if (result.spec) std::ranges::move(advice_on(*result.spec), std::back_inserter(result.problems));
     if (result.spec) check_units(*result.spec, result.problems);
     if (result.spec) check_ocf(*result.spec, result.problems);
     if (result.spec) check_fences(*result.spec, result.problems);

@@ -4,7 +4,9 @@
 #include "clusterd/shell/memory.hpp"
 #include "clusterd/shell/worker.hpp"
 #include "clusterd/wire/config_hash.hpp"
+#include "config/node_name.hpp"
 #include "config/parse.hpp"
+#include "config/standard_text.hpp"
 #include "config/types.hpp"
 
 #include <cstdio>
@@ -54,10 +56,12 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
         warnings.push_back(text + " (ignored: the committed configuration counts)");
         return stored->config;
     };
-    auto const xml = read_file(options.config);
+    auto xml = read_file(options.config);
     if (!xml) return problem(xml.error());
+    bool const committed = stored && stored->config->xml == *xml;  // perhaps by a release that stored files as they were
     ParseResult parsed;
     if (!stored || !resumes() || xml->size() < long_xml) {  // else the permit would run out meanwhile, for warnings only
+        if (!committed) *xml = standard_text(*xml);
         parsed = parse_config(*xml, options.config);
         for (auto const& p : parsed.problems)
             if (p.warning) warnings.push_back(format(p, options.config));
@@ -146,9 +150,8 @@ int run(int argc, char** argv) {
     StartState& node = start.node;
     node.seed = load_seed(*options, loaded.decision, start.warnings);
     Spec const& spec = (loaded.decision ? loaded.decision->config : node.seed)->spec;
-    bool found = false;
-    for (auto n : {NodeIndex::a, NodeIndex::b})
-        if (spec.nodes[at(n)].name == options->node) node.self = n, found = true;
+    auto const found = node_for_host_name(spec, options->node);
+    if (found) node.self = *found;
     if (!found) refuse("--node " + options->node + ": there is no such <node> in " + (loaded.decision ? "the committed configuration" : options->config) + "; the nodes are " + spec.nodes[0].name + " and " + spec.nodes[1].name);
     refuse_what_needs_root(spec);
     node.resume = resume_of(start.shared, node.self);

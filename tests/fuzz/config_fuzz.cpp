@@ -1,5 +1,7 @@
 // libFuzzer's entry to the configuration: any bytes give a valid spec or problems, and nothing crashes, hangs or leaks.
+#include "config/advice.hpp"
 #include "config/parse.hpp"
+#include "config/standard_text.hpp"
 
 #include <cstdio>
 #include <cstdlib>
@@ -19,5 +21,11 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
     }
     if (result.spec.has_value() == refused) std::abort();  // exactly one of the two
     if (result.spec && !(clusterd::parse_config(xml, "fuzz.xml").spec == result.spec)) std::abort();
+    if (!result.spec) return 0;
+    (void)clusterd::advice_on(*result.spec);
+    // The text that the cluster would store is valid as it is: a peer never has to rewrite it.
+    clusterd::ParseResult const stored = clusterd::parse_config(result.rewritten.empty() ? xml : result.rewritten, "fuzz.xml");
+    if (!(stored.spec == result.spec) || !stored.rewritten.empty()) std::abort();
+    (void)clusterd::standard_text(xml);
     return 0;
 }

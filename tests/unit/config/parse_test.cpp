@@ -99,8 +99,6 @@ TEST(PlainXml, IsAllThatIsRead) {
     EXPECT_EQ(refusal("\n<!DOCTYPE x>"), (Problem{2, false, "DOCTYPE and entity declarations aren't read; take them out"}));
     EXPECT_EQ(refusal("<cluster><![CDATA[x]]></cluster>").message, "CDATA isn't read; values stand in attributes");
     EXPECT_NE(refusal("<cluster><?php ?></cluster>").message.find("processing instructions"), std::string::npos);
-    EXPECT_EQ(refusal("<?xml version='1.0' encoding='ISO-8859-1'?><cluster/>").message,
-              "an encoding other than UTF-8; save the file as UTF-8");
     for (char const* bad :
          {"&", "&;", "&x", "&lol;", "&#0;", "&#1;", "&#xd800;", "&#x110000;", "&#99999999999999;", "&#x;", "&#;"}) {
         EXPECT_NE(refusal("<cluster name='" + std::string(bad) + "'/>").message.find("& that isn't one of"), std::string::npos)
@@ -208,12 +206,14 @@ TEST(Warnings, LeaveTheConfigurationValid) {
               "other is lost\n"
               "f.xml:4: warning: <process name=\"p\">: attribute 'command' has the word \"|\", which only a shell understands, and "
               "none is run; use sh -c '...' where that is meant\n"
+              "f.xml:4: warning: <process name=\"p\">: attribute 'command' seems to contain a secret after \"--password\", which every "
+              "user of the node can read in the process list; use environment-file= or the program's own configuration file\n"
               "f.xml:4: warning: <group name=\"g\">: attribute 'apart': both groups prefer alpha; the one that is placed second starts "
               "on the other node\n"
               "f.xml:5: warning: <group name=\"h\">: a group without resources does nothing\n");
     auto const secret = parse_config(group("<process name='p' command='/bin/b --password=swordfish'/>"), "f.xml");
     EXPECT_TRUE(secret.spec);
-    EXPECT_NE(told(secret).find("gives \"--password\", which every user"), std::string::npos);
+    EXPECT_NE(told(secret).find("after \"--password\", which every user"), std::string::npos);
     EXPECT_EQ(told(secret).find("swordfish"), std::string::npos);
 }
 

@@ -1,5 +1,5 @@
-<!-- wrong: names separated by commas
-     expect: 11: has 'a,b', which isn't a name; commas and other signs aren't used
+<!-- wrong: commas mixed with or, which leaves the precedence open
+     expect: 11: has 'a,b', which isn't a name; separate names with spaces
      xsd: refuses
 -->
 <cluster name="c">
@@ -8,6 +8,6 @@
   <quorum disk="/dev/quorum"/>
   <group name="g">
     <dummy name="a"/><dummy name="b"/>
-    <dummy name="d" depends="a,b"/>
+    <dummy name="d" depends="a,b or a"/>
   </group>
 </cluster>

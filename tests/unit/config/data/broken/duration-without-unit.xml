@@ -1,5 +1,5 @@
 <!-- wrong: a duration without a unit
-     expect: 10: attribute 'start-delay': "300" has no unit; a duration is a whole number and a unit
+     expect: 10: attribute 'start-delay': "300" has no unit; a duration is a number and a unit
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: neither yes nor no
-     expect: 10: attribute 'affects-group': "true" isn't yes or no
+     expect: 10: attribute 'affects-group': "maybe" isn't yes or no
      xsd: refuses
 -->
 <cluster name="c">
@@ -7,6 +7,6 @@
   <node name="beta"><link address="192.168.50.2"/></node>
   <quorum disk="/dev/quorum"/>
   <group name="g">
-    <dummy name="d" affects-group="true"/>
+    <dummy name="d" affects-group="maybe"/>
   </group>
 </cluster>

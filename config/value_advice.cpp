@@ -1,0 +1,130 @@
+// See value_advice.hpp.
+#include "config/value_advice.hpp"
+
+#include "config/characters.hpp"
+#include "config/problems.hpp"
+#include "config/secrets.hpp"
+#include "config/values.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+bool is_word_of(std::string_view words, std::string_view word) {
+    return words.find(" " + ascii_lower(word) + " ") != std::string_view::npos;
+}
+
+std::optional<std::string> reason_for_filesystem(Attribute const& row, std::string const& value) {
+    bool const remote_device = row.name == "device" && (value.find(":/") != std::string::npos || value.starts_with("\\\\"));
+    bool const remote_type = row.name == "type" && is_word_of(" nfs nfs3 nfs4 cifs smb smb3 smbfs glusterfs ceph cephfs ", value);
+    if (remote_device || remote_type)
+        return "is a network mount, and <filesystem> does not support network mounts. Mount it on both nodes in /etc/fstab, or use "
+               "<ocf agent=\"heartbeat:Filesystem\">";
+    if (row.name == "type" && is_word_of(" ext2 ext3 btrfs zfs jfs f2fs gfs gfs2 ocfs2 vfat exfat ntfs tmpfs ", value))
+        return "is not supported: only ext4 and xfs can be shut down at once when the permit expires. For other types, use "
+               "<ocf agent=\"heartbeat:Filesystem\" protection=\"fence\">";
+    return std::nullopt;
+}
+
+std::optional<std::string> reason_for_interface(std::string const& value) {
+    std::size_t const colon = value.find(':');
+    if (colon == std::string::npos || check_name(value.substr(0, colon))) return std::nullopt;
+    return "isn't a network interface's name but an address label (alias); write " + value.substr(0, colon);
+}
+
+std::optional<std::string> reason_for_address(std::string const& value) {
+    std::string const host = ascii_lower(value.substr(0, value.find_first_of("/ ")));
+    std::size_t const colon = host.find(':');
+    if (colon != std::string::npos && parse_address(host.substr(0, colon)) && parse_integer(host.substr(colon + 1)))
+        return "includes a port; write only the address here, and the port in the attribute 'port'";
+    if (!parse_dns_zone(host) || host.find_first_not_of("0123456789.") == std::string::npos) return std::nullopt;
+    return "isn't an IPv4 or IPv6 address. Host names are not looked up, on purpose: the cluster must work while DNS is down. "
+           "Write the address ('getent ahosts " +
+           host + "' prints it)";
+}
+
+std::optional<std::string> reason_for_prefix(std::string const& value) {
+    std::size_t const slash = std::min(value.find('/'), value.size());
+    std::string const address = value.substr(0, std::min(slash, value.find('%')));
+    if (!parse_address(address) && parse_gateway(address))
+        return "is link-local, and link-local floating addresses are not supported; use a global or unique local (fd00::/8) "
+               "address";
+    if (parse_address(address) && value.find('.', slash) != std::string::npos)
+        return "does not end in a valid netmask for this address; write the prefix length, such as /24";
+    return std::nullopt;
+}
+
+std::optional<std::string> reason_by_kind(Attribute const& row, std::string const& value) {
+    switch (row.kind) {
+        case AttributeKind::interface:
+            return reason_for_interface(value);
+        case AttributeKind::address:
+        case AttributeKind::gateway:
+        case AttributeKind::listen:
+            return reason_for_address(value);
+        case AttributeKind::addresses:
+            for (std::string const& word : split_blanks(value))
+                if (auto const reason = reason_for_address(word)) return "has " + quoted(word) + ", which " + *reason;
+            return std::nullopt;
+        case AttributeKind::address_prefix:
+            if (auto reason = reason_for_prefix(value)) return reason;
+            return reason_for_address(value);
+        case AttributeKind::duration:
+            if (value.find(',') != std::string::npos) return "has a comma; write a decimal point and no separators: 1.5s, 1500ms";
+            if (value.ends_with('M')) return "is ambiguous, because M can mean months; write min for minutes";
+            return std::nullopt;
+        default:
+            return std::nullopt;
+    }
+}
+
+// Which characters are suspect depends on who reads the value: people, a server, or a program that expects ASCII syntax.
+std::optional<Character> suspect_character(Attribute const& row, std::string const& value) {
+    if (is_word_of(" description comment info location ", row.name)) return std::nullopt;
+    if (row.kind == AttributeKind::command || row.kind == AttributeKind::url || row.name == "options")
+        return first_character(value, CharacterClass::fullwidth);
+    bool const prose = row.kind == AttributeKind::escaped_text || row.name == "body";
+    return first_character(value, prose ? CharacterClass::space : CharacterClass::dash);
+}
+
+std::optional<std::string> stray_space(Attribute const& row, std::string const& value) {
+    bool const exact = row.kind == AttributeKind::path || is_word_of(" user database share queue value ", row.name);
+    if (!exact || (!value.starts_with(' ') && !value.ends_with(' '))) return std::nullopt;
+    return std::string(value.ends_with(' ') ? "ends" : "starts") + " with a space, which is used as part of the value; delete it";
+}
+
+}  // namespace
+
+std::string exact_reason(std::string_view element_name, Attribute const& row, std::string const& value, std::string general) {
+    if (auto const odd = first_character(value, CharacterClass::fullwidth)) return "contains " + character_advice(*odd);
+    auto const foreign = first_character(value, CharacterClass::other);
+    if (foreign && row.kind == AttributeKind::name)
+        return "isn't a name: only a-z and A-Z count as letters, and it contains " + code_point(*foreign) +
+               ". Other text can go in the attribute 'description'";
+    auto known = element_name == "filesystem" ? reason_for_filesystem(row, value) : std::nullopt;
+    if (!known) known = reason_by_kind(row, value);
+    if (known) return *known;
+    bool const ascii_only = row.kind != AttributeKind::path && row.kind != AttributeKind::command;
+    return foreign && ascii_only ? general + "; it contains " + character_advice(*foreign) : std::move(general);
+}
+
+std::vector<std::string> value_warnings(Attribute const& row, std::string const& value) {
+    std::vector<std::string> warnings;
+    auto const add = [&warnings](std::optional<std::string> warning) {
+        if (warning) warnings.push_back(std::move(*warning));
+    };
+    if (auto const odd = suspect_character(row, value)) add("contains " + character_advice(*odd));
+    add(stray_space(row, value));
+    if (row.kind == AttributeKind::interface && value.find('@') != std::string::npos)
+        add("contains @, after which 'ip link' prints the parent interface; write only " + value.substr(0, value.find('@')));
+    if (row.kind == AttributeKind::environment) add(shell_habit_in_environment(value));
+    if (row.kind == AttributeKind::command) {
+        auto trap = command_trap(value);
+        add(trap ? std::move(trap) : shell_habit_in_command(value));
+    }
+    add(probable_secret_in(row, value));
+    return warnings;
+}
+
+}  // namespace clusterd
