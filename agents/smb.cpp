@@ -63,9 +63,11 @@ private:
         if (user_.empty()) {
             argv.emplace_back("-N");
         } else {
-            if (auto const secret = read_secret_file(password_file_); !secret) return {Health::unknown, secret.error()};
+            auto const secret = read_secret_file(password_file_);
+            if (!secret) return {Health::unknown, secret.error()};
             argv.insert(argv.end(), {"-U", user_});
-            env.push_back("PASSWD_FILE=" + password_file_);
+            // Not PASSWD_FILE: smbclient would take a byte order mark or a carriage return as part of the password.
+            env.push_back("PASSWD=" + secret->substr(0, secret->find_first_of("\r\n")));
         }
         auto const run = program_.run(argv, env, deadline);
         if (run.end == ProgramResult::End::not_run)

@@ -82,14 +82,9 @@ Result<CommandSettings> command_settings(std::string const& resource, std::map<s
     for (auto const& [name, value] : *environment) settings.env.push_back(name + "=" + value);
     std::string const file = attributes.text("environment-file");
     if (file.empty()) return settings;
-    auto const lines = read_secret_lines(file);
+    auto const lines = read_environment_file(file);
     if (!lines) return Error{fmt::format("resource {}: environment-file {}", resource, lines.error())};
-    for (std::string const& line : *lines) {
-        std::size_t const equals = line.find('=');
-        if (equals == std::string::npos || equals == 0)
-            return Error{fmt::format("resource {}: environment-file {} has a line that isn't NAME=value", resource, file)};
-        settings.env.push_back(line);
-    }
+    settings.env.insert(settings.env.end(), lines->begin(), lines->end());
     return settings;
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "clusterd/core/result.hpp"
+#include "config/secret_text.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -34,23 +35,24 @@ inline Result<std::string> read_secret_file(std::string const& path) {
     ssize_t const n = pread(fd, text.data(), text.size(), 0);
     if (n < 0) return Error{path + " can't be read: " + std::strerror(errno)};
     text.resize(static_cast<std::size_t>(n));
-    return text;
+    auto plain = secret_text(text);
+    return plain ? plain : Error{path + " " + plain.error()};
 }
 
 // Its lines, without empty ones and those that start with #.
 inline Result<std::vector<std::string>> read_secret_lines(std::string const& path) {
     auto text = read_secret_file(path);
     if (!text) return Error{text.error()};
-    std::vector<std::string> lines;
-    for (std::size_t at = 0; at < text->size();) {
-        std::size_t const end = std::min(text->find('\n', at), text->size());
-        std::string line = text->substr(at, end - at);
-        at = end + 1;
-        if (!line.empty() && line.back() == '\r') line.pop_back();
-        if (line.find('\0') != std::string::npos) return Error{path + " holds a zero byte; it must be text"};
-        if (!line.empty() && line.front() != '#') lines.push_back(std::move(line));
-    }
-    return lines;
+    auto lines = secret_lines(*text);
+    return lines ? lines : Error{path + " " + lines.error()};
+}
+
+// NAME=value for each variable of an `environment-file`.
+inline Result<std::vector<std::string>> read_environment_file(std::string const& path) {
+    auto const lines = read_secret_lines(path);
+    if (!lines) return Error{lines.error()};
+    auto environment = environment_of_lines(*lines);
+    return environment ? environment : Error{path + " " + environment.error()};
 }
 
 }  // namespace clusterd

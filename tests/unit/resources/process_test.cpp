@@ -211,7 +211,7 @@ TEST_F(Process, SaysWhenStartingAgainHereCanNotHelp) {
 }
 
 TEST_F(Process, GetsItsEnvironmentAndDirectory) {
-    world.write("secrets", "# a comment\nPASSWORD=two words\n", 0600);
+    world.write("secrets", "\xef\xbb\xbf# a comment\r\nexport PASSWORD=\"two words\"\r\n", 0600);
     ASSERT_EQ(make({{"command", "sh -c 'echo $COLOUR-$PASSWORD-$PWD > " + world.dir + "/seen.new; mv " + world.dir + "/seen.new " +
                                     world.dir + "/seen; sleep 1000'"},
                     {"environment", "COLOUR='dark blue'"},
