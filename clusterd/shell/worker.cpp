@@ -3,6 +3,7 @@
 #include "clusterd/quorum/witness.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/event_kinds.hpp"
+#include "config/first_format.hpp"
 #include "config/parse.hpp"
 #include "config/values.hpp"
 
@@ -34,6 +35,7 @@ Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Sta
         return Error{all};
     }
     auto config = std::make_shared<Config>();
+    if (standing == Standing::proposed && !parsed.rewritten.empty()) xml = std::move(parsed.rewritten);  // an older peer can read this
     config->hash = hash_config(xml);
     config->xml = std::move(xml);
     config->spec = std::move(*parsed.spec);
@@ -95,11 +97,12 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                                       [this](Severity s, std::string m) { note(EventKind::link_problem, s, m); }});
     replica_ = std::make_unique<Replica>(
         loop_, spec, self_, start.node.incarnation, start.keys.key,
-        Replica::Callbacks{.up = [this](Incarnation) { replica_->send_aux(lets_go_word); send_own_macs(); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
+        Replica::Callbacks{.up = [this](Incarnation) { peer_reads_additions_ = false; replica_->send_aux(reads_second_format); replica_->send_aux(lets_go_word); send_own_macs(); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
                            .down = [this](std::string const&) { if (key_change_) key_change_->peer_down(); happen(event::SyncDown{}); },
                            .message = [this](SyncMessage m) { happen(event::SyncReceived{std::move(m)}); },
                            .aux =
                                [this](std::string const& line) {
+                                   if (line == reads_second_format) return void(peer_reads_additions_ = true);
                                    if (line == lets_go_word) return happen(event::PeerLetsGo{});
                                    for (std::size_t i = 0; i < peer_words.size(); ++i)
                                        if (line == peer_words[i]) return happen(event::PeerSays{static_cast<Word>(i)});
@@ -443,6 +446,9 @@ void Worker::submit(Command command) {
     if (!command.config) return happen(event::CommandGiven{std::move(command)});
     read_config_aside(command.config->xml, "the configuration", Standing::proposed, [this, command](Result<ConfigPtr> const& config) mutable {
         if (!config) return do_effect(effect::CommandUpdate{command.id, Outcome::refused, "nothing was changed: " + config.error()});
+        if (auto const addition = replica_->up() && !peer_reads_additions_ ? addition_to_first_format((*config)->xml) : std::nullopt)
+            return do_effect(effect::CommandUpdate{command.id, Outcome::refused, fmt::format("nothing was changed: {0} runs an older clusterd, which cannot read {1}. Upgrade {0} first",
+                                                                                             node_->spec().nodes[at(other(self_))].name, *addition)});
         command.config = *config;
         happen(event::CommandGiven{std::move(command)});
     });

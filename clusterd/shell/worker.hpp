@@ -187,6 +187,7 @@ private:
     std::unique_ptr<NextDisk> next_disk_;
     std::unique_ptr<KeyChange> key_change_;
     std::unique_ptr<IoThread> emergency_thread_;
+    bool peer_reads_additions_ = false;          // in this sync session; see config/first_format.hpp
     bool needs_gate_ = false;                    // there is, or was, an address
     bool stop_awaited_ = false;                  // by the core, which asked for it
     std::pair<std::int64_t, bool> stop_told_{};  // to the core: when it began, and whether it was proven
