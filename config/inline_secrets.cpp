@@ -16,8 +16,8 @@ using FoundSecret = std::optional<std::string>;  // what was found, such as "a p
 // Stricter than names_a_secret(), because programs have many options such as --key FILE, --auth METHOD and --token-ttl.
 bool takes_a_secret(std::string_view option) {
     std::string name = "-" + ascii_lower(option);
-    std::replace_if(
-        name.begin(), name.end(), [](char c) { return c == '_' || c == '.'; }, '-');
+    std::replace(name.begin(), name.end(), '_', '-');
+    std::replace(name.begin(), name.end(), '.', '-');
     for (std::string_view const flag : {"-no-", "-ask-", "-skip-", "-prompt-"})
         if (name.find(flag) != std::string::npos) return false;
     constexpr std::string_view endings[] = {"password",    "passwd",    "passphrase", "secret",        "token",    "-pass",

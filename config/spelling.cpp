@@ -64,8 +64,8 @@ std::string respell_list(std::string value, std::string (*respell_item)(std::str
 // "a, b or c" could mean "a and (b or c)" as well as "a or b or c".
 std::string respell_depends(std::string const& value) {
     std::string list = respell_list(value), words = " " + list + " ";
-    std::replace_if(
-        words.begin(), words.end(), [](char c) { return c == '(' || c == ')'; }, ' ');
+    std::replace(words.begin(), words.end(), '(', ' ');
+    std::replace(words.begin(), words.end(), ')', ' ');
     return words.find(" or ") == std::string::npos ? list : value;
 }
 
