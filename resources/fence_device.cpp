@@ -1,13 +1,16 @@
 #include "resources/fence_device.hpp"
 
 #include "resources/attributes.hpp"
+#include "resources/fence_agent.hpp"
 #include "resources/one_shot.hpp"
 #include "resources/secret_file.hpp"
 #include "resources/status_watch.hpp"
 
 #include <fmt/format.h>
 
+#include <sys/wait.h>
 #include <unistd.h>
+#include <optional>
 
 namespace clusterd {
 namespace {
@@ -25,11 +28,17 @@ public:
         return {ResourceState::failed, what_happened(attributes_.text("action"), result), true};
     }
 
-    // `monitor` of some agents needs a node that is on; `status` answers 0 (on) or 2 (off), and either means that the device does.
+    // `monitor` only reaches the device, while `status` also proves that the device knows the node's plug. `status` exits with 0 if the
+    // node is on and with 2 if it is off. Either means that the device works.
     DriverOutcome probe(Instant deadline) override {
-        OneShotResult const result = run("status", "monitor", deadline);
-        if (result.succeeded()) return {ResourceState::offline, {}, true};
-        return {ResourceState::failed, what_happened("monitor", result), true};
+        std::set<std::string> const actions = supported_actions(deadline);
+        if (std::string const wanted = attributes_.text("action"); !actions.empty() && !actions.contains(wanted))
+            return {ResourceState::failed, fmt::format("{} does not support the action {}, so fencing would fail. Use an agent that can cut the node's power", path_, wanted), true};
+        std::string const action = actions.contains("status") ? "status" : "monitor";
+        OneShotResult const result = run("status", action, deadline);
+        bool const is_off = action == "status" && result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 2;
+        if (result.succeeded() || is_off) return {ResourceState::offline, {}, true};
+        return {ResourceState::failed, what_happened(action, result), true};
     }
 
     // Asked for by an operator only: nothing of a device is ever taken offline.
@@ -40,13 +49,24 @@ public:
     }
 
 private:
+    // Empty if the agent does not tell. The request is on the command line, and the input says `monitor`: a home-made script that reads only
+    // its input may take an action that it does not know for an order to fence.
+    std::set<std::string> supported_actions(Instant deadline) {
+        if (actions_) return *actions_;
+        Instant const now = boot_now();
+        OneShotResult const result = execute("status", fence_agent_input({}, "monitor"), {"-o", "metadata"}, now + (deadline - now) / 2, max_fence_metadata);
+        if (result.end != OneShotResult::End::exited || result.wait_status == W_EXITCODE(127, 0)) return {};  // asked again at the next check
+        actions_ = fence_agent_actions(result.output);
+        return *actions_;
+    }
+
     OneShotResult run(char const* kind, std::string const& action, Instant deadline) {
         OneShotResult wrong;
         if (access(path_.c_str(), X_OK) != 0) {
             wrong.error = path_ + " isn't there or may not be executed: install the package fence-agents on this node";
             return wrong;
         }
-        std::string input = "action=" + action + "\n";
+        std::string input;
         for (auto const& [name, value] : resource_.attributes) {
             if (name.starts_with("param:")) input += name.substr(6) + "=" + value + "\n";
             if (!name.starts_with("param-file:")) continue;
@@ -57,10 +77,17 @@ private:
             }
             input += name.substr(11) + "=" + secret->substr(0, secret->find_first_of("\r\n")) + "\n";
         }
+        return execute(kind, fence_agent_input(input, action), {}, before_deadline(deadline), 4096);
+    }
+
+    OneShotResult execute(char const* kind, std::string const& input, std::vector<std::string> const& arguments, Instant until, std::size_t output_kept) {
         CommandSettings settings;
         settings.env = {"CLUSTERD_FENCE_INPUT=" + input, "PATH=/usr/sbin:/usr/bin:/sbin:/bin"};
         OneShot shot(context_.guard, context_.events);
-        OneShotResult const result = shot.run(resource_.name, kind, {"/bin/sh", "-c", "printf %s \"$CLUSTERD_FENCE_INPUT\" | env -u CLUSTERD_FENCE_INPUT \"$0\"", path_}, settings, before_deadline(deadline));
+        shot.keep(output_kept);
+        std::vector<std::string> argv{"/bin/sh", "-c", "printf %s \"$CLUSTERD_FENCE_INPUT\" | env -u CLUSTERD_FENCE_INPUT \"$0\" \"$@\"", path_};
+        argv.insert(argv.end(), arguments.begin(), arguments.end());
+        OneShotResult const result = shot.run(resource_.name, kind, std::move(argv), settings, until);
         drop_empty_cgroup(context_.guard, resource_.name);
         return result;
     }
@@ -80,6 +107,7 @@ private:
     DriverContext const context_;
     Attributes const attributes_;
     std::string path_;
+    std::optional<std::set<std::string>> actions_;
 };
 
 }  // namespace

@@ -9,7 +9,7 @@ from tools import LabError, wait_for
 AGENT = """#!/bin/sh
 input=$(cat)
 [ -e /run/lab/refuses ] && { echo "the outlet doesn't answer" >&2; exit 1; }
-printf '%s\\n' "$input" | /usr/sbin/fence_dummy || exit $?
+printf '%s\\n' "$input" | /usr/sbin/fence_dummy "$@" || exit $?
 case $input in
   *action=off*) until [ -e /run/lab/cut ]; do sleep 0.02; done ;;
 esac
@@ -95,7 +95,7 @@ def fenced(run):
         run.beta.ctl("move", name, check=True, timeout=60)
     online_on(run, run.alpha, "db")
     open(os.path.join(run.beta.directory, "refuses"), "w").close()
-    wait_for("the device to be missed before it is needed", lambda: "power-alpha doesn't answer this node: its monitor exited" in run.beta.ctl("check-standby").stdout, limit=30)
+    wait_for("the device to be missed before it is needed", lambda: "power-alpha doesn't answer this node: its status exited" in run.beta.ctl("check-standby").stdout, limit=30)
     run.alpha.power_cut()
     wait_for("the failure to be told", lambda: "clusterctl fence confirm alpha" in run.beta.ctl("status").stdout.replace("\n  ", " "), limit=60)
     ordered = run.beta.ctl("fence", "alpha", timeout=60)
