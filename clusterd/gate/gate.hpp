@@ -6,7 +6,8 @@
 //   1. an allowed address is silent from permit end - 15 ms on, to the kernel's timer granularity, without any of our processes running;
 //   2. a renewal that was delayed between reading the clock and the kernel's commit (a freeze) is undone at once afterwards;
 //   3. when someone removes our tables (`nft flush ruleset`), they are put back at once, counted and told.
-// What is forwarded is let through: it comes from the owner, for a container or guest here, or goes there.
+// The same holds for packets that NAT translates from or to such an address. Packets that are forwarded with the address unchanged pass: they are
+// between the owner and a container or guest on this node.
 // Called by the worker on its loop's thread. nft(8) sets the tables up; renewals go over netlink from a thread of their own, for the kernel
 // takes one change of a ruleset after the other, and somebody's list of a million addresses may take seconds.
 #pragma once

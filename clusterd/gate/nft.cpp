@@ -32,6 +32,36 @@ std::string sets(std::string const& family, RulesetInput const& in, bool with_v6
     return out;
 }
 
+// NAT hides a cluster address from the input and output chains: DNAT and redirection replace it before them, and the replies get it back after
+// them. Two chains on either side of the kernel's NAT hook see whether a packet loses or gains a closed address there, and drop it if so. Packets that
+// keep the address pass, because they are between the owner and a container or guest on this node.
+//
+// The first chain tags the packet for the second in its priority field. A `ct` expression would turn on connection tracking for the whole
+// machine, and the packet's mark belongs to other firewalls.
+std::string nat_rules(std::string const& table) {
+    constexpr auto rules = R"(add chain inet {0} before_dnat {{ type filter hook prerouting priority -101; policy accept; }}
+add chain inet {0} after_dnat {{ type filter hook prerouting priority -99; policy accept; }}
+add rule inet {0} before_dnat iifname "lo" accept
+add rule inet {0} before_dnat ip daddr @cluster4 ip daddr != @allowed4 meta priority set {1}
+add rule inet {0} before_dnat ip6 daddr @cluster6 ip6 daddr != @allowed6 meta priority set {1}
+add rule inet {0} after_dnat meta priority != {1} accept
+add rule inet {0} after_dnat meta priority set none
+add rule inet {0} after_dnat ip daddr @cluster4 ip daddr != @allowed4 accept
+add rule inet {0} after_dnat ip6 daddr @cluster6 ip6 daddr != @allowed6 accept
+add rule inet {0} after_dnat drop
+add chain inet {0} before_snat {{ type filter hook postrouting priority 99; policy accept; }}
+add chain inet {0} after_snat {{ type filter hook postrouting priority 101; policy accept; }}
+add rule inet {0} before_snat oifname "lo" accept
+add rule inet {0} before_snat ip saddr @cluster4 ip saddr != @allowed4 meta priority set {1}
+add rule inet {0} before_snat ip6 saddr @cluster6 ip6 saddr != @allowed6 meta priority set {1}
+add rule inet {0} after_snat oifname "lo" accept
+add rule inet {0} after_snat meta priority {1} meta priority set none accept
+add rule inet {0} after_snat ip saddr @cluster4 ip saddr != @allowed4 drop
+add rule inet {0} after_snat ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
+)";
+    return fmt::format(rules, table, "c1d0:c1d0");
+}
+
 int memory_file(char const* name, std::string const& content) {
     int const fd = memfd_create(name, MFD_CLOEXEC);
     if (fd < 0) return -1;
@@ -72,7 +102,7 @@ add chain arp {0} output {{ type filter hook output priority -300; policy accept
 add rule arp {0} output arp saddr ip @cluster4 arp saddr ip != @allowed4 drop
 )";
     std::string out = fmt::format("add table inet {0}\nflush table inet {0}\nadd table arp {0}\nflush table arp {0}\n", in.table);
-    return out + sets("inet", in, true) + sets("arp", in, false) + fmt::format(rules, in.table);
+    return out + sets("inet", in, true) + sets("arp", in, false) + fmt::format(rules, in.table) + nat_rules(in.table);
 }
 
 std::string sets_ruleset(RulesetInput const& in, bool egress) {

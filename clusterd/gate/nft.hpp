@@ -26,7 +26,8 @@ std::string egress_ruleset(RulesetInput const& input, bool anew);
 // rules that follow close nothing that may be open.
 std::string sets_ruleset(RulesetInput const& input, bool egress);
 std::string removal(std::string const& table, std::initializer_list<char const*> families);
-inline constexpr int main_inet_rules = 6, main_arp_rules = 1, egress_rules_per_interface = 2;
+inline constexpr int main_inet_rules = 21, main_arp_rules = 1, egress_rules_per_interface = 2;
+inline constexpr int inet_rules_without_nat = 6;  // in the table that version 0.1.0 installs
 
 // Started, then waited for (by its pidfd) or killed. Its output is kept for the message.
 class NftRun {
