@@ -12,16 +12,18 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdlib>
 #include <memory>
 #include <optional>
+#include <utility>
 
 namespace clusterd {
 namespace {
 
 // The standard's exit codes (resource-agent-api.md, "Exit status codes").
-enum Code { success = 0, err_generic, err_args, err_unimplemented, err_perm, err_installed, err_configured, not_running, running_promoted, failed_promoted };
+enum Code { success = 0, err_generic, err_args, err_unimplemented, err_perm, err_installed, err_configured, not_running, running_promoted, failed_promoted, degraded = 190, degraded_promoted };
 
 char const* code_in_words(int code) {
     switch (code) {
@@ -60,7 +62,10 @@ public:
         if (access(path_.c_str(), X_OK) != 0) return {ResourceState::offline, {}, true};  // what isn't installed doesn't run
         OneShot shot(context_.guard, context_.events);
         DriverOutcome const outcome = monitor(shot, 0, before_deadline(deadline));
-        if (outcome.state == ResourceState::online) watch(shot, deadline);
+        if (outcome.state == ResourceState::online) {
+            watch(shot, deadline);
+            return {ResourceState::online, {}, true};  // the message of a probe would outlast a degradation, so the watch reports that
+        }
         if (outcome.state == ResourceState::offline) drop_empty_cgroup(context_.guard, resource_.name);
         return outcome;
     }
@@ -72,6 +77,7 @@ public:
         OneShot shot(context_.guard, context_.events);
         OneShotResult const result = run(shot, "start", 0, before_deadline(deadline));
         if (!result.succeeded()) return {ResourceState::failed, what_happened("start", result), !lasting(code_of(result)) && !settings_failed_};
+        may_be_running_ = true;
         watch(shot, deadline);
         return {ResourceState::online, {}, true};
     }
@@ -81,7 +87,7 @@ public:
         if (access(path_.c_str(), X_OK) != 0) return end_all();
         OneShot shot(context_.guard, context_.events);
         OneShotResult const result = run(shot, "stop", 0, before_deadline(deadline));
-        if (result.succeeded()) return end_all();
+        if (result.succeeded()) return stopped();
         return {result.end == OneShotResult::End::exited ? ResourceState::failed : ResourceState::unknown, what_happened("stop", result), true};
     }
 
@@ -91,7 +97,7 @@ public:
         DriverOutcome const gone = end_all();
         if (gone.state != ResourceState::offline || access(path_.c_str(), X_OK) != 0) return gone;
         OneShot shot(context_.guard, context_.events);
-        if (run(shot, "stop", 0, before_deadline(deadline)).succeeded()) return end_all();
+        if (run(shot, "stop", 0, before_deadline(deadline)).succeeded()) return stopped();
         DriverOutcome now = monitor(shot, 0, before_deadline(deadline));
         if (now.state == ResourceState::online) return {ResourceState::failed, say("its processes were killed, but its monitor still says that it runs"), true};
         if (now.state == ResourceState::failed) now.state = ResourceState::unknown;
@@ -161,9 +167,33 @@ private:
         OneShotResult const result = run(shot, "monitor", level, deadline, every);
         if (result.end != OneShotResult::End::exited) return {ResourceState::unknown, what_happened("monitor", result), true};
         int const code = code_of(result);
-        if (code == success || code == running_promoted) return {ResourceState::online, {}, true};
+        bool const is_degraded = code == degraded || code == degraded_promoted;
+        if (code == success || code == running_promoted || is_degraded) {
+            may_be_running_ = true;
+            std::string const message = fmt::format("its monitor reports that it is running but degraded ({}){}{}", code, result.output.empty() ? "" : ": ", result.output);
+            return {ResourceState::online, is_degraded ? say(message) : "", true};
+        }
+        // Many agents validate their parameters first, and on the standby the files that those name are not mounted.
+        if (asked && (code == err_args || code == err_configured) && never_ran()) return {ResourceState::offline, {}, true};
         if (asked && (code == not_running || code == err_installed)) return {ResourceState::offline, {}, true};
         return {ResourceState::failed, what_happened("monitor", result), !lasting(code)};
+    }
+
+    bool never_ran() const {
+        auto const processes = context_.guard.count(resource_.name);
+        return !may_be_running_ && processes && *processes == 0;
+    }
+    DriverOutcome stopped() {
+        may_be_running_ = false;
+        return end_all();
+    }
+
+    // One run of the recurring monitor. The watch reports failures, and this reports when the resource becomes degraded or recovers.
+    DriverOutcome monitor_again(OneShot& shot, int level, Instant deadline, Duration every, bool& was_degraded) {
+        DriverOutcome const outcome = monitor(shot, level, deadline, every);
+        bool const is_degraded = !outcome.message.empty();
+        if (outcome.state == ResourceState::online && std::exchange(was_degraded, is_degraded) != is_degraded) context_.changed(outcome);
+        return outcome;
     }
 
     DriverOutcome end_all() {
@@ -190,7 +220,7 @@ private:
         Duration const limit = attributes_.duration("monitor-timeout", or_else(m.monitor_timeout, std::chrono::seconds(20)));
         std::vector<StatusWatch::Look> looks;
         auto const add = [&](int level, Duration every) {
-            looks.push_back({every, [this, level, limit, every](OneShot& look) { return monitor(look, level, boot_now() + limit, every); }});
+            looks.push_back({every, [this, level, limit, every, was_degraded = false](OneShot& look) mutable { return monitor_again(look, level, boot_now() + limit, every, was_degraded); }});
         };
         add(0, attributes_.duration("monitor-every", or_else(m.monitor_interval, std::chrono::seconds(10))));
         if (int const level = attributes_.number("check-level", 0); level > 0) add(level, attributes_.duration("check-every", std::chrono::minutes(1)));
@@ -203,6 +233,7 @@ private:
     std::string provider_, type_, path_;
     std::optional<OcfMetadata> metadata_;
     bool settings_failed_ = false;  // a secret can't be read: trying again changes nothing
+    std::atomic<bool> may_be_running_{false};  // it was started or seen running, and has not been stopped since
     StatusWatch watch_;
 };
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <sys/wait.h>
+#include <unistd.h>
 #include <algorithm>
 #include <chrono>
 #include <memory>
@@ -39,6 +40,7 @@ public:
     DriverOutcome start(Instant deadline) override {
         watch_.end();
         OneShotResult const result = run("start", before_deadline(deadline));
+        if (result.end != OneShotResult::End::not_run) may_be_running_ = true;
         if (result.succeeded()) {
             watch();
             return {ResourceState::online, {}, true};
@@ -50,10 +52,12 @@ public:
     DriverOutcome stop(Instant deadline) override {
         watch_.end();
         OneShotResult const result = run("stop", before_deadline(deadline));
+        if (never_ran(result)) return end_all();
         if (!result.succeeded()) {
             ResourceState const state = result.end == OneShotResult::End::exited ? ResourceState::failed : ResourceState::unknown;
             return {state, what_happened("stop", result), true};
         }
+        may_be_running_ = false;
         return end_all();
     }
 
@@ -115,6 +119,7 @@ private:
 
     DriverOutcome status(OneShot& shot, Instant deadline) {
         OneShotResult const result = run_with(shot, "status", deadline);
+        if (never_ran(result)) return {ResourceState::offline, {}, true};
         if (result.end != OneShotResult::End::exited) return {ResourceState::unknown, what_happened("status", result), true};
         int const code = WIFEXITED(result.wait_status) ? WEXITSTATUS(result.wait_status) : -1;
         if (code == 0) return {ResourceState::online, {}, true};
@@ -122,11 +127,22 @@ private:
         return {ResourceState::failed, what_happened("status", result), true};
     }
 
+    // Neither this command nor the start command is installed on this node (they may lie on a filesystem that the other node has mounted), and
+    // nothing suggests that the resource ever ran here.
+    bool never_ran(OneShotResult const& result) const {
+        if (may_be_running_ || result.end != OneShotResult::End::not_run || !lasting_start_error(result.error)) return false;
+        auto const start = split_words(attributes_.text("start"));
+        if (!start || start->empty() || !start->front().starts_with('/') || access(start->front().c_str(), X_OK) == 0) return false;
+        auto const processes = context_.guard.count(resource_.name);
+        return processes && *processes == 0;
+    }
+
     DriverOutcome end_all() {
         return end_processes(context_.guard, resource_.name, [this](std::string const& what) { return say(what); });
     }
 
     void watch() {
+        may_be_running_ = true;
         watch_.begin({{every_, [this](OneShot& shot) {
                            DriverOutcome const outcome = status(shot, boot_now() + std::max(every_, status_at_least));
                            if (outcome.state != ResourceState::offline) return outcome;
@@ -139,6 +155,7 @@ private:
     Attributes const attributes_;
     Duration const every_;
     bool settings_failed_ = false;  // the last command could not be run because of what the configuration says
+    bool may_be_running_ = false;   // it was started or seen running, and has not been stopped since
     StatusWatch watch_;
 };
 
