@@ -10,6 +10,7 @@
 #include "resources/reservation_device.hpp"
 #include "resources/secret_file.hpp"
 #include "resources/systemd_manager.hpp"
+#include "resources/unit_problems.hpp"
 
 #include <fmt/format.h>
 
@@ -163,7 +164,7 @@ private:
     }
     void mirror(std::string const& name) {
         if (found_program("drbdadm").empty()) return needs_program("drbdadm", "the package drbd-utils");
-        std::string const dump = told_by("drbdadm dump", name);
+        std::string const dump = told_by("drbdadm -d dump", name);
         if (dump.empty()) return lack(fmt::format("DRBD knows no resource {} here", name), "copy its file in /etc/drbd.d from the other node; `drbdadm dump` says what is wrong with it");
         for (Lack& each : what_mirror_lacks(dump)) lacks_.push_back(std::move(each));
         MirrorState const state = read_mirror_state(told_by("drbdsetup events2 --now --statistics", name));
@@ -182,7 +183,8 @@ private:
         if (state->load == "not-found") return lack(fmt::format("unit {} isn't installed", name), "install its package as on the other node");
         if (state->load == "masked") return lack(fmt::format("unit {} is masked", name), "systemctl unmask " + name);
         if (state->load != "loaded") return lack(fmt::format("unit {} can't be loaded ({})", name, state->load), "systemctl status " + name);
-        if (state->file == "enabled") lack(fmt::format("unit {} is enabled: it starts at boot, without the cluster", name), "systemctl disable " + name);
+        if (unit_is_enabled(*state)) lack(fmt::format("unit {} is enabled: it starts at boot, without the cluster", name), how_to_disable_unit(*state));
+        for (Lack& each : unit_problems(**manager, *state)) lacks_.push_back(std::move(each));
     }
 
     void ocf(std::string agent) {

@@ -1,10 +1,13 @@
 // See service.hpp.
 #include "resources/service.hpp"
 
+#include "clusterd/core/warm.hpp"
 #include "clusterd/guard/client/client.hpp"
 #include "resources/attributes.hpp"
 #include "resources/clock.hpp"
 #include "resources/systemd_manager.hpp"
+#include "resources/unit_condition.hpp"
+#include "resources/unit_problems.hpp"
 
 #include <fmt/format.h>
 
@@ -18,6 +21,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <mutex>
 #include <sstream>
 #include <thread>
 
@@ -25,6 +29,8 @@ namespace clusterd {
 namespace {
 
 constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
+// A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is starting.
+constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
 constexpr char drop_in_text[] =
     "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n"
     "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=no\n";
@@ -37,7 +43,7 @@ std::string units_directory() {  // tests bring their own
 class Service final : public Driver {
 public:
     Service(ResourceSpec resource, DriverContext context)
-        : resource_(std::move(resource)), context_(std::move(context)), unit_(Attributes(resource_.attributes).text("unit")) {
+        : resource_(std::move(resource)), context_(std::move(context)), unit_(Attributes(resource_.attributes).text("unit")), warm_(is_warm(resource_)), condition_(resource_.name, unit_) {
         wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     }
     ~Service() override {
@@ -49,36 +55,38 @@ public:
     }
 
     DriverOutcome probe(Instant deadline) override {
-        watched_ = 0;
+        unwatch();
+        stray_ = false;
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
-        if (auto const taken = take_restart(**bus); !taken) return unknown(taken.error());
-        auto const state = (*bus)->state(unit_);
+        auto const state = take_control(**bus);
         if (!state) return unknown(state.error());
         if (state->runs()) {
-            std::string const group = state->cgroup.empty() ? cgroup_of_unit(state->slice, unit_) : state->cgroup;
-            // Also without a permit: what runs here then (started at boot, left by a stop that didn't end it) the guard ends.
-            if (!group.empty())
-                if (auto const owned = context_.guard.own_cgroup(resource_.name, group, false); !owned) return unknown(owned.error());
+            // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.
+            if (auto const adopted = adopt(*state); !adopted) return unknown(adopted.error());
             watch();
-            return online(*state);
+            return online(**bus, *state);
         }
         if (!state->ended() || state->job) return failed("systemd is about to start or stop it");
+        condition_.forbid_start();
+        watch_for_start();
         if (state->active == "failed") return failed(how_it_ended(*state));
         return disowned();
     }
 
     DriverOutcome start(Instant deadline) override {
+        unwatch();
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return failed(bus.error());
-        if (auto const taken = take_restart(**bus); !taken) return failed(taken.error());
-        auto const before = (*bus)->state(unit_);
+        auto const before = take_control(**bus);
         if (!before) return failed(before.error());
         if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install it, or take the node out with possible=\"...\""), false};
         if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("it is {} on this node; see systemctl status {}", before->load, unit_)), false};
-        std::string const group = cgroup_of_unit(before->slice, unit_);
+        std::string const group = cgroup_of_unit(before->slice, before->id);
         if (group.empty()) return {ResourceState::failed, say("it stands in no slice of its own (Slice=-.slice), so the guard couldn't end it; give it one"), false};
         if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
+        if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
+        if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
         auto const started = order(*bus, deadline, &SystemdManager::start);
         auto const after = (*bus)->state(unit_);
         if (!after) return failed(after.error());
@@ -90,19 +98,27 @@ public:
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
         }
         watch();
-        return online(*after);
+        return online(**bus, *after);
     }
 
     DriverOutcome stop(Instant deadline) override {
-        watched_ = 0;
+        unwatch();
+        condition_.forbid_start();  // first, or a client of its socket would start it again
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
-        auto const stopped = order(*bus, deadline, &SystemdManager::stop);
-        return settle(**bus, stopped ? std::string() : stopped.error());
+        if (stray_) [[maybe_unused]] auto const restored = take_control(**bus);  // its drop-in may have been removed
+        auto const stopped = order(*bus, stray_ ? std::min(deadline, boot_now() + stray_stop_timeout) : deadline, &SystemdManager::stop);
+        (*bus)->deadline(deadline);
+        DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error());
+        if (outcome.state != ResourceState::offline) return outcome;
+        if (stray_.exchange(false)) outcome.message = say("it was started outside the cluster on this node, and has been stopped");
+        watch_for_start();
+        return outcome;
     }
 
     DriverOutcome kill(Instant deadline) override {
-        watched_ = 0;
+        unwatch();
+        condition_.forbid_start();
         auto const left = context_.guard.kill_all(resource_.name);
         if (left && *left > 0) return failed(fmt::format("{} of its processes can't be ended, even by SIGKILL (they wait for a device?)", *left));
         return stop(deadline);  // it is dead; systemd takes note, and a start that still waits is called off
@@ -128,9 +144,33 @@ private:
     std::string say(std::string const& what) const { return fmt::format("unit {}: {}", unit_, what); }
     DriverOutcome failed(std::string const& what) const { return {ResourceState::failed, what.starts_with("unit ") ? what : say(what), true}; }
     DriverOutcome unknown(std::string const& what) const { return {ResourceState::unknown, what.starts_with("unit ") ? what : say(what), true}; }
-    DriverOutcome online(UnitState const& state) const {
-        if (state.file != "enabled") return {ResourceState::online, {}, true};
-        return {ResourceState::online, say("it is also started at boot, without the cluster; run on both nodes: systemctl disable " + unit_), true};
+    DriverOutcome online(SystemdManager& bus, UnitState const& state) const {
+        std::string warnings;
+        auto const add = [&warnings](std::string const& text) { warnings += (warnings.empty() ? "" : ". Also, ") + text; };
+        for (Lack const& problem : unit_problems(bus, state)) add(problem.what + "; " + problem.todo);
+        if (unit_is_enabled(state)) add(say("it is enabled, so systemd tries to start it at boot; run on both nodes: " + how_to_disable_unit(state)));
+        return {ResourceState::online, warnings, true};
+    }
+
+    // Also without a permit: what runs here then (started at boot, left by a stop that didn't end it) the guard ends.
+    Result<Done> name_to_guard(UnitState const& state) const {
+        std::string const group = state.cgroup.empty() ? cgroup_of_unit(state.slice, state.id) : state.cgroup;
+        return group.empty() ? Result<Done>(Done{}) : context_.guard.own_cgroup(resource_.name, group, false);
+    }
+    Result<Done> adopt(UnitState const& state) const {
+        auto const named = name_to_guard(state);
+        return named ? condition_.allow_start() : named;
+    }
+
+    // A unit that runs although the cluster has not started it was started before its dependencies were online.
+    Result<Done> stop_stray(std::unique_ptr<SystemdManager>& bus, UnitState const& state, Instant deadline) {
+        stray_ = false;
+        if (warm_ || state.ended() || condition_.start_allowed()) return Done{};
+        auto stopped = order(bus, std::min(deadline, boot_now() + stray_stop_timeout), &SystemdManager::stop);
+        if (!stopped && context_.guard.kill_all(resource_.name)) stopped = order(bus, deadline, &SystemdManager::stop);
+        bus->deadline(deadline);
+        if (stopped) return stopped;
+        return Error{"it was started outside the cluster, and could not be stopped for a clean start: " + stopped.error()};
     }
     DriverOutcome disowned() const {
         if (auto const given_back = context_.guard.disown_cgroup(resource_.name, {}); !given_back) return unknown(given_back.error());
@@ -171,22 +211,37 @@ private:
         return "it failed: " + s.result;
     }
 
-    // ---- Restart=
+    // ---- drop-ins
+
+    // Installs both drop-ins, and returns the unit's state.
+    Result<UnitState> take_control(SystemdManager& bus) const {
+        auto const state = bus.state(unit_);
+        if (!state) return state;
+        auto const restart = take_restart();
+        if (!restart) return Error{restart.error()};
+        auto const condition = warm_ ? Result<bool>(condition_.uninstall(state->id)) : condition_.install(state->id);
+        bool const changed = *restart || (condition && *condition);
+        if (changed)
+            if (auto const reloaded = bus.reload(); !reloaded) return Error{reloaded.error()};
+        if (!condition) return Error{condition.error()};
+        return changed ? bus.state(unit_) : state;
+    }
 
     std::string drop_in() const { return units_directory() + "/" + unit_ + ".d/zzz-clusterd.conf"; }  // read last
 
-    Result<Done> take_restart(SystemdManager& bus) const {
+    // True if the file was written, so that systemd has to reload.
+    Result<bool> take_restart() const {
         std::string const path = drop_in();
         std::ifstream present(path);
         std::stringstream text;
         text << present.rdbuf();
-        if (present && text.str() == drop_in_text) return Done{};
+        if (present && text.str() == drop_in_text) return false;
         std::error_code failed;
         std::filesystem::create_directories(std::filesystem::path(path).parent_path(), failed);
         std::ofstream out(path, std::ios::trunc);
         out << drop_in_text << std::flush;
         if (failed || !out) return Error{fmt::format("{} can't be written: {}; without it systemd would start the unit again by itself", path, std::strerror(errno))};
-        return bus.reload();
+        return true;
     }
     void give_back_restart() const {
         if (unlink(drop_in().c_str()) != 0) return;
@@ -201,10 +256,38 @@ private:
         [[maybe_unused]] ssize_t const n = write(wake_fd_, &one, sizeof one);
     }
     // From now on its end is told; also one that came before this.
-    void watch() {
-        watched_ = ++watches_;
+    void watch() { begin_watch(watched_); }
+    void watch_for_start() {
+        if (!warm_) begin_watch(watched_offline_);
+    }
+    void begin_watch(std::atomic<unsigned>& which) {
+        std::lock_guard const lock(watch_mutex_);
+        which = ++watches_;
         if (!watcher_.joinable()) watcher_ = std::thread([this] { run_watch(); });
         wake();
+    }
+    void unwatch() {
+        std::lock_guard const lock(watch_mutex_);
+        watched_ = watched_offline_ = 0;
+    }
+    // The unit was started while its resource is offline. `which` is the watch during which that was seen.
+    void started_outside(SystemdManager& bus, UnitState const& state, unsigned which) {
+        std::lock_guard const lock(watch_mutex_);
+        if (watched_offline_ != which) return;
+        if (condition_.in_maintenance()) {
+            if (!state.runs() || !adopt(state)) return;
+            watched_offline_ = 0;
+            watched_ = ++watches_;
+            return context_.changed(online(bus, state));
+        }
+        watched_offline_ = 0;
+        stray_ = true;
+        [[maybe_unused]] auto const named = name_to_guard(state);
+        // The core ignores the failure of an offline resource. It stops an online one that is not wanted here, and the failure that follows makes
+        // it stop one that has just become wanted, too.
+        DriverOutcome const failure = failed("it was started outside the cluster on this node");
+        context_.changed({ResourceState::online, failure.message, true});
+        context_.changed(failure);
     }
     void run_watch() {
         std::unique_ptr<SystemdManager> bus;
@@ -222,7 +305,9 @@ private:
             [[maybe_unused]] ssize_t const n = read(wake_fd_, &times, sizeof times);
             if (stopping_) return;
             unsigned which = watched_;  // taken first: what was seen before a start says nothing of what was started
+            unsigned const offline = watched_offline_;
             auto const state = bus->state(unit_);
+            if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
             if (state && !state->runs() && !state->job && which != 0 && watched_.compare_exchange_strong(which, 0)) context_.changed(failed(how_it_ended(*state)));
             bus->deadline(forever);
@@ -240,8 +325,13 @@ private:
     ResourceSpec const resource_;
     DriverContext const context_;
     std::string const unit_;
+    bool const warm_;
+    UnitCondition const condition_;
     int wake_fd_ = -1;
     std::atomic<unsigned> watched_{0};  // which watch() it is whose end is told; 0: none
+    std::atomic<unsigned> watched_offline_{0};  // likewise, of watch_for_start()
+    std::atomic<bool> stray_{false};            // it was started outside the cluster, and the next stop reports that
+    std::mutex watch_mutex_;                    // held while a watch begins or is ended by an action
     unsigned watches_ = 0;
     std::atomic<bool> stopping_{false};
     std::thread watcher_;

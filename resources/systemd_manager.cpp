@@ -134,10 +134,47 @@ int SystemdManager::number(std::string const& path, char const* interface, char 
     return value;
 }
 
+std::vector<std::string> SystemdManager::texts(std::string const& path, char const* member) {
+    BusError error;
+    char** values = nullptr;
+    std::vector<std::string> all;
+    if (sd_bus_get_property_strv(bus_, service, path.c_str(), unit_interface, member, &error.e, &values) < 0) return all;
+    for (char** each = values; each && *each; ++each) {
+        all.emplace_back(*each);
+        std::free(*each);
+    }
+    std::free(values);
+    return all;
+}
+
+std::vector<std::string> SystemdManager::start_programs(std::string const& path) {
+    BusError error;
+    sd_bus_message* raw = nullptr;
+    std::vector<std::string> all;
+    if (sd_bus_get_property(bus_, service, path.c_str(), service_interface, "ExecStart", &error.e, &raw, "a(sasbttttuii)") < 0) return all;
+    Message const reply(raw);
+    if (sd_bus_message_enter_container(raw, 'a', "(sasbttttuii)") < 0) return all;
+    while (sd_bus_message_enter_container(raw, 'r', "sasbttttuii") > 0) {
+        char const* program = nullptr;
+        if (sd_bus_message_read(raw, "s", &program) < 0) break;
+        all.emplace_back(program);
+        if (sd_bus_message_skip(raw, "asbttttuii") < 0 || sd_bus_message_exit_container(raw) < 0) break;
+    }
+    return all;
+}
+
+UnitRelations SystemdManager::relations(std::string const& unit) {
+    auto const path = path_of(unit);
+    if (!path) return {};
+    return {texts(*path, "TriggeredBy"), texts(*path, "ConsistsOf"), start_programs(*path), text(*path, unit_interface, "FragmentPath")};
+}
+
 Result<UnitState> SystemdManager::state(std::string const& unit) {
     auto const path = path_of(unit);
     if (!path) return Error{path.error()};
     UnitState s;
+    s.id = text(*path, unit_interface, "Id");
+    if (s.id.empty()) s.id = unit;
     s.load = text(*path, unit_interface, "LoadState");
     s.active = text(*path, unit_interface, "ActiveState");
     if (s.active.empty()) return Error{fmt::format("unit {}: systemd doesn't say in which state it is", unit)};

@@ -10,12 +10,14 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 struct sd_bus;
 
 namespace clusterd {
 
 struct UnitState {
+    std::string id;      // the unit's own name, even if an alias was asked for
     std::string load;    // loaded, not-found, masked, error, ...
     std::string active;  // active, reloading, inactive, failed, activating, deactivating, ...
     std::string sub;     // running, exited, dead, ...
@@ -30,6 +32,13 @@ struct UnitState {
     bool ended() const { return active == "inactive" || active == "failed"; }
 };
 
+struct UnitRelations {
+    std::vector<std::string> triggered_by;  // socket, path and timer units
+    std::vector<std::string> consists_of;   // loaded units that have PartOf= this unit
+    std::vector<std::string> programs;      // of ExecStart=
+    std::string file;                       // the unit file
+};
+
 class SystemdManager {
 public:
     static Result<std::unique_ptr<SystemdManager>> connect(Instant deadline);
@@ -41,6 +50,7 @@ public:
     bool lost() const;                           // the connection: another one is needed
 
     Result<UnitState> state(std::string const& unit);  // loads it, if need be
+    UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit) { return run_job("StartUnit", unit); }
     Result<Done> stop(std::string const& unit) { return run_job("StopUnit", unit); }
@@ -57,6 +67,8 @@ private:
     Result<Done> call(char const* member, char const* text);
     Result<Done> run_job(char const* member, std::string const& unit);
     std::string text(std::string const& path, char const* interface, char const* member);
+    std::vector<std::string> texts(std::string const& path, char const* member);
+    std::vector<std::string> start_programs(std::string const& path);
     int number(std::string const& path, char const* interface, char const* member);
     void limit();
     bool pump(int wake_fd, Instant until);

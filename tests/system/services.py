@@ -3,6 +3,7 @@ containers.py --services; the world, the client and the helpers are its."""
 import os
 import signal
 
+import stray_units
 from containers import ADDRESS, NET, World, moved, say, served_all_along, settled, wait_active
 from machine import Loop
 from probe import Probe, expect
@@ -32,6 +33,7 @@ class ServiceWorld(World):
 
     def up(self):
         super().up()
+        stray_units.add_disk(self)
         image = os.path.join(self.base, "data.img")
         with open(image, "wb") as file:
             file.truncate(64 << 20)
@@ -214,6 +216,8 @@ def started_without_the_cluster(world):
     owner = settled(world)
     standby = next(node for node in world.nodes.values() if node.name != owner)
     standby.systemctl("stop", "clusterd")
+    standby.run(["rm", f"/etc/systemd/system/{UNIT}.d/zzz-clusterd-owner-web-server.conf"])  # as before clusterd's first start
+    standby.systemctl("daemon-reload")
     standby.systemctl("start", UNIT)
     expect(in_unit(standby), "the unit runs on the standby", standby.journal("-n", "20"))
     probe = Probe(world, ADDRESS)
@@ -246,5 +250,6 @@ STEPS = [
     ("systemctl reload clusterd", reload),
     ("a unit that is enabled at boot", enabled_at_boot),
     ("a unit that was started without the cluster", started_without_the_cluster),
+    *stray_units.STEPS,
     ("systemctl stop in both", stop),
 ]

@@ -82,6 +82,15 @@ public:
         lock.lock();
         looked_.wait(lock, [this] { return jobs_seen_ > 0; });
     }
+    void starts_by_itself() {
+        post([this] {
+            {
+                std::lock_guard lock(mutex);
+                is["ActiveState"] = "activating";
+            }
+            tell_changed();
+        });
+    }
     void cut_connections() {
         post([this] {
             for (sd_bus* bus : buses_) sd_bus_close_unref(bus);

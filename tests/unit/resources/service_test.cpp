@@ -45,8 +45,14 @@ protected:
         char name[] = "/tmp/clusterd-service-XXXXXX";
         folder_ = mkdtemp(name);
         setenv("CLUSTERD_SYSTEMD_UNITS", (folder_ + "/units").c_str(), 1);
+        setenv("CLUSTERD_RUN_DIR", folder_.c_str(), 1);
         systemd_ = std::make_unique<FakeSystemd>(folder_);
+        new_driver();
+    }
+    void new_driver(std::map<std::string, std::string> attributes = {}) {
+        driver_.reset();
         ResourceSpec spec;
+        spec.attributes = std::move(attributes);
         spec.name = "web-server";
         spec.type = "service";
         spec.attributes["unit"] = "web.service";
@@ -56,10 +62,12 @@ protected:
         driver_.reset();
         systemd_.reset();
         unsetenv("CLUSTERD_SYSTEMD_UNITS");
+        unsetenv("CLUSTERD_RUN_DIR");
         std::filesystem::remove_all(folder_);
     }
-    std::string drop_in() const {
-        std::ifstream file(folder_ + "/units/web.service.d/zzz-clusterd.conf");
+    bool condition_is_met() const { return std::filesystem::exists(folder_ + "/units/web-server") && !std::filesystem::is_empty(folder_ + "/units/web-server"); }
+    std::string drop_in(std::string const& name = "web.service.d/zzz-clusterd.conf") const {
+        std::ifstream file(folder_ + "/units/" + name);
         std::stringstream text;
         text << file.rdbuf();
         return text.str();
@@ -94,6 +102,72 @@ TEST_F(Services, RestartIsTheClustersWhileItIsConfigured) {
     EXPECT_TRUE(systemd_->was_called("Reload"));
     driver_.reset();
     EXPECT_EQ(drop_in(), "");
+}
+
+TEST_F(Services, ConditionIsMetOnlyFromTheStartToTheStop) {
+    driver_->probe(in_time());
+    EXPECT_THAT(drop_in("web.service.d/zzz-clusterd-owner-web-server.conf"), HasSubstr("\nConditionDirectoryNotEmpty=" + folder_ + "/units/web-server\n"));
+    EXPECT_FALSE(condition_is_met());
+    driver_->start(in_time());
+    EXPECT_TRUE(condition_is_met());
+    driver_->stop(in_time());
+    EXPECT_FALSE(condition_is_met());
+}
+
+TEST_F(Services, ProbeAfterAnEmergencyStopWithdrawsTheCondition) {
+    driver_->start(in_time());
+    new_driver();
+    systemd_->is["ActiveState"] = "inactive";
+    EXPECT_EQ(driver_->probe(in_time()).state, ResourceState::offline);
+    EXPECT_FALSE(condition_is_met());
+}
+
+TEST_F(Services, StartRestartsAUnitThatTheClusterHasNotStarted) {
+    systemd_->is["ActiveState"] = "active";
+    EXPECT_EQ(driver_->start(in_time()).state, ResourceState::online);
+    EXPECT_TRUE(systemd_->was_called("StopUnit"));
+}
+
+TEST_F(Services, StartInANewAgentHostKeepsTheRunningUnit) {
+    driver_->start(in_time());
+    new_driver();
+    EXPECT_EQ(driver_->start(in_time()).state, ResourceState::online);
+    EXPECT_FALSE(systemd_->was_called("StopUnit"));
+}
+
+TEST_F(Services, WarmUnitHasNoConditionAndIsNotRestarted) {
+    driver_->probe(in_time());
+    new_driver({{"warm", "yes"}});
+    systemd_->is["ActiveState"] = "active";
+    EXPECT_EQ(driver_->start(in_time()).state, ResourceState::online);
+    EXPECT_FALSE(systemd_->was_called("StopUnit"));
+    EXPECT_EQ(drop_in("web.service.d/zzz-clusterd-owner-web-server.conf"), "");
+}
+
+TEST_F(Services, UnitThatStartsWhileOfflineIsReportedAndItsStopSaysSo) {
+    ASSERT_EQ(driver_->probe(in_time()).state, ResourceState::offline);
+    systemd_->starts_by_itself();
+    for (ResourceState const state : {ResourceState::online, ResourceState::failed}) {
+        auto const told = heard_.wait();
+        ASSERT_TRUE(told);
+        EXPECT_EQ(told->state, state);
+    }
+    EXPECT_FALSE(condition_is_met());
+    EXPECT_THAT(driver_->stop(in_time()).message, HasSubstr("started outside the cluster"));
+    EXPECT_EQ(driver_->stop(in_time()).message, "");
+}
+
+TEST_F(Services, AliasIsResolvedForTheCgroupAndTheCondition) {
+    systemd_->is["Id"] = "real.service";
+    systemd_->starts = false;
+    driver_->start(in_time());
+    EXPECT_EQ(guard_.owned, "/system.slice/real.service");
+    EXPECT_NE(drop_in("real.service.d/zzz-clusterd-owner-web-server.conf"), "");
+}
+
+TEST_F(Services, UnitThatIsEnabledAtRunTimeIsReported) {
+    systemd_->is["UnitFileState"] = "enabled-runtime";
+    EXPECT_THAT(driver_->start(in_time()).message, HasSubstr("systemctl disable --runtime web.service"));
 }
 
 TEST_F(Services, ItsEndIsToldBySignal) {
