@@ -56,7 +56,7 @@ public:
         for (Instant const patience = std::min(until, boot_now() + peer_steps_down); state && state->peer_primary && boot_now() < patience; state = look(shot, until)) std::this_thread::sleep_for(std::chrono::milliseconds(200));
         if (!state) return {ResourceState::failed, say(state.error()), false};
         if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD doesn't run {0} on this node: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
-        auto const dump = run(shot, "status", {"drbdadm", "dump", drbd_}, until);
+        auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
         if (!dump) return {ResourceState::failed, say(dump.error()), false};
         if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().what + ": " + lacks.front().todo), false};
         if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}: it lacks what the other one has", state->disk)), false};
@@ -82,7 +82,7 @@ private:
 
     // `kind`: the guard runs a status or stop also where nothing may be online.
     Result<std::string> run(OneShot& shot, char const* kind, std::vector<std::string> argv, Instant until) const {
-        std::string const command = argv[0] + " " + argv[1];
+        std::string const command = argv[0] + " " + argv[argv[1] == "-d" ? 2 : 1];
         OneShotResult const result = shot.run(resource_.name, kind, std::move(argv), settings_, until);
         if (result.succeeded()) return result.output;
         if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}; install the package drbd-utils", command, result.error)};

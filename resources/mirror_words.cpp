@@ -69,7 +69,7 @@ MirrorState read_mirror_state(std::string_view events) {
 std::vector<Lack> what_mirror_lacks(std::string_view dump) {
     std::vector<Lack> lacks;
     auto const lack = [&](std::string what, std::string todo) { lacks.push_back({std::move(what), std::move(todo) + " in its file in /etc/drbd.d on both nodes, then: drbdadm adjust all"}); };
-    if (option(dump, "fencing") != "resource-and-stonith") lack("DRBD goes on without its peer before the cluster knows", "disk { fencing resource-and-stonith; }");
+    if (option(dump, "fencing") != "resource-and-stonith") lack("DRBD goes on without its peer before the cluster knows", "disk { fencing resource-and-stonith; } (in DRBD 9: net { fencing resource-and-stonith; })");
     if (option(dump, "fence-peer").find("clusterctl mirror fence-peer") == std::string::npos) lack("DRBD doesn't tell the cluster when it goes on without its peer", "handlers { fence-peer \"/usr/bin/clusterctl mirror fence-peer\"; }");
     if (std::string const two = option(dump, "allow-two-primaries"); !two.empty() && two != "no") lack("DRBD allows two primaries", "no allow-two-primaries");
     if (std::string const protocol = option(dump, "protocol"); !protocol.empty() && protocol != "C") lack("protocol " + protocol + " says written before the peer has it: a power cut loses that", "protocol C;");

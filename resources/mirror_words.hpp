@@ -23,7 +23,8 @@ struct MirrorState {
 // Of `drbdsetup events2 --now --statistics NAME`.
 MirrorState read_mirror_state(std::string_view events);
 
-// What its configuration must have, or the cluster can't know which copy is old. `dump`: of `drbdadm dump NAME`.
+// What its configuration must have, or the cluster can't know which copy is old. `dump`: of `drbdadm -d dump NAME`; without -d, the settings
+// that the resource inherits from the section `common` are missing.
 std::vector<Lack> what_mirror_lacks(std::string_view dump);
 
 // Why it isn't mirrored at this moment, as its primary sees it; empty: it is. `kib_per_second`: how fast the peer catches up; 0: not known.
