@@ -17,6 +17,7 @@ class GuardEvents;
 struct CheckOutcome {
     Health result = Health::unknown;
     std::string message;  // one line: what was seen, what was expected
+    bool starting = false;  // of a failure: the server says that it is still loading or recovering its data
 };
 
 class Agent {

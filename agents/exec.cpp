@@ -15,7 +15,7 @@ namespace {
 class Exec final : public Agent {
 public:
     Exec(HealthSpec const& health, ResourceSpec const& resource, GuardClient& guard, GuardEvents& events)
-        : program_(guard, events, resource.name) {
+        : program_(guard, events, resource.name), outcome_of_(health.type == "command" ? command_outcome : plugin_outcome) {
         Attributes const attributes(health.attributes);
         environment_file_ = attributes.text("environment-file");
         if (auto words = split_words(attributes.text("command")); words && !words->empty()) argv_ = *words;
@@ -31,14 +31,15 @@ public:
         }
         auto const run = program_.run(argv_, std::move(env), deadline);
         if (run.end == ProgramResult::End::not_run) return {Health::unknown, fmt::format("{} can't be run: {}", argv_[0], run.error)};
-        if (run.end == ProgramResult::End::too_late) return {Health::unknown, fmt::format("{} wasn't done in time; it was killed", argv_[0])};
-        CheckOutcome outcome = plugin_outcome(run.wait_status, run.output);
+        if (run.end == ProgramResult::End::too_late) return {Health::failed, fmt::format("{} wasn't done in time; it was killed", argv_[0])};
+        CheckOutcome outcome = outcome_of_(run.wait_status, run.output);
         if (run.flooded) outcome.message += " (it wrote more than 1 MiB; the rest was cut off)";
         return outcome;
     }
 
 private:
     Program program_;
+    CheckOutcome (*outcome_of_)(int wait_status, std::string_view output);
     std::string environment_file_;
     std::vector<std::string> argv_;
 };

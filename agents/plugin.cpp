@@ -36,4 +36,13 @@ CheckOutcome plugin_outcome(int wait_status, std::string_view output) {
     }
 }
 
+CheckOutcome command_outcome(int wait_status, std::string_view output) {
+    output = output.substr(0, max_plugin_output);
+    std::string const line = one_line(output.substr(0, output.find('\n', output.find_first_not_of(" \t\r\n"))));
+    if (wait_status == 0) return {Health::ok, line};
+    std::string const how = WIFSIGNALED(wait_status) ? fmt::format("was killed by signal {}", WTERMSIG(wait_status))
+                                                     : fmt::format("exited with status {}", WEXITSTATUS(wait_status));
+    return {Health::failed, fmt::format("the command {}{}{}", how, line.empty() ? "" : ": ", line)};
+}
+
 }  // namespace clusterd

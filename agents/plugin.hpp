@@ -13,4 +13,7 @@ inline constexpr std::size_t max_plugin_output = 4096;  // what is kept of it
 // to its performance data ("|").
 CheckOutcome plugin_outcome(int wait_status, std::string_view output);
 
+// The same for an ordinary command: exit 0 is ok, and any other exit code or a signal is a failure. The message has the first line of the output.
+CheckOutcome command_outcome(int wait_status, std::string_view output);
+
 }  // namespace clusterd

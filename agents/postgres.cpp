@@ -42,6 +42,13 @@ public:
     }
 
     CheckOutcome check(Instant deadline) override {
+        bool const was_pooler = pooler_;
+        CheckOutcome outcome = check_once(deadline);
+        return pooler_ && !was_pooler ? check_once(deadline) : outcome;
+    }
+
+private:
+    CheckOutcome check_once(Instant deadline) {
         Talk talk(to_, deadline);
         if (auto const opened = talk.server.open(deadline); opened.result != Health::ok) return opened;
         bool const logs_in = !user_.empty();
@@ -49,19 +56,21 @@ public:
         // A question that is given up must end at the server, too: one that waits for a lock would leave a connection for each check, until no
         // client gets one.
         auto const patience = std::to_string(std::max(1, ms_left(deadline)));
-        auto const startup = logs_in ? write_postgres_startup({{"user", user_}, {"database", database_}, {"application_name", "clusterd"}, {"statement_timeout", patience}})
-                                     : write_postgres_startup({{"user", "postgres"}, {"database", "postgres"}, {"application_name", "clusterd"}});
+        auto const startup = logs_in && !pooler_
+                                 ? write_postgres_startup({{"user", user_}, {"database", database_}, {"application_name", "clusterd"}, {"statement_timeout", patience}})
+                                 : write_postgres_startup({{"user", logs_in ? user_ : "postgres"}, {"database", logs_in ? database_ : "postgres"}, {"application_name", "clusterd"}});
         if (auto const out = talk.server.say(startup, deadline); out.result != Health::ok) return out;
         PostgresMessage m;
         if (auto const heard = next(talk, m); heard.result != Health::ok) return heard;
         if (!logs_in) return without_login(talk, m);
+        if (m.type == 'E' && read_postgres_error(m).message.starts_with("unsupported startup parameter")) pooler_ = true;
         if (auto const let_in = log_in(talk, m); let_in.result != Health::ok) return let_in;
-        auto const answered = ask(talk);
+        // LOCAL, because a pooler hands the session to other clients afterwards. PgBouncer's own console has no such statement.
+        auto const answered = ask(talk, pooler_ && database_ != "pgbouncer" ? "SET LOCAL statement_timeout = " + patience + "; " : "");
         talk.end();
         return answered;
     }
 
-private:
     struct Talk {
         Talk(Endpoint const& to, Instant until) : server(to), deadline(until) {}
         void end() { server.say(write_postgres_message('X', {}), deadline); }  // or the server's log would tell of a client that was lost
@@ -106,7 +115,11 @@ private:
         PostgresError const error = read_postgres_error(m);
         std::string const state = error.sqlstate, code = state.substr(0, 2);
         std::string const said = one_line(error.message, 200) + (state.empty() ? "" : " (" + one_line(state, 10) + ")");
-        if (state == "53300") return {Health::degraded, fmt::format("{}: {}", to_.where, said)};
+        // PgBouncer has one SQLSTATE for all of its errors.
+        auto const pooler_says = [&](char const* text) { return state == "08P01" && error.message.find(text) != std::string::npos; };
+        if (state == "53300" || pooler_says("no more connections allowed")) return {Health::degraded, fmt::format("{}: {}", to_.where, said)};
+        if (pooler_says("cannot connect to server") || pooler_says("server login has been failing")) return failed(said);
+        if (state == "57P03") return {Health::failed, failed(said).message, true};
         if (state.empty() || code == "57" || code == "53" || code == "58" || code == "XX") return failed(said);
         if (!logs_in) return {Health::ok, fmt::format("{}: takes clients", to_.where)};
         return unknown(fmt::format("{}: {}", doing, said));
@@ -157,8 +170,8 @@ private:
         }
     }
 
-    CheckOutcome ask(Talk& talk) const {
-        if (auto const out = talk.server.say(write_postgres_message('Q', query_ + '\0'), talk.deadline); out.result != Health::ok) return out;
+    CheckOutcome ask(Talk& talk, std::string const& preamble) const {
+        if (auto const out = talk.server.say(write_postgres_message('Q', preamble + query_ + '\0'), talk.deadline); out.result != Health::ok) return out;
         std::optional<std::string> value;
         std::optional<CheckOutcome> error;
         for (PostgresMessage m;;) {
@@ -185,6 +198,7 @@ private:
 
     Endpoint to_;
     std::string user_, password_file_, database_, query_;
+    bool pooler_ = false;  // the server has rejected statement_timeout as a startup parameter, as PgBouncer does
 };
 
 }  // namespace

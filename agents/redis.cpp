@@ -9,6 +9,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstring>
 #include <initializer_list>
 
@@ -43,15 +44,15 @@ public:
             std::string const password = secret->substr(0, secret->find_first_of("\r\n"));
             auto const login = ask(server, user_.empty() ? command({"AUTH", password}) : command({"AUTH", user_, password}), pending, deadline);
             if (login.outcome.result != Health::ok) return login.outcome;
-            if (is_full(login.reply)) return full(login.reply);
+            if (is_impaired(login.reply)) return impaired(login.reply);
             if (login.reply.error) return {Health::unknown, fmt::format("{}: login refused: {}", to_.where, one_line(login.reply.text, 100))};
         }
         auto const pong = ask(server, command({"PING"}), pending, deadline);
         if (pong.outcome.result != Health::ok) return pong.outcome;
-        if (is_full(pong.reply)) return full(pong.reply);
+        if (is_impaired(pong.reply)) return impaired(pong.reply);
         if (pong.reply.error) {
-            bool const wants_login = pong.reply.text.starts_with("NOAUTH") || pong.reply.text.starts_with("NOPERM");
-            return {wants_login ? Health::unknown : Health::failed, fmt::format("{}: {}", to_.where, one_line(pong.reply.text, 200))};
+            bool const check_refused = is_error(pong.reply, {"NOAUTH", "NOPERM", "DENIED", "ERR unknown command"});
+            return {check_refused ? Health::unknown : Health::failed, fmt::format("{}: {}", to_.where, one_line(pong.reply.text, 200)), is_error(pong.reply, {"LOADING"})};
         }
         if (pong.reply.text != "PONG") return {Health::failed, fmt::format("{}: \"{}\" came for a PING", to_.where, one_line(pong.reply.text, 100))};
         return role_.empty() ? CheckOutcome{Health::ok, to_.where + ": serves"} : check_role(server, pending, deadline);
@@ -63,9 +64,14 @@ private:
         RedisReply reply;
     };
 
-    // It serves those that it has: a restart would cut them off.
-    static bool is_full(RedisReply const& reply) { return reply.error && reply.text.starts_with("ERR max number of clients"); }
-    CheckOutcome full(RedisReply const& reply) const { return {Health::degraded, fmt::format("{}: {}", to_.where, one_line(reply.text, 100))}; }
+    static bool is_error(RedisReply const& reply, std::initializer_list<char const*> beginnings) {
+        return reply.error && std::any_of(beginnings.begin(), beginnings.end(), [&](char const* each) { return reply.text.starts_with(each); });
+    }
+    // The server is alive. A restart would cut off its clients and lose what it has not saved, and would not remove the cause.
+    static bool is_impaired(RedisReply const& reply) {
+        return is_error(reply, {"ERR max number of clients", "MISCONF", "BUSY", "OOM", "MASTERDOWN", "NOREPLICAS", "CLUSTERDOWN"});
+    }
+    CheckOutcome impaired(RedisReply const& reply) const { return {Health::degraded, fmt::format("{}: {}", to_.where, one_line(reply.text, 200))}; }
 
     CheckOutcome check_role(Connection& server, std::string& pending, Instant deadline) const {
         auto const said = ask(server, command({"ROLE"}), pending, deadline);

@@ -38,6 +38,7 @@ struct Type {
 constexpr Type types[] = {
     {"arp", make_arp_agent},
     {"certificate", make_certificate_agent},
+    {"command", make_exec_agent},
     {"disk", make_disk_agent},
     {"dns", make_dns_agent},
     {"exec", make_exec_agent},

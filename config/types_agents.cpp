@@ -105,6 +105,25 @@ TypeInfo exec() {
         .example = R"(<health type="exec" command="/usr/lib/nagios/plugins/check_load -w 8 -c 16" every="30s" timeout="10s"/>)"};
 }
 
+TypeInfo command_agent() {
+    return {
+        .name = "command",
+        .description = "runs a command: exit 0 is ok, and any other exit code is a failure",
+        .needs_root = false,
+        .attributes =
+            {
+                {.name = "command",
+                 .kind = Kind::command,
+                 .description = "the program and its arguments; its first line of output is shown",
+                 .required = true},
+                {.name = "environment-file",
+                 .kind = Kind::path,
+                 .description = "a file of NAME=value lines, for secrets; on each node, root's, mode 0600",
+                 .secret_file = true},
+            },
+        .example = R"(<health type="command" command="/usr/bin/pgrep -x haproxy" every="2s"/>)"};
+}
+
 Attribute port(std::string_view of, std::string_view usual) {
     return {.name = "port", .kind = Kind::integer, .description = of, .default_value = usual, .min = "1", .max = "65535"};
 }
@@ -283,7 +302,7 @@ TypeInfo load() {
 }  // namespace
 
 std::vector<TypeInfo> const& agents() {
-    static std::vector<TypeInfo> const table{http(), tcp(),   process_agent(), exec(), ping(), arp(),      dns(),
+    static std::vector<TypeInfo> const table{http(), tcp(),   process_agent(), exec(), command_agent(), ping(), arp(),      dns(),
                                              redis(), postgres(), nfs(), smb(), unit(), certificate(), disk(), pressure(), load()};
     return table;
 }

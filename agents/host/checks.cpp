@@ -57,6 +57,7 @@ void AgentHost::start_checks(Resource const& r) {
         c.spec = h;
         c.agent = makers_.agent(h, *r.spec, guard_, events_);
         c.due = now + first_delay(r.spec->name, i, h.every);
+        c.starting_until = now + r.spec->online_timeout;
         checks_.emplace(++last_id_, std::move(c));
     }
 }
@@ -138,6 +139,9 @@ void AgentHost::check_done(std::uint64_t id, CheckOutcome outcome, Duration late
     }
     c.running = false;
     c.due = std::max(c.due, boot_now());
+    // A restart would only make a server begin its loading or recovery again.
+    if (outcome.starting && boot_now() < c.starting_until) outcome.result = Health::degraded;
+    if (outcome.result == Health::ok) c.starting_until = long_ago;
     if (!c.told) tell(c, outcome.result, latency, std::move(outcome.message));
 }
 

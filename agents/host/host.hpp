@@ -70,6 +70,7 @@ private:
         Instant due, overdue;                // when to run next; while running: when it counts as unknown
         bool running = false, told = false;  // told: this run's result has been reported
         bool forgotten = false;              // its resource isn't checked any more; kept while it runs
+        Instant starting_until = long_ago;   // until then a server that says that it is starting is degraded, not failed
         Instant stuck = forever;             // once told: when to look whether it still hasn't come back
         std::shared_ptr<std::atomic<int>> thread = std::make_shared<std::atomic<int>>(0);  // that runs it
     };

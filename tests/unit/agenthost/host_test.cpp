@@ -86,7 +86,7 @@ protected:
         explicit TestAgent(Host& h) : host(h) {}
         CheckOutcome check(Instant) override {
             host.check_door.pass();
-            return {Health::ok, "checked"};
+            return host.loading ? CheckOutcome{Health::failed, "loading", true} : CheckOutcome{Health::ok, "checked"};
         }
         Host& host;
     };
@@ -155,7 +155,7 @@ protected:
     }
 
     Door door, check_door;
-    std::atomic<bool> throws{false}, over{false};
+    std::atomic<bool> throws{false}, over{false}, loading{false};
     std::atomic<std::size_t> resources_told{0};
     std::mutex mutex;
     std::vector<std::string> calls;
@@ -248,6 +248,34 @@ TEST_F(Host, ChecksRunAtTheirPaceUntilToldNotTo) {
     say(host::Ping{1});
     ASSERT_TRUE(next<host::Pong>());
     EXPECT_FALSE(next<host::HealthSeen>(200));
+}
+
+TEST_F(Host, ServerThatIsLoadingIsDegradedUntilItHasPassedOrItsOnlineTimeoutIsOver) {
+    check_door.let_all();
+    auto const next_other_than = [this](Health old) {
+        for (Instant const end = boot_now() + seconds(20); boot_now() < end;)
+            if (auto const seen = next<host::HealthSeen>(); seen && seen->result != old) return seen->result;
+        return old;
+    };
+    loading = true;
+    ResourceSpec patient = resource("one");
+    patient.online_timeout = seconds(3600);
+    say(host::Configure{patient});
+    say(host::Checks{"one", true});
+    EXPECT_EQ(next_other_than(Health::none), Health::degraded);
+    loading = false;
+    EXPECT_EQ(next_other_than(Health::degraded), Health::ok);
+    loading = true;
+    EXPECT_EQ(next_other_than(Health::ok), Health::failed);
+
+    say(host::Forget{"one"});
+    say(host::Ping{1});
+    ASSERT_TRUE(next<host::Pong>());
+    ResourceSpec impatient = resource("two");
+    impatient.online_timeout = milliseconds(100);
+    say(host::Configure{impatient});
+    say(host::Checks{"two", true});
+    EXPECT_EQ(next_other_than(Health::degraded), Health::failed);
 }
 
 TEST_F(Host, ACheckThatHangsIsUnknownOnceAndNotStartedAgain) {

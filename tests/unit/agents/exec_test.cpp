@@ -18,12 +18,13 @@ protected:
     Exec() : guard_(events_) {}
     CheckOutcome check(std::string const& command, std::int64_t ms = 20'000, std::string const& environment_file = {}) {
         HealthSpec h;
-        h.type = "exec";
+        h.type = type_;
         h.attributes = {{"command", command}, {"environment-file", environment_file}};
         ResourceSpec r;
         r.name = "web";
         return make_agent(h, r, guard_, events_)->check(within(ms));
     }
+    std::string type_ = "exec";
     GuardEvents events_;
     SpawningGuard guard_;
 };
@@ -54,9 +55,24 @@ TEST_F(Exec, WhatCantBeStartedIsUnknown) {
     EXPECT_EQ(check("/bin/true").result, Health::unknown);
 }
 
-TEST_F(Exec, NotDoneInTimeItIsUnknownAndKilled) {
+TEST_F(Exec, TypeCommandFailsOnEveryExitCodeButZero) {
+    type_ = "command";
+    CheckOutcome const ok = check("/bin/echo 'a | b'");
+    EXPECT_EQ(ok.result, Health::ok);
+    EXPECT_EQ(ok.message, "a | b");
+    for (std::string const code : {"1", "2", "3", "127", "255"}) {
+        CheckOutcome const outcome = check("/bin/sh -c 'echo; echo no pid; echo more; exit " + code + "'");
+        EXPECT_EQ(outcome.result, Health::failed) << code;
+        EXPECT_EQ(outcome.message, "the command exited with status " + code + ": no pid");
+    }
+    EXPECT_EQ(check("/bin/sh -c 'kill -9 $$'").result, Health::failed);
+    EXPECT_EQ(check("/bin/sleep 1000", 100).result, Health::failed);
+    EXPECT_EQ(check("/no/such/program").result, Health::unknown);
+}
+
+TEST_F(Exec, NotDoneInTimeItHasFailedAndIsKilled) {
     CheckOutcome const outcome = check("/bin/sleep 1000", 100);
-    EXPECT_EQ(outcome.result, Health::unknown);
+    EXPECT_EQ(outcome.result, Health::failed);
     for (int i = 0; i < 2000 && guard_.running() > 0; ++i) usleep(5'000);
     EXPECT_EQ(guard_.running(), 0u);
 }

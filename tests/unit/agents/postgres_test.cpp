@@ -189,6 +189,34 @@ protected:
     int port_ = 0;
 };
 
+TEST_F(Postgres, BehindPgBouncer) {
+    if (access("/usr/sbin/pgbouncer", X_OK) != 0 || !make_cluster()) GTEST_SKIP() << "PgBouncer, PostgreSQL, its user and root are needed";
+    start();
+    ASSERT_EQ(once_up().result, Health::ok);
+    int const port = RefusingPort().port();
+    std::string const users = file("users", "\"postgres\" \"se same\"\n", 0644);
+    std::string const settings = "[databases]\npostgres = host=127.0.0.1 port=" + std::to_string(port_) + "\n[pgbouncer]\nlisten_addr = 127.0.0.1\nlisten_port = " + std::to_string(port) +
+                                 "\nunix_socket_dir =\nauth_type = scram-sha-256\nauth_file = " + users + "\npool_mode = transaction\ndefault_pool_size = 1\nadmin_users = postgres\n";
+    pid_t const pooler = as_postgres({"/usr/sbin/pgbouncer", file("pgbouncer.ini", settings, 0644)});
+    for (Instant const end = within(60'000); boot_now() < end && check(port).result != Health::ok;) usleep(50'000);
+    std::string const password = file("password", "se same\n");
+    auto const asked = [&](std::string const& database, std::string const& query) {
+        return check(port, {{"user", "postgres"}, {"password-file", password}, {"database", database}, {"query", query}});
+    };
+    CheckOutcome const seen = asked("postgres", "SELECT current_setting('statement_timeout') <> '0'");
+    EXPECT_EQ(seen.result, Health::ok) << seen.message;
+    EXPECT_THAT(seen.message, testing::EndsWith(": t")) << "the check's query has a timeout";
+    EXPECT_THAT(asked("postgres", "COMMIT; SHOW statement_timeout").message, testing::EndsWith(": 0")) << "the pooled session keeps none";
+    EXPECT_THAT(asked("pgbouncer", "SHOW VERSION").message, HasSubstr("SHOW VERSION: PgBouncer"));
+    stop(SIGQUIT);
+    for (int i = 0; i < 2; ++i) {
+        CheckOutcome const down = check(port, {{"user", "postgres"}, {"password-file", password}}, 1000);
+        EXPECT_EQ(down.result, Health::failed) << down.message;
+    }
+    kill(pooler, SIGKILL);
+    waitpid(pooler, nullptr, 0);
+}
+
 TEST_F(Postgres, ForReal) {
     if (!make_cluster()) GTEST_SKIP() << "PostgreSQL, its user and root are needed";
     let_in("host all trusted 127.0.0.1/32 trust\nhost all old 127.0.0.1/32 md5\nhost all plain 127.0.0.1/32 password\nhost all all 127.0.0.1/32 scram-sha-256\n");

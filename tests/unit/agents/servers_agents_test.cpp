@@ -106,6 +106,40 @@ TEST_F(Asking, RedisForReal) {
     EXPECT_EQ(frozen.result, Health::failed) << frozen.message;
 }
 
+TEST_F(Asking, RedisThatARestartWouldHarmIsDegraded) {
+    std::string const port = std::to_string(free_port());
+    std::filesystem::create_directory(folder_ + "/data");
+    Program const server({"redis-server", "--port", port, "--bind", "127.0.0.1", "--save", "3600 1", "--dir", folder_ + "/data", "--lua-time-limit", "10"});
+    ASSERT_EQ(once_up("redis", {{"port", port}}).result, Health::ok);
+    auto const tell = [&](std::string const& command) { ASSERT_EQ(std::system(("redis-cli -p " + port + " " + command + " >/dev/null").c_str()), 0); };
+    auto const result_once_it_says = [&](std::string const& text) {
+        for (Instant const end = within(30'000); boot_now() < end; usleep(20'000))
+            if (CheckOutcome const seen = check("redis", {{"port", port}}); says(seen, text)) return seen.result;
+        return Health::none;
+    };
+    {
+        Program const client({"redis-cli", "-p", port, "EVAL", "while true do end", "0"});
+        EXPECT_EQ(result_once_it_says("BUSY"), Health::degraded);
+        tell("SCRIPT KILL");
+        EXPECT_EQ(result_once_it_says("serves"), Health::ok);
+    }
+    RefusingPort const master;
+    tell("CONFIG SET replica-serve-stale-data no");
+    tell("REPLICAOF 127.0.0.1 " + std::to_string(master.port()));
+    EXPECT_EQ(result_once_it_says("MASTERDOWN"), Health::degraded);
+    tell("REPLICAOF NO ONE");
+    std::filesystem::remove_all(folder_ + "/data");
+    tell("BGSAVE");
+    EXPECT_EQ(result_once_it_says("MISCONF"), Health::degraded);
+}
+
+TEST_F(Asking, RedisThatRefusesTheCheckIsUnknown) {
+    std::string const port = std::to_string(free_port());
+    Program const server({"redis-server", "--port", port, "--bind", "127.0.0.1", "--save", "", "--dir", folder_, "--rename-command", "PING", "OTHER"});
+    CheckOutcome const outcome = once_up("redis", {{"port", port}});
+    EXPECT_EQ(outcome.result, Health::unknown) << outcome.message;
+}
+
 TEST_F(Asking, RedisThatLoadsOrIsNone) {
     Server loading([](int fd) {
         hear(fd, "PING");
@@ -113,6 +147,7 @@ TEST_F(Asking, RedisThatLoadsOrIsNone) {
     });
     CheckOutcome const outcome = check("redis", {{"port", std::to_string(loading.port())}});
     EXPECT_EQ(outcome.result, Health::failed);
+    EXPECT_TRUE(outcome.starting);
     EXPECT_TRUE(says(outcome, "LOADING")) << outcome.message;
     Server web([](int fd) {
         hear(fd, "PING");
