@@ -2,6 +2,7 @@
 #include "agents/host/host.hpp"
 
 #include "config/values.hpp"
+#include "resources/attributes.hpp"
 #include "resources/clock.hpp"
 
 #include <fmt/format.h>
@@ -57,7 +58,7 @@ void AgentHost::start_checks(Resource const& r) {
         c.spec = h;
         c.agent = makers_.agent(h, *r.spec, guard_, events_);
         c.due = now + first_delay(r.spec->name, i, h.every);
-        c.starting_until = now + r.spec->online_timeout;
+        c.starting_until = now + Attributes(h.attributes).duration("start-period", Duration{0});  // the worker sets it to online-timeout
         checks_.emplace(++last_id_, std::move(c));
     }
 }

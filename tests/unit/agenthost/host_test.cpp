@@ -250,7 +250,7 @@ TEST_F(Host, ChecksRunAtTheirPaceUntilToldNotTo) {
     EXPECT_FALSE(next<host::HealthSeen>(200));
 }
 
-TEST_F(Host, ServerThatIsLoadingIsDegradedUntilItHasPassedOrItsOnlineTimeoutIsOver) {
+TEST_F(Host, ServerThatIsLoadingIsDegradedUntilItHasPassedOrItsStartPeriodIsOver) {
     check_door.let_all();
     auto const next_other_than = [this](Health old) {
         for (Instant const end = boot_now() + seconds(20); boot_now() < end;)
@@ -259,7 +259,7 @@ TEST_F(Host, ServerThatIsLoadingIsDegradedUntilItHasPassedOrItsOnlineTimeoutIsOv
     };
     loading = true;
     ResourceSpec patient = resource("one");
-    patient.online_timeout = seconds(3600);
+    patient.health[0].attributes["start-period"] = "1h";
     say(host::Configure{patient});
     say(host::Checks{"one", true});
     EXPECT_EQ(next_other_than(Health::none), Health::degraded);
@@ -272,7 +272,7 @@ TEST_F(Host, ServerThatIsLoadingIsDegradedUntilItHasPassedOrItsOnlineTimeoutIsOv
     say(host::Ping{1});
     ASSERT_TRUE(next<host::Pong>());
     ResourceSpec impatient = resource("two");
-    impatient.online_timeout = milliseconds(100);
+    impatient.health[0].attributes["start-period"] = "100ms";
     say(host::Configure{impatient});
     say(host::Checks{"two", true});
     EXPECT_EQ(next_other_than(Health::degraded), Health::failed);
