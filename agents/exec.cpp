@@ -25,7 +25,7 @@ public:
         if (argv_.empty()) return {Health::unknown, "the check has no command"};
         std::vector<std::string> env;
         if (!environment_file_.empty()) {
-            auto lines = read_secret_lines(environment_file_);
+            auto lines = read_environment_file(environment_file_);
             if (!lines) return {Health::unknown, "the check can't be run: " + lines.error()};
             env = *lines;
         }

@@ -90,6 +90,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             r.attributes["permit"] = format_duration(permit_length);
             if (!gate) r.attributes["gate"] = "no";
         }
+        for (HealthSpec& check : r.health)  // the message has no field for it (agents/host/checks.cpp)
+            if (check.type == "redis" || check.type == "postgres") check.attributes["start-period"] = format_duration(r.online_timeout);
         return {std::move(r)};
     }
 
@@ -141,7 +143,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
 
     // A new host watches nothing until it has probed. What is unknown the core finds out itself.
     void probe_again(Connection& c, std::string const& name, Resource const& r) {
-        if (!r.known || r.known->state == ResourceState::offline || r.known->state == ResourceState::unknown) return;
+        if (!r.known || r.known->state == ResourceState::unknown) return;
+        if (r.known->state == ResourceState::offline && r.spec->type != "service") return;  // an offline unit is watched, too
         if (hanging.contains(name)) return;
         if (c.busy_with(name)) return;  // that will tell
         c.ask(++last_ticket, {name, ActionKind::probe, 0, own_probe_timeout, {}, false});

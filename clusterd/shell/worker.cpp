@@ -70,6 +70,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
     });
     hosts_->identify(self_, start.node.incarnation);
     fences_ = std::make_unique<Fences>(loop_, *hosts_, self_, Fences::Callbacks{[this](event::FenceDone e) { happen(std::move(e)); }, [this](EventKind kind, Severity severity, std::string const& m) { note(kind, severity, m); }});
+    managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     alerts_ = std::make_unique<Alerts>(loop_, counts_,
                                        Alerts::Callbacks{.send = [this](host::Alert const& a) { hosts_->alert(a); },
                                                          .hangs = [this](std::uint64_t ticket) { hosts_->alert_hangs(ticket); },
@@ -207,6 +208,7 @@ void Worker::handle(Event const& event) {
     breathe();
     if (node_->config() != shown_config_) configured();  // first: the effects may be about resources that it brings
     for (auto const& e : effects) breathe(), std::visit([this](auto const& effect) { do_effect(effect); }, e);
+    managed_units_->follow(node_->config(), node_->decision(), permit_told_ > now.mono);
     if (DecisionPtr const d = node_->decision(); quorum_ && d && d->cluster != expected_cluster_) {
         expected_cluster_ = d->cluster;
         quorum_->set_expected_uuid(expected_cluster_);

@@ -20,6 +20,7 @@
 #include "clusterd/shell/client_watch.hpp"
 #include "clusterd/shell/clock_rate.hpp"
 #include "clusterd/shell/fences.hpp"
+#include "clusterd/shell/managed_units.hpp"
 #include "clusterd/shell/history.hpp"
 #include "clusterd/shell/key_change.hpp"
 #include "clusterd/shell/metrics_page.hpp"
@@ -175,6 +176,7 @@ private:
     std::unique_ptr<GuardClient> guard_;
     std::unique_ptr<Hosts> hosts_;
     std::unique_ptr<Fences> fences_;
+    std::unique_ptr<ManagedUnits> managed_units_;
     std::unique_ptr<Gate> gate_;
     std::unique_ptr<AddressKeeper> keeper_;
     std::unique_ptr<ClientWatch> clients_;

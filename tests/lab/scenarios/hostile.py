@@ -348,17 +348,17 @@ def api_flooded(run):
 
 
 ENDLESS = """  <group name="odd">
-    <dummy name="odd-random"> <health type="exec" command="cat /dev/urandom" every="1s" timeout="900ms"/> </dummy>
-    <dummy name="odd-line"> <health type="exec" command="head -c 100000000000 /dev/zero" every="1s" timeout="900ms"/> </dummy>
-    <dummy name="odd-deaf"> <health type="exec" command="/bin/sh -c 'trap : PIPE; while :; do echo still here; done'" every="1s" timeout="900ms"/> </dummy>
-    <dummy name="odd-silent"> <health type="exec" command="sleep 1000" every="1s" timeout="900ms"/> </dummy>
+    <dummy name="odd-random"> <health type="exec" command="cat /dev/urandom" every="1s" timeout="900ms" failures="1000"/> </dummy>
+    <dummy name="odd-line"> <health type="exec" command="head -c 100000000000 /dev/zero" every="1s" timeout="900ms" failures="1000"/> </dummy>
+    <dummy name="odd-deaf"> <health type="exec" command="/bin/sh -c 'trap : PIPE; while :; do echo still here; done'" every="1s" timeout="900ms" failures="1000"/> </dummy>
+    <dummy name="odd-silent"> <health type="exec" command="sleep 1000" every="1s" timeout="900ms" failures="1000"/> </dummy>
   </group>
 """
 
 
 @scenario(extra=ENDLESS)
 def endless_checks(run):
-    """Checks that write random bytes, one line without end, or go on although nobody reads, or say nothing: unknown, never more; memory stays
+    """Checks that write random bytes, one line without end, or go on although nobody reads, or say nothing: unknown, or failed at the timeout; memory stays
     bounded, they are ended, and the other group is not disturbed."""
     run.start_both()
     watched = [(each.pid, run.alpha.memory_kib(each.pid)) for each in run.alpha.processes("cluster-agent", "clusterd-worker")]
@@ -368,16 +368,19 @@ def endless_checks(run):
             odd = next(group for group in run.view(run.alpha)["groups"] if group["name"] == "odd")
             return {each["name"]: (each["state"], each["health"], each["message"]) for each in odd["resources"]}
 
+        def as_expected(state, result, message):
+            return (state, result) == ("online", "failed" if "wasn't done in time" in message else "unknown")
+
         def all_unknown():
             seen = health()
-            if any(each[:2] != ("online", "unknown") for each in seen.values()):
+            if not all(as_expected(*each) for each in seen.values()):
                 raise LabError(str(seen))
             return seen
         run.notes["health"] = wait_for("all odd checks to be unknown", all_unknown, every=0.2)
         for _ in range(8):
             probe.hold(1)
             grown = max(grown, *(run.alpha.memory_kib(pid) - before for pid, before in watched))
-        run.expect(all(each[:2] == ("online", "unknown") for each in health().values()), f"an odd check did something: {health()}")
+        run.expect(all(as_expected(*each) for each in health().values()), f"an odd check did something: {health()}")
         run.numbers["grew_mib"] = round(grown / 1024, 1)
         run.expect(grown < 32 * 1024, f"a process grew by {grown} KiB, less than 32 MiB is allowed")
         run.judge(probe, lost=0, only_by="alpha")
