@@ -3,7 +3,8 @@
 find_program(CCACHE ccache)
 if(CCACHE)
   # Paths count from the top of the tree, so a clean clone elsewhere compiles only what differs.
-  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE})
+  # The depend mode saves a run of the preprocessor for every file that is not in the cache.
+  set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1 ${CCACHE})
 endif()
 
 # Warnings are errors only in the preset `ci`, so that a newer compiler's new warning never stops a user's build.
