@@ -97,7 +97,7 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
     for (auto const& [name, state] : decision_->groups) {
         if (state.maintenance_until == 0 || state.owner != self_ || state.draining_to) continue;
         auto const& groups = config_->spec.groups;
-        auto const group = std::find_if(groups.begin(), groups.end(), [&name = name](auto const& g) { return g.name == name; });
+        auto const group = std::find_if(groups.begin(), groups.end(), [&key = name](auto const& g) { return g.name == key; });
         if (group == groups.end()) continue;
         for (ResourceSpec const& resource : group->resources)
             if (has_unit_condition(resource)) names.insert(resource.name);
