@@ -65,7 +65,7 @@ Area disk[2];
 #define LEADER (my.role == ALONE || my.role == LEADS)
 #define PROPOSED (my.stored != my.base && my.learned && TERM_OF(my.stored) == my.in)
 
-hidden byte t, x, low;
+hidden byte tmp, x, low;  /* These become C variables, so their names must differ from the verifier's own, such as t. */
 
 inline commit(id) {   /* it is on two of three: the chain of what was committed must go through it */
   x = MAX(id, newest_committed); low = (id < newest_committed -> id : newest_committed);
@@ -84,18 +84,18 @@ inline leave() {
 }
 
 inline become_alone() {
-  t = NEXT_TERM(MAX(my.term, MAX(disk[0].alone, disk[1].alone)));
+  tmp = NEXT_TERM(MAX(my.term, MAX(disk[0].alone, disk[1].alone)));
 #ifdef TERM_NOT_STORED_FIRST_ON_DISK
-  t = NEXT_TERM(my.term);
+  tmp = NEXT_TERM(my.term);
 #endif
 #ifdef LEARNED_BEFORE_TERM
   x = my.learned; low = my.base; forget(); my.learned = x; my.base = low;
 #else
   forget();
 #endif
-  my.term = t; my.in = t; my.role = ALONE; my.permit = 1;
+  my.term = tmp; my.in = tmp; my.role = ALONE; my.permit = 1;
 #ifndef TERM_NOT_STORED_FIRST_ON_DISK
-  disk[me].alone = t
+  disk[me].alone = tmp
 #endif
 }
 
@@ -118,8 +118,8 @@ inline accept_offer() {
 }
 
 inline lead_joined() {
-  t = my.offer; forget();
-  my.role = LEADS; my.in = t
+  tmp = my.offer; forget();
+  my.role = LEADS; my.in = tmp
 }
 
 inline learn_from_follower() {
@@ -138,11 +138,11 @@ inline learn_from_follower() {
 
 inline propose(to, drains) {   /* on its own disk first */
   x = to; low = drains;
-  t = NEXT_ID;
-  decision[t].owner = x; decision[t].draining = low; decision[t].base = my.base;
-  my.stored = t
+  tmp = NEXT_ID;
+  decision[tmp].owner = x; decision[tmp].draining = low; decision[tmp].base = my.base;
+  my.stored = tmp
 #ifdef LEADER_ACTS_BEFORE_COMMIT
-  ; my.acting = t
+  ; my.acting = tmp
 #endif
 }
 
