@@ -336,20 +336,20 @@ TEST(Clusterctl, FailoversAsListTimeLineAndJson) {
     EXPECT_THAT(unknown.err, HasSubstr("'18'"));
 }
 
-// The agent exportfs, asked itself: a directory that isn't there.
+// The agent exportfs, asked itself: several directories need a numeric fsid.
 TEST(Clusterctl, CheckLetsAnOcfAgentValidateItsParameters) {
     if (geteuid() != 0 || access("/usr/lib/ocf/resource.d/heartbeat/exportfs", X_OK) != 0) GTEST_SKIP() << "needs root and resource-agents";
     std::string const path = ::testing::TempDir() + "ocf-" + std::to_string(getpid()) + ".xml";
     auto const with = [&](std::string const& directory) {
         std::ofstream(path) << "<cluster name=\"c\"> <node name=\"alpha\"><link address=\"192.168.50.1\"/></node> <node name=\"beta\"><link address=\"192.168.50.2\"/></node> <quorum disk=\"/dev/quorum\"/>\n"
-                               "<group name=\"g\"> <ocf name=\"e\" agent=\"heartbeat:exportfs\" online-timeout=\"2min\" offline-timeout=\"3min\"> <param name=\"clientspec\" value=\"10.0.0.0/24\"/> <param name=\"fsid\" value=\"7\"/> <param name=\"directory\" value=\"" +
+                               "<group name=\"g\"> <ocf name=\"e\" agent=\"heartbeat:exportfs\" online-timeout=\"2min\" offline-timeout=\"3min\"> <param name=\"clientspec\" value=\"10.0.0.0/24\"/> <param name=\"fsid\" value=\"root\"/> <param name=\"directory\" value=\"" +
                                    directory + "\"/> </ocf> </group> </cluster>\n";
         return run({"check", path});
     };
-    Ran const wrong = with("/no/such/directory");
+    Ran const wrong = with("/usr /etc");
     EXPECT_EQ(wrong.code, 0) << wrong.err;
-    EXPECT_THAT(wrong.err, HasSubstr("its validate-all says on this machine: /no/such/directory does not exist"));
-    EXPECT_THAT(with("/usr").err, ::testing::Not(HasSubstr("does not exist")));
+    EXPECT_THAT(wrong.err, HasSubstr("its validate-all says on this machine: use integer fsid when exporting multiple directories"));
+    EXPECT_THAT(with("/usr").err, ::testing::Not(HasSubstr("integer fsid")));
     unlink(path.c_str());
 }
 
@@ -402,7 +402,7 @@ TEST(Clusterctl, AgentsAreTriedByHandWithoutADaemon) {
     EXPECT_THAT(failed.out, AllOf(HasSubstr(R"("result":"failed")"), HasSubstr(R"("message":"bad")"), HasSubstr("latency_us")));
     Ran const late = run({"agent", "try", "exec", "command=/bin/sleep 60", "timeout=100ms"});
     EXPECT_EQ(late.code, 1);
-    EXPECT_THAT(late.out, StartsWith("unknown "));
+    EXPECT_THAT(late.out, StartsWith("failed "));
     Ran const wrong = run({"agent", "try", "http", "ulr=http://127.0.0.1/"});
     EXPECT_EQ(wrong.code, 2);
     EXPECT_THAT(wrong.err, AllOf(HasSubstr("unknown attribute 'ulr'; did you mean \"url\"?"), HasSubstr("attribute 'url' is missing")));
