@@ -265,7 +265,8 @@ TEST_F(PrintQueues, NoOtherQueueIsTouched) {
 TEST_F(PrintQueues, APrinterThatCantBeAskedIsSaidSo) {
     DriverOutcome const outcome = make({{"device", "ipp://127.0.0.1:1/ipp/print"}, {"model", "everywhere"}}).start(in(60s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("switched on"));
+    // The lpadmin of Debian 12 succeeds, and the driver finds the problem. That of Debian 13 reports it itself.
+    EXPECT_THAT(outcome.message, ::testing::AnyOf(HasSubstr("switched on"), HasSubstr("Unable to connect to 127.0.0.1:1")));
     EXPECT_THAT(make({{"model", "no-such-model"}}).start(in(60s)).message, HasSubstr("print queue web (laser): "));
 }
 
