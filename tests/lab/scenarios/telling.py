@@ -44,6 +44,8 @@ class Prometheus:
 
     def ask(self, path):
         answer = self.client.run(["curl", "-sS", "--max-time", "10", f"http://127.0.0.1:9090/api/v1/{path}"])
+        if not answer.stdout.startswith("{"):  # While it starts, Prometheus responds with plain text.
+            raise LabError(f"Prometheus on {path}: {answer.stdout.strip()}")
         told = json.loads(answer.stdout)
         if told["status"] != "success":
             raise LabError(f"Prometheus on {path}: {told}")
