@@ -52,7 +52,7 @@ bool pure(std::string const& symbol) {
         std::vector<std::regex> all;
         for (char const* pattern : {
                  // memory and strings of C
-                 "(memcpy|memmove|memset|memcmp|memchr|strlen|strcmp|abort|__stack_chk_fail|__dso_handle|_GLOBAL_OFFSET_TABLE_)(@.*)?",
+                 "(memcpy|memmove|memset|memcmp|bcmp|memchr|strlen|strcmp|abort|__stack_chk_fail|__dso_handle|_GLOBAL_OFFSET_TABLE_)(@.*)?",
                  "__(memcpy|memmove|memset|strcpy|strcat|snprintf|vsnprintf)_chk(@.*)?", "v?snprintf(@.*)?",
                  // C++: allocation, exceptions, type information, one-time initialisation of constants
                  "operator (new|delete)(\\[\\])?\\(.*", "__cxa_(?!thread_atexit).*", "__gxx_personality_v0", "_Unwind_Resume", "__gnu_cxx::.*",
@@ -66,7 +66,7 @@ bool pure(std::string const& symbol) {
                  // shared_ptr asks whether there are threads at all; it makes none
                  "__libc_single_threaded(@.*)?", "__gthrw_.*", "__pthread_key_create(@.*)?",
                  // the sanitizers' own
-                 "__(asan|ubsan|tsan|lsan|sanitizer)_.*", "__start___.*", "__stop___.*"})
+                 "__(asan|ubsan|tsan|lsan|sanitizer)_.*", "__(start|stop)_(__|asan_).*"})
             all.emplace_back(pattern);
         return all;
     }();
