@@ -36,7 +36,11 @@ function(unit_tests room_name)
     target_compile_options(unit_${room_name} PRIVATE -O0)   # the tests' own code: half of its compiling is optimising
     # Most tests only wait, so many run at a time (tests/run); those of heavy_ROOM compute, too, or start servers.
     set(common TEST_PREFIX unit/${room_name}/ DISCOVERY_TIMEOUT 60)
-    if(DEFINED heavy_${room_name})
+    if(CLUSTERD_CORE_ONLY)
+      # Under sanitizers, starting a process takes longer than most pure tests, so one process runs them all.
+      add_test(NAME unit/${room_name} COMMAND unit_${room_name} --gtest_brief=1)
+      set_tests_properties(unit/${room_name} PROPERTIES LABELS unit TIMEOUT 1200 COST 100)
+    elseif(DEFINED heavy_${room_name})
       gtest_discover_tests(unit_${room_name} ${common} TEST_LIST heavy TEST_FILTER "${heavy_${room_name}}" PROPERTIES LABELS unit TIMEOUT 300 PROCESSORS 4)
       gtest_discover_tests(unit_${room_name} ${common} TEST_LIST light TEST_FILTER "-${heavy_${room_name}}" PROPERTIES LABELS unit TIMEOUT 120)
     else()
