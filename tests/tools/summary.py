@@ -32,16 +32,26 @@ def outcomes(report: pathlib.Path) -> Iterator[Outcome]:
         if status == "run":
             yield Outcome(name, "passed")
         elif status == "disabled":
-            yield Outcome(name, "skipped", "the test is disabled")
+            yield Outcome(name, "skipped")
         elif message.startswith("SKIP_"):
             yield Outcome(name, "skipped", skip_reason(case.findtext("system-out", ""), "no reason was given"))
         else:  # CTest also reports a test as skipped if its program is missing.
             yield Outcome(name, "failed", message)
 
 
-def expected_patterns(path: pathlib.Path) -> list[str]:
-    lines = (line.strip() for line in path.read_text(encoding="utf-8").splitlines())
-    return [line for line in lines if line and not line.startswith("#")]
+def expected_skips(path: pathlib.Path) -> dict[str, str]:
+    """Maps each pattern to the comment above it, which is the reason for a disabled test."""
+    patterns, comment = {}, ""
+    for line in map(str.strip, path.read_text(encoding="utf-8").splitlines()):
+        if line.startswith("#"):
+            comment = line.lstrip("# ")
+        elif line:
+            patterns[line] = comment
+    return patterns
+
+
+def why_expected(name: str, patterns: dict[str, str]) -> str | None:
+    return next((comment for pattern, comment in patterns.items() if fnmatch.fnmatchcase(name, pattern)), None)
 
 
 def main() -> int:
@@ -51,14 +61,15 @@ def main() -> int:
     parser.add_argument("reports", type=pathlib.Path, nargs="*")
     arguments = parser.parse_args()
 
-    patterns = expected_patterns(arguments.expected)
+    patterns = expected_skips(arguments.expected)
     results = [outcome for report in arguments.reports for outcome in outcomes(report)]
     skipped = [each for each in results if each.state == "skipped"]
     failed = [each for each in results if each.state == "failed"]
-    unexpected = [each for each in skipped if not any(fnmatch.fnmatchcase(each.name, pattern) for pattern in patterns)]
+    unexpected = [each for each in skipped if why_expected(each.name, patterns) is None]
 
     for each in skipped:
-        print(f"Skipped{' unexpectedly' if each in unexpected else ''}: {each.name}: {each.reason}")
+        reason = each.reason or why_expected(each.name, patterns) or "the test is disabled"
+        print(f"Skipped{' unexpectedly' if each in unexpected else ''}: {each.name}: {reason}")
     for each in failed:
         print(f"FAILED: {each.name} {each.reason}".rstrip())
     if unexpected and arguments.strict:
