@@ -66,7 +66,7 @@ protected:
         CheckOutcome last;
         for (Instant const end = within(20'000); boot_now() < end; usleep(20'000)) {
             last = check(type, attributes, 2'000);
-            if (last.message.find("refused") == std::string::npos && last.message.find("Couldn't connect") == std::string::npos) break;
+            if (last.message.find("refused") == std::string::npos && last.message.find("Failed to connect") == std::string::npos) break;
         }
         return last;
     }

@@ -336,20 +336,20 @@ TEST(Clusterctl, FailoversAsListTimeLineAndJson) {
     EXPECT_THAT(unknown.err, HasSubstr("'18'"));
 }
 
-// The agent exportfs, asked itself: several directories need a numeric fsid.
+// The agent Dummy, asked itself: a directory that isn't there.
 TEST(Clusterctl, CheckLetsAnOcfAgentValidateItsParameters) {
-    if (geteuid() != 0 || access("/usr/lib/ocf/resource.d/heartbeat/exportfs", X_OK) != 0) GTEST_SKIP() << "needs root and resource-agents";
+    if (geteuid() != 0 || access("/usr/lib/ocf/resource.d/heartbeat/Dummy", X_OK) != 0) GTEST_SKIP() << "needs root and resource-agents";
     std::string const path = ::testing::TempDir() + "ocf-" + std::to_string(getpid()) + ".xml";
     auto const with = [&](std::string const& directory) {
         std::ofstream(path) << "<cluster name=\"c\"> <node name=\"alpha\"><link address=\"192.168.50.1\"/></node> <node name=\"beta\"><link address=\"192.168.50.2\"/></node> <quorum disk=\"/dev/quorum\"/>\n"
-                               "<group name=\"g\"> <ocf name=\"e\" agent=\"heartbeat:exportfs\" online-timeout=\"2min\" offline-timeout=\"3min\"> <param name=\"clientspec\" value=\"10.0.0.0/24\"/> <param name=\"fsid\" value=\"root\"/> <param name=\"directory\" value=\"" +
-                                   directory + "\"/> </ocf> </group> </cluster>\n";
+                               "<group name=\"g\"> <ocf name=\"e\" agent=\"heartbeat:Dummy\"> <param name=\"state\" value=\"" +
+                                   directory + "/state\"/> </ocf> </group> </cluster>\n";
         return run({"check", path});
     };
-    Ran const wrong = with("/usr /etc");
+    Ran const wrong = with("/no/such/directory");
     EXPECT_EQ(wrong.code, 0) << wrong.err;
-    EXPECT_THAT(wrong.err, HasSubstr("its validate-all says on this machine: use integer fsid when exporting multiple directories"));
-    EXPECT_THAT(with("/usr").err, ::testing::Not(HasSubstr("integer fsid")));
+    EXPECT_THAT(wrong.err, HasSubstr("its validate-all says on this machine: State file \"/no/such/directory/state\" is not writable"));
+    EXPECT_THAT(with(::testing::TempDir()).err, ::testing::Not(HasSubstr("validate-all")));
     unlink(path.c_str());
 }
 

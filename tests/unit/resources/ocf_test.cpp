@@ -139,6 +139,8 @@ TEST_F(DebiansOcf, WrongParametersSayWhatIsWrong) {
 
 // An agent that takes its time, and whose start is monitored once it is done.
 TEST_F(DebiansOcf, DelayTakesItsTime) {
+    if (geteuid() != 0) GTEST_SKIP() << "the agent keeps its state below /run, which needs root";
+    std::filesystem::create_directories("/run/resource-agents");  // On a booted system, systemd-tmpfiles has created it.
     Driver& driver = world.make(make_ocf_driver, {{"agent", "heartbeat:Delay"}, {"param:startdelay", "1"}, {"param:stopdelay", "1"}, {"param:mondelay", "0"}});
     ASSERT_EQ(driver.stop(in(20s)).state, ResourceState::offline);  // its state is a file below /run that a killed test leaves
     EXPECT_EQ(driver.probe(in(20s)).state, ResourceState::offline);
