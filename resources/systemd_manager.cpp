@@ -195,6 +195,11 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
         char const* job = nullptr;
         s.job = sd_bus_message_read(reply.get(), "(uo)", &id, &job) >= 0 && id != 0;
     }
+    // Each property is a call of its own. A restart that finished between two of them must not look like a unit that has stopped.
+    if (!s.job && !s.runs()) {
+        std::string const now = text(*path, unit_interface, "ActiveState");
+        if (now == "active") s.active = now;
+    }
     return s;
 }
 
