@@ -98,6 +98,7 @@ TEST_P(Life, AnExitThatNoHostHeardOfIsKept) {
 }
 
 TEST_P(Life, SighupRenewsTheGuardInPlace) {
+    if (!is_root()) GTEST_SKIP() << "it makes the guard own an address, which needs root";
     start();
     ASSERT_TRUE(agent->guard->own_address("ip", "10.9.9.3/32", "lo"));
     pid_t const old_worker = worker->pid;

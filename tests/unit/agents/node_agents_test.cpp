@@ -28,6 +28,7 @@ class Neighbour : public TwoMachines {
 protected:
     void SetUp() override {
         TwoMachines::SetUp();
+        if (IsSkipped()) return;
         ASSERT_TRUE(ip_a("addr add 10.9.0.1/24 dev eth0") && ip_a("addr add fd09::1/64 dev eth0 nodad"));
         ASSERT_TRUE(ip_b("addr add 10.9.0.2/24 dev eth0") && ip_b("addr add fd09::2/64 dev eth0 nodad"));
     }

@@ -174,6 +174,7 @@ TEST(RedisReply, ComesInPiecesAndInEveryKind) {
 // ---- dns ----------------------------------------------------------------------------------------------------------------------
 
 TEST_F(Asking, DnsForReal) {
+    if (geteuid() != 0) GTEST_SKIP() << "dnsmasq is run as root";
     std::string const port = std::to_string(free_port());
     std::string many;
     std::vector<std::string> words{"dnsmasq", "-k", "-p", port, "--no-resolv", "--no-hosts", "--listen-address=127.0.0.1", "--bind-interfaces", "--user=root",

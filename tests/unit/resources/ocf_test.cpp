@@ -131,6 +131,7 @@ TEST_F(DebiansOcf, DummyRunsIsMissedAndStops) {
 }
 
 TEST_F(DebiansOcf, WrongParametersSayWhatIsWrong) {
+    if (geteuid() != 0) GTEST_SKIP() << "the agent IPaddr2 needs root";
     DriverOutcome const outcome = world.make(make_ocf_driver, {{"agent", "heartbeat:IPaddr2"}, {"param:ip", "300.1.2.3"}}).start(in(20s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
     EXPECT_THAT(outcome.message, HasSubstr("300.1.2.3"));
