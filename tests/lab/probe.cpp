@@ -70,6 +70,7 @@ public:
         ++ok_;
         ++answered_by_[by];
         slowest_ = std::max(slowest_, when - started);
+        newest_ok_ = std::max(newest_ok_, started);
         if (ended_) return;  // it was asked before the end, and is counted; silences are looked for until then
         if (last_ok_ != 0 && when - last_ok_ >= gap_of_note_ && gaps_.size() < gaps_listed) gaps_.push_back({last_ok_, when, last_by_, by});
         if (last_ok_ != 0) blackout_ = std::max(blackout_, when - last_ok_);
@@ -83,6 +84,7 @@ public:
         ++lost_by_[why];
         if (first_lost_ == 0) first_lost_ = started;
         last_lost_ = started;
+        newest_lost_ = std::max(newest_lost_, started);
     }
     void end() { ended_ = true; }
     void tick(Microseconds when) {
@@ -98,11 +100,13 @@ public:
     // The requests end at `ended`; a gap that is still open then counts.
     void write(std::FILE* out, Microseconds ended, std::uint64_t sent, lab::OwnerSampler const* sampler) const {
         bool const open = last_ok_ == 0 || ended - last_ok_ >= gap_of_note_;
+        // On a busy machine the last response may arrive after the end. The client is still served if its newest request succeeded.
+        bool const served = !open || newest_ok_ > newest_lost_;
         Microseconds const open_for = open ? ended - std::max(last_ok_, started_) : 0;
         std::fprintf(out, "{\"started_ms\": %.3f, \"ended_ms\": %.3f, \"requests\": %llu, \"ok\": %llu, \"lost\": %llu,\n", ms(started_), ms(ended),
                      static_cast<unsigned long long>(sent), static_cast<unsigned long long>(ok_), static_cast<unsigned long long>(lost_));
         std::fprintf(out, " \"blackout_ms\": %.1f, \"served_at_the_end\": %s, \"slowest_ms\": %.1f, \"first_lost_ms\": %.3f, \"last_lost_ms\": %.3f,\n",
-                     ms(std::max(blackout_, open_for)), open ? "false" : "true", ms(slowest_), ms(first_lost_), ms(last_lost_));
+                     ms(std::max(blackout_, open_for)), served ? "true" : "false", ms(slowest_), ms(first_lost_), ms(last_lost_));
         counts(out, "lost_because", lost_by_);
         counts(out, "answered_by", answered_by_);
         std::fprintf(out, " \"gaps\": [");
@@ -123,6 +127,8 @@ public:
     }
 
 private:
+    Microseconds newest_ok_ = 0, newest_lost_ = 0;  // Start times of requests.
+
     static void counts(std::FILE* out, char const* name, std::map<std::string, std::uint64_t> const& of) {
         std::fprintf(out, " \"%s\": {", name);
         char const* comma = "";
