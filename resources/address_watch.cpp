@@ -68,6 +68,13 @@ Duration since_begin(int announcement) {
 
 }  // namespace
 
+std::string link_obstacle(std::string const& interface, bool exists, bool up, bool carrier) {
+    if (!exists) return fmt::format("interface {} does not exist on this node", interface);
+    if (!up) return fmt::format("interface {0} is down; run 'ip link set {0} up'", interface);
+    if (!carrier) return fmt::format("interface {} has no carrier; check the cable and the switch", interface);
+    return {};
+}
+
 Result<std::shared_ptr<AddressWatch>> AddressWatch::shared() {
     static std::mutex mutex;
     static std::weak_ptr<AddressWatch> current;
@@ -251,16 +258,25 @@ void AddressWatch::on_message(int type, void const* body, std::size_t size) {
         for (auto& [id, e] : entries_) {
             Link const& link = e.watched.link;
             if (l->ifi_index != link.index) continue;
-            if (type == RTM_DELLINK)
-                lose(e, fmt::format("interface {} is gone", link.name), false);
-            else if (!(l->ifi_flags & IFF_UP))
-                lose(e, fmt::format("interface {} was set down; set it up again", link.name), false);
-            else if (!(l->ifi_flags & lower_up))
-                lose(e, fmt::format("interface {} has lost its carrier; look at cable and switch", link.name), false);
-            else if (auto const mac = mac_of(*l, size); mac && *mac != link.mac && link.resolves)
-                moved(e, *mac);
+            if (type == RTM_DELLINK) {
+                lose(e, link_obstacle(link.name, false, false, false), false);
+                continue;
+            }
+            link_changed(e, (l->ifi_flags & IFF_UP) != 0, (l->ifi_flags & lower_up) != 0);
+            if (auto const mac = mac_of(*l, size); mac && *mac != link.mac && link.resolves) moved(e, *mac);
         }
     }
+}
+
+// The address stays while the carrier is away, so nothing that depends on it has to stop. A restarted switch has forgotten where the
+// address is, so it is announced again.
+void AddressWatch::link_changed(Entry& entry, bool up, bool carrier) {
+    Link& link = entry.watched.link;
+    if (entry.lost || (link.up == up && link.carrier == carrier)) return;
+    link.up = up;
+    link.carrier = carrier;
+    if (entry.watched.blocked) entry.watched.blocked(link_obstacle(link.name, true, up, carrier));
+    if (up && carrier && link.resolves) moved(entry, link.mac);
 }
 
 // A bond's other port, or a bridge's new one: neighbours know the address by a MAC that nobody has any more.
@@ -276,12 +292,11 @@ void AddressWatch::verify(Entry& entry) {
     auto const stands = find_address(entry.watched.address);
     if (!stands) return;  // can't be found out now; the next event or probe tells
     bool const there = std::any_of(stands->begin(), stands->end(), [&](AddressOnLink const& a) { return a.link == link.index; });
-    if (there) return;
     auto const now = find_link(link.name);
-    if (now && !*now)
-        lose(entry, fmt::format("interface {} is gone", link.name), false);
-    else if (now && !(*now)->up)
-        lose(entry, fmt::format("interface {} was set down; set it up again", link.name), false);
+    if (there && now && *now) link_changed(entry, (*now)->up, (*now)->carrier);
+    if (there) return;
+    if (now && (!*now || !(*now)->up))
+        lose(entry, link_obstacle(link.name, now->has_value(), false, false), false);
     else
         lose(entry,
              fmt::format("{} was removed from {} by someone else{}", format_address(entry.watched.address), link.name,

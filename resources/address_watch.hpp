@@ -19,6 +19,9 @@
 
 namespace clusterd::net {
 
+// Why an interface in this state cannot carry traffic, with the next step. Empty if it can.
+std::string link_obstacle(std::string const& interface, bool exists, bool up, bool carrier);
+
 class AddressWatch {
 public:
     // Of the network namespace of the thread that first asked for it; ends with its last user.
@@ -35,6 +38,9 @@ public:
         int announcements = 0;
         std::function<bool()> may_announce;
         Lifetime lifetime = {};
+        // Called like `lost` when the interface goes down or loses its carrier while the address stays on it, and with an empty
+        // text when the interface works again.
+        std::function<void(std::string const& obstacle)> blocked = {};
     };
     std::uint64_t watch(Watched watched);
     void forget(std::uint64_t id);  // after it returned, `lost` isn't running and won't be called, and nothing is renewed
@@ -57,6 +63,7 @@ private:
     void read_events();
     void on_message(int type, void const* body, std::size_t size);
     void verify(Entry& entry);
+    static void link_changed(Entry& entry, bool up, bool carrier);
     static void moved(Entry& entry, Mac const& mac);
     void lose(Entry& entry, std::string message, bool restart_here);
     void take_requests();

@@ -26,6 +26,7 @@ struct DriverOutcome {
     ResourceState state = ResourceState::unknown;  // online, offline, failed; unknown = could not be found out
     std::string message;                           // for people: what, where, what to do next
     bool restart_here = true;                      // false: starting it again on this node can't help
+    std::string obstacle = {};                     // The agent host fills this in from Driver::obstacle() after an action.
 };
 
 struct DriverContext {
@@ -47,6 +48,10 @@ public:
     virtual DriverOutcome start(Instant deadline) = 0;  // must end online or failed; starting what is online is success
     virtual DriverOutcome stop(Instant deadline) = 0;   // must end offline, or failed/unknown if that can't be proven
     virtual DriverOutcome kill(Instant deadline) { return stop(deadline); }  // by force
+    // The precondition that is missing on this node, for people: "smbd is not running; start it". Empty if there is none.
+    // A resource with an obstacle waits instead of failing, so name only what comes from outside and can go away by itself.
+    // It is called before start(), after probe() and after a failed start, and repeatedly during the wait. It changes nothing.
+    virtual std::string obstacle(Instant /*deadline*/) { return {}; }
     // May be called ahead of start(), which waits for its end: finds out, or asks, what start() would otherwise lose time with. Changes nothing in the world.
     virtual void prepare(Instant /*deadline*/) {}
     // Tell the neighbours again, so many times, where an address is that is online here. Returns at once; never beside another call.

@@ -66,10 +66,14 @@ public:
         auto const link = net::find_link(interface_);
         if (!link) return unknown(link.error());
         if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
-        if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, why, false};
         // Known to the guard in any case: an emergency stop may have forgotten it, and whoever put it there may be gone.
         [[maybe_unused]] auto const owned = context_.guard.own_address(name_, text_, interface_);
         return watch(**link, 0, has_lifetime(stands->front()));
+    }
+
+    std::string obstacle(Instant) override {
+        auto const link = net::find_link(interface_);
+        return link && broken_.empty() ? unfit(*link) : std::string();
     }
 
     void announce(int times) override {
@@ -192,10 +196,8 @@ private:
 
     // Why the interface can't carry it; empty: it can.
     std::string unfit(std::optional<net::Link> const& link) const {
-        if (!link) return fmt::format("{}: interface {} isn't there on this node", text_, interface_);
-        if (!link->up) return fmt::format("{}: interface {} is down; set it up", text_, interface_);
-        if (!link->carrier) return fmt::format("{}: interface {} has no carrier; look at cable and switch", text_, interface_);
-        return {};
+        std::string const why = net::link_obstacle(interface_, link.has_value(), link && link->up, link && link->carrier);
+        return why.empty() ? why : fmt::format("{}: {}", text_, why);
     }
 
     // Where it stands but not as asked for; empty: it stands nowhere or rightly.
@@ -216,11 +218,13 @@ private:
         auto shared = net::AddressWatch::shared();
         if (!shared) return failed(shared.error());
         watch_ = *shared;
-        auto lost = [changed = context_.changed, text = text_](std::string why, bool restart_here) {
-            changed({ResourceState::failed, fmt::format("{}: {}", text, why), restart_here});
+        auto const about = [text = text_](std::string const& why) { return why.empty() ? why : fmt::format("{}: {}", text, why); };
+        auto lost = [changed = context_.changed, about](std::string const& why, bool restart_here) {
+            changed({ResourceState::failed, about(why), restart_here, restart_here ? std::string() : about(why)});
         };
+        auto blocked = [changed = context_.changed, about](std::string const& why) { changed({ResourceState::online, {}, true, about(why)}); };
         watching_ = watch_->watch({wanted_.address, wanted_.length, link, std::move(lost), announcements, context_.may_announce,
-                                   with_lifetime ? lifetime_ : net::Lifetime{}});
+                                   with_lifetime ? lifetime_ : net::Lifetime{}, std::move(blocked)});
         auto const stands = net::find_address(wanted_.address);
         if (!stands) return unknown(stands.error());
         if (!stands->empty()) return {ResourceState::online, {}, true};

@@ -20,7 +20,21 @@ namespace {
 constexpr std::size_t max_threads = 256;  // checks of servers that answer late wait in one each
 
 host::State state_of(DriverOutcome const& o) {
-    return {o.state, o.message, o.restart_here};
+    return {o.state, o.message, o.restart_here, o.obstacle};
+}
+
+DriverOutcome probe_with_obstacle(Driver& driver, Instant deadline) {
+    DriverOutcome outcome = driver.probe(deadline);
+    outcome.obstacle = driver.obstacle(deadline);
+    return outcome;
+}
+
+// The obstacle may also appear during the start, and is then the cause of its failure.
+DriverOutcome start_unless_blocked(Driver& driver, Instant deadline) {
+    if (std::string obstacle = driver.obstacle(deadline); !obstacle.empty()) return {ResourceState::failed, obstacle, false, obstacle};
+    DriverOutcome outcome = driver.start(deadline);
+    if (outcome.state != ResourceState::online) outcome.obstacle = driver.obstacle(deadline);
+    return outcome;
 }
 
 }  // namespace
@@ -242,10 +256,10 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
             if (!driver) driver = makers_.driver(*spec, context(spec->name, generation));
             switch (action.kind) {
                 case ActionKind::probe:
-                    outcome = driver->probe(deadline);
+                    outcome = probe_with_obstacle(*driver, deadline);
                     break;
                 case ActionKind::start:
-                    outcome = driver->start(deadline);
+                    outcome = start_unless_blocked(*driver, deadline);
                     break;
                 case ActionKind::stop:
                     outcome = driver->stop(deadline);

@@ -48,6 +48,9 @@ enum class EventKind : std::uint8_t {
     not_stopped = 44,
     not_killed = 45,
     offline_but = 46,
+    waiting = 47,
+    repaired = 48,
+    stray = 49,
     // what a node stands on
     network_down = 60,
     network_up = 61,

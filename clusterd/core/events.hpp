@@ -115,6 +115,7 @@ struct ResourceChanged {
     ResourceState state = ResourceState::unknown;  // online, offline, failed; unknown = could not be found out
     std::string message;
     bool restart_here = true;  // false: a restart on this node can't help (the network is down, not installed, ...)
+    std::string obstacle = {};  // The precondition that is missing on this node (Driver::obstacle), or empty.
 };
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };

@@ -20,6 +20,7 @@ struct ResourceReport {
     int restarts_in_window = 0;
     std::int64_t retry_wall_ms = 0;  // 0 = no retry planned
     std::string message;             // one line for people; empty = nothing to say
+    bool blocked = false;            // A precondition is missing on this node, such as the carrier. `message` names it.
     bool operator==(ResourceReport const&) const = default;
 };
 

@@ -74,6 +74,8 @@ struct HealthSpec {
     Duration timeout = std::chrono::seconds(1);
     int failures = 2;          // this many `failed` in a row make the resource fail
     int unknown_failures = 0;  // this many `unknown` in a row do, too; 0 = never
+    // After a start, failures are ignored for this long or until the check has passed once. Unset: the resource's online_timeout.
+    std::optional<Duration> start_period = {};
     bool operator==(HealthSpec const&) const = default;
 };
 
@@ -139,7 +141,8 @@ struct ResourceSpec {
     std::vector<HealthSpec> health;
     RestartSpec restart;
     bool affects_group = true;
-    Duration retry_after = std::chrono::minutes(1);  // first retry of what stays failed; doubles, at most an hour
+    Duration retry_after = std::chrono::minutes(1);  // first retry of what stays failed; doubles up to retry_at_most
+    Duration retry_at_most = std::chrono::hours(1);
     Duration online_timeout = std::chrono::minutes(3);
     Duration offline_timeout = std::chrono::minutes(3);
     bool isolate = false;
@@ -164,6 +167,8 @@ struct GroupSpec {
     FailbackSpec failback;
     int failover_limit = 2;  // within failover_period (sliding); 0 = never fails over by failure
     Duration failover_period = std::chrono::hours(6);
+    bool failover_backoff = false;  // The file sets no limit, so failovers beyond failover_limit are delayed, not forbidden.
+    Duration ride_out = std::chrono::milliseconds(500);  // How long a blocked group stays beside a node that could run it.
     Start start = Start::automatic;
     int priority = 0;          // higher first
     std::string apart, after;  // names of groups, or empty

@@ -48,6 +48,7 @@ struct GroupStatus {
     Protection protection = Protection::permit;  // what keeps a node that lost it from writing to its disks
     bool shared_disk = false;                    // it has such disks
     std::vector<ResourceStatus> resources;
+    std::string note = {};  // Full sentences on why the group does not fail over or fail back now, and when it will. Often empty.
 };
 struct QuorumStatus {
     std::string disk;

@@ -40,7 +40,7 @@ std::string checks_host(ResourceSpec const& r) {
 bool may_be_stopped_again(ResourceSpec const& r) { return r.type == "service" || r.type == "dummy" || (r.type == "process" && !r.attributes.contains("stop-command")); }
 
 event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
-    return {std::move(resource), action, s.state, s.message, s.restart_here};
+    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle};
 }
 
 }  // namespace

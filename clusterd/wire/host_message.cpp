@@ -28,12 +28,17 @@ void put(Writer& w, State const& s) {
     w.enumeration(s.state);
     w.boolean(s.restart_here);
     w.string(std::string_view(s.message).substr(0, max_text));
+    // Optional and last in its frame, so that the frames of a host from before an upgrade stay readable.
+    if (!s.obstacle.empty()) w.string(std::string_view(s.obstacle).substr(0, max_text));
 }
 State state(Reader& r) {
     State s;
     s.state = r.enumeration(ResourceState::unknown);
     s.restart_here = r.boolean();
     s.message = r.string(max_text);
+    if (r.left() == 0) return s;
+    s.obstacle = r.string(max_text);
+    if (s.obstacle.empty()) r.fail("an empty obstacle is not written");
     return s;
 }
 

@@ -28,6 +28,7 @@ struct State {
     ResourceState state = ResourceState::unknown;
     std::string message;
     bool restart_here = true;
+    std::string obstacle = {};
     bool operator==(State const&) const = default;
 };
 

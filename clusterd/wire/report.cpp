@@ -4,16 +4,20 @@
 #include "clusterd/wire/bytes.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace clusterd {
 namespace {
 
 constexpr std::string_view magic = "CREP";
 constexpr std::uint8_t version = 1;
+// A blocked resource is listed among the failed groups under this key. No group can have that name, so a peer that does not know
+// the flag ignores the entry.
+constexpr std::string_view blocked_key = "!blocked";
 constexpr std::size_t all_messages = 4u << 20;  // bytes of them together: a report must fit into one frame, also when thousands have failed
 
 void write_resource(wire::Writer& w, ResourceReport const& r, std::size_t longest_message) {
-    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message] = r;  // a new field doesn't compile
+    auto const& [state, stopped, health, since_wall_ms, restarts, retry_wall_ms, message, blocked] = r;  // a new field doesn't compile
     w.enumeration(state);
     w.boolean(stopped);
     w.enumeration(health);
@@ -51,8 +55,12 @@ std::string encode_report(Report const& report) {
     w.count(resources.size());
     std::size_t const longest = std::min(wire::max_message, all_messages / std::max<std::size_t>(resources.size(), 1));
     for (auto const& [name, resource] : resources) w.string(name), write_resource(w, resource, longest);
-    w.count(failed_groups.size());
+    std::vector<std::string const*> blocked;
+    for (auto const& [name, resource] : resources)
+        if (resource.blocked && failed_groups.size() + blocked.size() < wire::max_groups) blocked.push_back(&name);
+    w.count(failed_groups.size() + blocked.size());
     for (auto const& [group, resource] : failed_groups) w.string(group), w.string(resource);
+    for (std::string const* name : blocked) w.string(blocked_key), w.string(*name);
     return w.take();
 }
 
@@ -75,7 +83,9 @@ Result<Report> decode_report(std::string_view bytes) {
     }
     for (std::size_t n = r.count(wire::max_groups, 8); n > 0 && r.ok(); --n) {
         std::string group = r.string(wire::max_name);
-        report.failed_groups[std::move(group)] = r.string(wire::max_name);
+        std::string resource = r.string(wire::max_name);
+        if (group != blocked_key) report.failed_groups[std::move(group)] = std::move(resource);
+        else if (auto const it = report.resources.find(resource); it != report.resources.end()) it->second.blocked = true;
     }
     if (auto const end = r.finish("a report"); !end) return Error{end.error()};
     return report;
