@@ -240,6 +240,8 @@ void SpecBuilder::group(Element const& e) {
     if (auto const failback = parse_failback(given.text("failback"))) made.failback = *failback;
     made.failover_limit = static_cast<int>(given.integer("failover-limit"));
     made.failover_period = given.duration("failover-period");
+    made.failover_backoff = !given.given("failover-limit");
+    made.ride_out = given.duration("ride-out");
     std::string const start = given.text("start");
     made.start = start == "manual"   ? GroupSpec::Start::manual
                  : start == "as-was" ? GroupSpec::Start::as_was
@@ -308,6 +310,8 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     last = made.attributes;
     made.affects_group = given.yes("affects-group");
     made.retry_after = given.duration("retry-after");
+    if (!given.given("retry-after")) made.retry_at_most = std::chrono::seconds(15);
+    made.repairable = made.type == "ip-address" || made.type == "route" || made.type == "file-share";
     made.online_timeout = given.duration("online-timeout");
     made.offline_timeout = given.duration("offline-timeout");
     made.isolate = given.yes("isolate");
@@ -367,6 +371,8 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
     made.timeout = given.duration("timeout");
     made.failures = static_cast<int>(given.integer("failures"));
     made.unknown_failures = static_cast<int>(given.integer("unknown-failures"));
+    bool const of_the_machine = agent->name == "disk" || agent->name == "load" || agent->name == "pressure";  // These do not wait for a server.
+    made.start_period = given.given("start-period") ? given.duration("start-period") : of_the_machine ? Duration{0} : of.online_timeout;
     if (agent->name == "process" && of.type != "process") {
         problems_.error(e.GetLineNum(),
                         what + ": the agent process counts a <process>'s processes; for <" + of.type + "> use tcp, http or exec");

@@ -31,7 +31,7 @@ DriverOutcome probe_with_obstacle(Driver& driver, Instant deadline) {
 
 // The obstacle may also appear during the start, and is then the cause of its failure.
 DriverOutcome start_unless_blocked(Driver& driver, Instant deadline) {
-    if (std::string obstacle = driver.obstacle(deadline); !obstacle.empty()) return {ResourceState::failed, obstacle, false, obstacle};
+    if (std::string obstacle = driver.obstacle(deadline); !obstacle.empty()) return {ResourceState::offline, obstacle, false, obstacle};
     DriverOutcome outcome = driver.start(deadline);
     if (outcome.state != ResourceState::online) outcome.obstacle = driver.obstacle(deadline);
     return outcome;

@@ -60,6 +60,7 @@ std::string differences(ResourceSpec const& was, ResourceSpec const& is, Spec co
     differing(all, "restart delay", was.restart.delay, is.restart.delay);
     differing(all, "affects-group", was.affects_group, is.affects_group);
     differing(all, "retry-after", was.retry_after, is.retry_after);
+    differing(all, "longest retry delay", was.retry_at_most, is.retry_at_most);
     differing(all, "online-timeout", was.online_timeout, is.online_timeout);
     differing(all, "offline-timeout", was.offline_timeout, is.offline_timeout);
     differing(all, "isolate", was.isolate, is.isolate);
@@ -80,6 +81,8 @@ std::string differences(GroupSpec const& was, GroupSpec const& is, Spec const& s
     differing(all, "preferred", node(was.preferred), node(is.preferred));
     differing(all, "failback", failback_of(was.failback), failback_of(is.failback));
     differing(all, "failover-limit", was.failover_limit, is.failover_limit);
+    if (was.failover_backoff != is.failover_backoff) all.push_back(is.failover_backoff ? "failovers beyond the limit are delayed, not forbidden" : "failovers beyond the limit are forbidden");
+    differing(all, "ride-out", was.ride_out, is.ride_out);
     differing(all, "failover-period", was.failover_period, is.failover_period);
     differing(all, "start", start(was.start), start(is.start));
     differing(all, "priority", was.priority, is.priority);

@@ -148,6 +148,8 @@ private:
         if (old_copy(g, d_, to)) return refuse_old_copy(g, to);
         if (!view_.member(to)) return refuse(name(to) + " is down: start clusterd there first");
         if (d_.paused[at(to)]) return refuse(name(to) + " is paused: clusterctl resume " + name(to));
+        if (ResourceSpec const* r = d.draining_to ? nullptr : blocked_only_on(view_.spec, g, d, view_.facts(to), view_.facts(d.owner)))
+            return refuse("group " + g.name + " cannot run on " + name(to) + " now. " + describe_obstacle(view_.spec, *r, view_.facts(to)));
         if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return refuse(name(to) + " is being stopped");
         if (view_.reports[at(to)] && view_.reports[at(to)]->giving_up) return refuse(name(to) + " can't stop something: see 'clusterctl status'");
         d.away_by_failure = d.away_by_failure && g.preferred == to;  // until it is home: the move may be called off

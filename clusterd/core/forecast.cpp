@@ -105,6 +105,12 @@ private:
         return it == all.end() ? ResourceState::unknown : it->second.state;
     }
 
+    std::string obstacle(NodeIndex n, std::string const& resource) const {
+        auto const& all = from_.reports[at(n)]->resources;
+        auto const it = all.find(resource);
+        return it != all.end() && it->second.blocked ? it->second.message : "";
+    }
+
     ForecastGroup* told_of(std::string const& group) {
         auto const it = std::find_if(result.groups.begin(), result.groups.end(), [&](auto const& g) { return g.name == group; });
         return it == result.groups.end() ? nullptr : &*it;
@@ -142,6 +148,7 @@ private:
             changed.state = state;
             changed.restart_here = state != ResourceState::failed;
             if (state == ResourceState::failed) changed.message = "it is failed there now";
+            changed.obstacle = obstacle(n, a.resource);
             pending_.push_back({at, n, std::move(changed)});
         };
         ResourceState const was = reported(n, a.resource);
@@ -149,6 +156,7 @@ private:
         case ActionKind::prepare: break;
         case ActionKind::probe: answer(now_.mono, was == ResourceState::online || was == ResourceState::online_pending ? ResourceState::online : ResourceState::offline); break;
         case ActionKind::start: {
+            if (!obstacle(n, a.resource).empty()) return answer(now_.mono, ResourceState::offline);
             tell(ForecastStep::Kind::start, n, g.name, a.resource);
             auto const measured = durations_.online.find(a.resource);
             auto const free_at = free_at_.find(g.name);

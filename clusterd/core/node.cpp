@@ -2,7 +2,6 @@
 
 #include "clusterd/core/change.hpp"
 #include "clusterd/core/disk_id.hpp"
-#include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
 #include "clusterd/core/node_impl.hpp"
 
@@ -71,6 +70,8 @@ Rights Node::Impl::rights(Now now) const {
     r.joined = joined();
     r.fenced_in_vain = fencing.in_vain();
     r.peer = known_reports()[at(peer())];
+    for (std::size_t i = 0; i < networks.size() && i < 32; ++i) r.networks_down |= static_cast<std::uint32_t>(networks[i] == 0) << i;
+    r.peer_networks_up = membership.peer().networks;
     if (!membership.around.can_talk) r.peer_unheard = now.mono - mute_since() - membership.talk_patience();
     return r;
 }
@@ -139,34 +140,6 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
 
 // ---- resources ------------------------------------------------------------------------------------------------------------------
 
-// A network that is down here and well on the peer fails its addresses: the group is better off there, if it can go there and lacks no other one then.
-void Node::Impl::fail_addresses_of_bad_networks(Now now, Effects& out) {
-    if (!membership.peer_heard(now) || !peer_can_take()) return;
-    std::uint32_t const theirs = membership.peer().networks;
-    auto const lacks_another = [&](GroupSpec const& g) {
-        std::set<std::string> const& held = replication.acting()->groups.at(g.name).held_offline;
-        for (std::size_t i = 0; i < spec().networks.size() && i < 32; ++i) {
-            bool const worse_there = networks[i] != 0 && (theirs >> i & 1U) == 0;
-            if (worse_there && std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return r.affects_group && !held.contains(r.name) && uses_network(r, spec().networks[i]); })) return true;
-        }
-        return false;
-    };
-    auto const can_go = [&](GroupSpec const& g) {
-        auto const d = replication.acting()->groups.find(g.name);
-        return d != replication.acting()->groups.end() && d->second.owner == self() && possible_now(g, *replication.acting(), peer()) && static_cast<int>(d->second.failovers.size()) < g.failover_limit && !lacks_another(g);
-    };
-    for (std::size_t i = 0; i < spec().networks.size() && i < 32; ++i) {
-        bool const better_there = networks[i] == 0 && (theirs >> i & 1U) != 0;
-        if (!better_there) continue;
-        NetworkSpec const& n = spec().networks[i];
-        for (auto const& g : spec().groups)
-            for (auto const& r : g.resources) {
-                if (!r.affects_group || !uses_network(r, n) || !can_go(g)) continue;
-                reconciler.fail(now, r.name, "network " + n.name + " is down here and well on " + name_of(spec(), peer()), false, out);
-            }
-    }
-}
-
 // What can be found out ahead of a start is: is the address free?
 void Node::Impl::ask_ahead(GroupSpec const& g, Effects& out) {
     for (auto const& r : g.resources)
@@ -232,7 +205,6 @@ void Node::Impl::settle(Now now, Effects& out) {
         lead(now, out);
         bool const proposes = replication.proposed() != proposed;  // to be stored at once, not at the next heartbeat
         enforce_permit(now, out, before_round);
-        fail_addresses_of_bad_networks(now, out);
         if (!emergency) reconciler.reconcile(now, rights(now), replication.acting().get(), making_way, out);
         prepare_takeover(now, out);
         report(now, out);
@@ -278,11 +250,12 @@ void Node::Impl::on(Now now, event::SyncReceived const& e, Effects& out) {
     else if (auto const* d = std::get_if<sync::DecisionStored>(&e.message)) replication.on_sync(now, *d, membership);
     else if (auto const* r = std::get_if<Report>(&e.message)) {
         auto& known = reports[at(peer())];
-        if (r->node == peer() && (!known || known->incarnation != r->incarnation || r->sequence > known->sequence)) known = *r, told.all = peer_said.all = true, settled.forget();
+        if (r->node == peer() && (!known || known->incarnation != r->incarnation || r->sequence > known->sequence)) known = *r, told.all = peer_said.all = true, settled.forget(), reconciler.hear(*r);
     } else if (auto const* n = std::get_if<ReportChange>(&e.message)) {
         auto& known = reports[at(peer())];
         DecisionId const under = known ? known->under : DecisionId{};
         if (!known || !take(*known, *n)) return;  // a whole one is on its way
+        reconciler.hear(n->news);
         for (auto const& [resource, state] : n->news.resources)
             if (std::string const* group = reconciler.group_of(resource)) {
                 reported(*known, *group, resource);

@@ -1,5 +1,6 @@
 // How a node gives up what it has: because it is stopped (SIGTERM), or because something on it can't be; and when its peer is lost.
 // Part of Node; called by node.cpp at every step.
+#include "clusterd/core/failover_policy.hpp"
 #include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
 #include "clusterd/core/node_impl.hpp"
@@ -98,13 +99,13 @@ std::string Node::Impl::kept_offline() const {
                 all = all && (!r.possible[at(n)] || e->second.state == ResourceState::online);
                 any = any || r.possible[at(n)];
             }
-            serves[at(n)] = all && any;
+            serves[at(n)] = all && any && !leaves_for_obstacle(*known[at(n)], g);
         }
         bool const possible_there = possible_now(g, d, peer());
         if (serves[at(self())] && !possible_there) return {};
         bool const asked_for = std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return r.affects_group && !down.contains(r.name); });
         auto const used_up = [&](NodeIndex n) { return known[at(n)] && known[at(n)]->failed_groups.contains(g.name); };
-        bool const stays = used_up(peer()) || (used_up(self()) && static_cast<int>(it->second.failovers.size()) >= g.failover_limit);
+        bool const stays = used_up(peer()) || (used_up(self()) && !may_fail_over(g, it->second, *known[at(self())], last.wall_ms));
         if (kept.empty() && asked_for && possible_there && !serves[0] && !serves[1] && !stays) kept = g.name;
     }
     return kept;
@@ -167,7 +168,7 @@ std::string Node::Impl::failed_for_good() const {
     for (auto const& g : spec().groups) {
         auto const it = d.groups.find(g.name);
         if (it == d.groups.end() || it->second.owner != self() || !it->second.wanted_online || it->second.maintenance_until != 0) continue;
-        bool const possible_there = possible_now(g, d, peer()) && static_cast<int>(it->second.failovers.size()) < g.failover_limit;
+        bool const possible_there = possible_now(g, d, peer()) && may_fail_over(g, it->second, here, last.wall_ms);
         auto const any_is = [&](ResourceState state) {
             return std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
                 auto const e = here.resources.find(r.name);
@@ -177,7 +178,7 @@ std::string Node::Impl::failed_for_good() const {
         bool const runs = any_is(ResourceState::online);
         if (runs && !possible_now(g, d, peer())) return {};
         bool const on_its_way = it->second.draining_to && !runs && !any_is(ResourceState::offline_pending);  // it stopped here, and the other one doesn't hear it
-        if (on_its_way || (here.failed_groups.contains(g.name) && possible_there)) failed = g.name;
+        if (on_its_way || possible_there) failed = g.name;
     }
     return failed;
 }

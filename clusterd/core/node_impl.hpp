@@ -163,7 +163,6 @@ struct Node::Impl {
     void begin_timelines(Now now, Decision const* old, Decision const& now_acting);
     void look_at_timelines(Now now, Effects& out);
     std::shared_ptr<Spec const> shared_spec() const { return {config, &config->spec}; }
-    void fail_addresses_of_bad_networks(Now now, Effects& out);
     static void ask_ahead(GroupSpec const& g, Effects& out);
     void prepare_takeover(Now now, Effects& out);
     void follow_moves(Decision const* was, Decision const* is, Effects& out);

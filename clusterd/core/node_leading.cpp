@@ -208,7 +208,10 @@ void Node::Impl::reported(Report const& report, std::string const& group, std::s
     if (!membership.leads()) return;
     bool const moves = going.contains(group) || coming.contains(group);
     bool const by_another = before && before->config->hash != config->hash;  // it is planned: there the group may have other members
-    if (by_another || (moves && all_stopped(*named.at(group), report)) || (change && report.resources.at(resource).state == ResourceState::failed)) settled.forget();
+    // An obstacle that has gone may allow a failover or a failback.
+    auto const asks = [&](Report const* r) { return r && r->failed_groups.contains(group); };
+    bool const awaited = asks(known_reports()[0]) || asks(known_reports()[1]) || (before && before->groups.contains(group) && before->groups.at(group).away_by_failure);
+    if (by_another || awaited || (moves && all_stopped(*named.at(group), report)) || (change && report.resources.at(resource).state == ResourceState::failed)) settled.forget();
 }
 
 }  // namespace clusterd

@@ -1,4 +1,5 @@
 // What a node says about itself and its pair. Reads, decides nothing.
+#include "clusterd/core/failover_policy.hpp"
 #include "clusterd/core/names.hpp"
 #include "clusterd/core/node_impl.hpp"
 
@@ -154,11 +155,13 @@ namespace {
 void fill_groups(Node::Impl const& n, Now now, Status& s) {
     auto const reports = n.known_reports();
     DecisionPtr const& acting = n.replication.acting();
+    PlanView const view = n.plan_view(now);
     s.groups.reserve(n.spec().groups.size());
     for (auto const& g : n.spec().groups) {
         GroupStatus group;
         group.name = g.name;
         group.failover_limit = g.failover_limit;
+        group.failover_backoff = g.failover_backoff;
         group.protection = protection_of(g, !n.spec().watchdog.device.empty());
         group.shared_disk = has_shared_disk(g);
         group.resources.reserve(g.resources.size());
@@ -174,6 +177,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             group.draining_to = d->draining_to;
             group.wanted_online = d->wanted_online;
             group.cause = d->cause;
+            group.note = placement_note(view, *acting, g);
             group.maintenance_until = d->maintenance_until;
             group.failovers_in_window = static_cast<int>(d->failovers.size());
             for (auto const& f : d->failovers) group.failovers_until.push_back(f.wall_ms + to_ms(g.failover_period));

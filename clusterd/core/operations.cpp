@@ -1,5 +1,6 @@
 #include "clusterd/core/operations.hpp"
 
+#include "clusterd/core/failover_policy.hpp"
 #include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
 
@@ -70,7 +71,14 @@ Looked look(Operations::View const& v, Found const& f) {
     l.report = v.reports[at(it->second.owner)];
     NodeIndex const elsewhere = other(it->second.owner);
     Report const* const there = v.reports[at(elsewhere)];
-    l.could_move = there && !there->giving_up && !there->leaving && !v.acting->paused[at(elsewhere)] && possible_now(*f.group, *v.acting, elsewhere);
+    l.could_move = there && !there->giving_up && !there->leaving && !v.acting->paused[at(elsewhere)] && possible_now(*f.group, *v.acting, elsewhere) &&
+                   !blocked_only_on(v.spec, *f.group, it->second, {there}, {l.report});
+    for (auto const& r : f.group->resources) {
+        auto const e = l.report ? l.report->resources.find(r.name) : decltype(l.report->resources.end()){};
+        bool const waits = l.report && e != l.report->resources.end() && e->second.blocked && e->second.state == ResourceState::offline;
+        bool const moves = r.affects_group && l.could_move && !is_blocked(v.spec, r, {there});
+        if (waits && !moves) l.held_back = r.name + " is waiting on " + name_of(v.spec, it->second.owner) + ", and starts automatically when this is fixed: " + e->second.message;
+    }
     if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move)
         l.held_back = "group " + f.group->name + ": the copy of " + *mirror + " on " + name_of(v.spec, it->second.owner) + " is old, and " + name_of(v.spec, elsewhere) + " can't take it now; see 'clusterctl status'";
     return l;
@@ -127,7 +135,7 @@ Operations::Verdict Operations::judge_online(View const& view, Open& o) const {
     if (done) return {Outcome::done, o.command.target + " is online on " + name_of(view.spec, l.decision->owner)};
     if (l.decision->maintenance_until != 0) return {Outcome::failed, in_maintenance_now};
     bool const current = l.report && l.report->under >= o.under;
-    bool const moves_yet = l.report && l.report->failed_groups.contains(l.group->name) && l.could_move && static_cast<int>(l.decision->failovers.size()) < l.group->failover_limit;
+    bool const moves_yet = l.report && l.could_move && may_fail_over(*l.group, *l.decision, *l.report, view.now.wall_ms);
     if (current && !stuck.empty() && !l.decision->draining_to && !moves_yet) return {Outcome::failed, stuck};
     if (current && !l.decision->wanted_online) return {Outcome::failed, "it was ordered offline meanwhile"};
     if (owner_is_away(view, l.report, o)) return {Outcome::failed, "it belongs to " + name_of(view.spec, l.decision->owner) + ", which isn't there; it comes online once that is back, or the other node can take it"};

@@ -1,5 +1,6 @@
 #include "clusterd/core/planner.hpp"
 
+#include "clusterd/core/failover_policy.hpp"
 #include "clusterd/core/fencing.hpp"
 #include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
@@ -244,8 +245,11 @@ private:
         } else if (!g.possible[at(owner)]) {
             drain(g, edit(g), to, Severity::info, "not possible on " + name(owner));
         } else if (fails_here(g, seen)) {
-            if (static_cast<int>(seen.failovers.size()) < g.failover_limit) fail_over(g, edit(g), to);  // else it stays; the owner retries
-        } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(to) && reachable(g, to) &&
+            Report const& report = *view_.reports[at(owner)];
+            if (!may_fail_over(g, seen, report, view_.now.wall_ms) || !can_run(g, seen, to)) return;  // it stays; the owner retries
+            if (leaves_for_obstacle(report, g)) leave_obstacle(g, seen, to);
+            else fail_over(g, edit(g), to);
+        } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
                    !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
             drain(g, edit(g), to, Severity::info, "failback: " + name(to) + (g.preferred ? " is preferred and back" : " is back, and the group is to be kept apart"), EventKind::failback);
         }
@@ -267,17 +271,28 @@ private:
         return std::any_of(d.failovers.begin(), d.failovers.end(), [n](LedgerEntry const& e) { return e.from == n; });
     }
 
-    // Clients would find its addresses there.
-    bool reachable(GroupSpec const& g, NodeIndex n) const {
-        for (std::size_t i = 0; i < view_.spec.networks.size() && i < 32; ++i) {
-            bool const well = (view_.networks[at(n)] >> i & 1U) != 0;
-            if (!well && std::any_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) { return uses_network(r, view_.spec.networks[i]); })) return false;
-        }
-        return true;
+    bool can_run(GroupSpec const& g, GroupDecision const& d, NodeIndex n) const { return !blocked_only_on(view_.spec, g, d, view_.facts(n), view_.facts(other(n))); }
+
+    // A node that has just joined is given nothing back before it has said what it runs, and has probed the group.
+    bool peer_ready(GroupSpec const& g, NodeIndex n) const {
+        Report const* r = view_.reports[at(n)];
+        auto const unknown = [r](ResourceSpec const& s) {
+            auto const it = r->resources.find(s.name);
+            return it != r->resources.end() && it->second.state == ResourceState::unknown;
+        };
+        return r && r->under == plan_.next.id && std::none_of(g.resources.begin(), g.resources.end(), unknown);
     }
 
-    // A node that has just joined is given nothing back before it has said what it runs.
-    bool peer_ready(NodeIndex n) const { return view_.reports[at(n)] && view_.reports[at(n)]->under == plan_.next.id; }
+    // This is no failure of the resource, so it is not counted, and the group may fail back as soon as the obstacle is gone.
+    void leave_obstacle(GroupSpec const& g, GroupDecision const& seen, NodeIndex to) {
+        NodeIndex const owner = seen.owner;
+        ResourceSpec const* r = find_by_name(view_.spec, view_.reports[at(owner)]->failed_groups.at(g.name)).resource;
+        if (!r || is_blocked(view_.spec, *r, view_.facts(to))) return;
+        GroupDecision& d = edit(g);
+        d.away_by_failure = d.away_by_failure || home(g, owner);
+        drain(g, d, to, Severity::warning, r->name + " is blocked on " + name(owner) + " (" + view_.reports[at(owner)]->resources.at(r->name).message + ")", EventKind::failover,
+              name(to) + " does not have this problem; the move does not count against failover-limit");
+    }
 
     // What its node says of the resource that failed: "web-server: check http failed 2 times in a row: ...; ".
     std::string failed_report(NodeIndex owner, std::string const& resource) const {
@@ -292,9 +307,9 @@ private:
         std::string const resource = view_.reports[at(d.owner)]->failed_groups.at(g.name);
         d.failovers.push_back({view_.now.wall_ms, d.owner, resource});
         d.away_by_failure = d.away_by_failure || home(g, d.owner);
+        if (g.failover_backoff && d.failovers.size() > backoff_ledger_size) d.failovers.erase(d.failovers.begin());
         drain(g, d, to, Severity::error,
-              failed_on(d.failovers.back()) + " (failover " + std::to_string(d.failovers.size()) + " of " +
-                  std::to_string(g.failover_limit) + ")",
+              failed_on(d.failovers.back()) + (g.failover_backoff ? "" : " (failover " + std::to_string(d.failovers.size()) + " of " + std::to_string(g.failover_limit) + ")"),
               EventKind::failover, failed_report(d.owner, resource) + name(to) + " is up, not paused and may have it");
     }
 

@@ -21,20 +21,8 @@ bool active(ResourceState s) { return s != ResourceState::offline; }
 bool Reconciler::quiet(std::set<std::string> const& resources) const {
     return std::all_of(resources.begin(), resources.end(), [this](std::string const& name) {
         auto const it = locals_.find(name);
-        return it == locals_.end() || (it->second.state == ResourceState::offline && it->second.action == 0);
+        return it == locals_.end() || (it->second.state == ResourceState::offline && is_idle(it->second));
     });
-}
-
-// As names.hpp's: is it fulfilled, given which resources count as there?
-template <class There>
-bool Reconciler::fulfilled(Needs const& n, There const& there) {
-    auto const child = [&](Needs const& c) { return fulfilled(c, there); };
-    switch (n.kind) {
-    case Dependency::Kind::name: return there(*n.local);
-    case Dependency::Kind::all: return std::all_of(n.children.begin(), n.children.end(), child);
-    case Dependency::Kind::any: return std::any_of(n.children.begin(), n.children.end(), child);
-    }
-    return false;
 }
 
 // ---- what is wanted here -------------------------------------------------------------------------------------------------------
@@ -73,6 +61,8 @@ void Reconciler::forgive(Local& l) {
     l.retry_wall_ms = 0;
     l.backoff = Duration{0};
     l.start_after = long_ago;
+    l.repair.recent.clear();
+    l.waiting.confirmed = l.waiting.holds_start = false;
 }
 
 // `fail R` and `reset R` are counters in the decision: each rise is obeyed once, also if messages were lost in between.
@@ -113,7 +103,7 @@ void Reconciler::count_time(Now now, Local& l, GroupDecision const* d, Effects& 
         l.gave_up = false;
         l.retry_at = forever;
         l.retry_wall_ms = 0;
-        out.push_back(effect::RecordEvent{Severity::info, l.group->name, r.name, "tried again after it stayed failed", EventKind::retried});
+        if (l.logged_at == l.gave_up_at) out.push_back(effect::RecordEvent{Severity::info, l.group->name, r.name, "tried again after it stayed failed", EventKind::retried});
     }
 }
 
@@ -142,7 +132,7 @@ void Reconciler::follow(Decision const& before, Decision const& next) {
 
 // Those whose time has come; and all, where what counts for all is another.
 void Reconciler::find_due(Now now, Rights const& rights, Decision const* decision) {
-    Under const under{decision, decision ? decision->id : DecisionId{}, rights.may_run, rights.may_start, rights.leaving_now, rights.peer_takes};
+    Under const under{decision, decision ? decision->id : DecisionId{}, rights.may_run, rights.may_start, rights.leaving_now, rights.peer_takes, rights.networks_down};
     if (under != std::exchange(under_, under)) look_at_all();
     if (now.mono < look_at_) return;
     look_at_ = forever;
@@ -154,6 +144,7 @@ void Reconciler::find_due(Now now, Rights const& rights, Decision const* decisio
 void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out) {
     find_due(now, rights, decision);
     due_.insert(staying_.begin(), staying_.end());
+    due_.insert(blocked_.begin(), blocked_.end());
     std::set<std::size_t> again;  // something was begun there, and what follows from that is seen by the next look
     for (std::size_t const i : due_) {
         Group& g = groups_[i];
@@ -171,6 +162,8 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         if (g.stays_until != forever && g.stays_until != long_ago) staying_.insert(i);
         else staying_.erase(i);
         for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, self_);
+        if (weigh_obstacles(now, g, rights, d, out)) blocked_.insert(i);
+        else blocked_.erase(i);
         if (ordered_) look_over(now, i);
         if (out.size() != before) again.insert(i);
     }
@@ -200,7 +193,7 @@ void Reconciler::look_only(Now now, Local& l, Effects& out) {
 }
 
 bool Reconciler::needs_met(Local const& l) const {
-    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return n.state == ResourceState::online || (l.ahead && !n.warm); });
+    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || (l.ahead && !n.warm); });
 }
 
 // All that rests on what is gone, however far above it: the topmost goes first, so each must know, not only the next one.
@@ -240,6 +233,8 @@ bool Reconciler::bears_what_is_to_go(Local const& l) const {
 // One resource, one step towards what is wanted.
 void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
     if (l.action != 0) return;
+    if (l.repair.pending()) drive_repair(now, l, rights, out);
+    if (l.repair.pending()) return;
     if (l.hands_off) return look_only(now, l, out);
     switch (l.state) {
     case ResourceState::unknown:
@@ -254,7 +249,9 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
         act(now, l, l.kills > 0 ? ActionKind::kill : ActionKind::stop, out);
         break;
     case ResourceState::offline:
-        if (l.wanted && !l.maintained && (l.ahead || l.waits.empty()) && needs_met(l) && rights.may_start && now.mono >= l.start_after && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
+        l.waiting.holds_start = l.waiting.holds_start && needs_met(l);
+        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.ahead || l.waits.empty()) && needs_met(l) && rights.may_start && now.mono >= l.start_after && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
+        else recheck_if_due(now, l, rights, out);
         break;
     case ResourceState::online_pending:
     case ResourceState::offline_pending: break;  // never without an action under way
@@ -290,7 +287,9 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
 void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string message, Effects&) {
     if (l.state != s) l.since_wall_ms = now.wall_ms;
     if (l.state != s && s == ResourceState::online) l.online_since = now.mono;
-    if (l.state != s) l.but.clear();
+    if (l.state != s) l.but.clear(), l.repair.cause.clear();
+    if (l.state != s && s == ResourceState::online && l.state != ResourceState::unknown)
+        for (std::size_t i = 0; i < l.starting_until.size(); ++i) l.starting_until[i] = l.spec->health[i].start_period == Duration{0} ? long_ago : now.mono + l.spec->health[i].start_period;
     if (s == ResourceState::online || s == ResourceState::offline) l.kills = 0;  // it is known again, whoever did it
     l.state = s;
     l.message = std::move(message);

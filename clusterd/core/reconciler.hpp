@@ -8,8 +8,10 @@
 #pragma once
 
 #include "clusterd/core/events.hpp"
+#include "clusterd/core/recovery.hpp"
 #include "clusterd/core/status.hpp"
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -24,6 +26,7 @@ struct Rights {
     bool fenced_in_vain = false;  // it is lost, and no device could switch it off
     Report const* peer = nullptr;  // what it says it runs; null: nothing yet
     Duration peer_unheard{0};      // for how long it has been known that only its heartbeats come, and no report
+    std::uint32_t networks_down = 0, peer_networks_up = ~0U;  // One bit for each <network>.
 };
 
 class Reconciler {
@@ -51,7 +54,7 @@ public:
     void on_health(Now now, event::HealthResult const& e, Effects& out);
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
-    void fail(Now now, std::string const& resource, std::string const& why, bool restart_here, Effects& out);
+    void hear(Report const& news);  // What is new in the peer's report.
 
     bool anything_running() const { return sum_.running != 0; }  // or being started, stopped, or not known
     bool anything_online() const { return sum_.known != 0; }     // or being started or stopped, as far as known
@@ -122,6 +125,10 @@ private:
         bool begun_ahead = false;   // the start under way was ahead when it was ordered
         bool failed_ahead = false;  // that didn't succeed: it starts with its group
         bool stays = false;         // online, and its group is to go: stays_yet()
+        Waiting waiting;
+        Repair repair;
+        std::vector<Instant> starting_until;  // The end of each check's start period.
+        Instant gave_up_at = long_ago, logged_at = long_ago;  // The last failure without a restart left, and the last one logged.
     };
     using Locals = std::map<std::string, Local>;
 
@@ -131,6 +138,8 @@ private:
         std::optional<std::size_t> after = {};  // its place in groups_
         Instant yields_until = forever;  // to groups of higher priority that start, too; forever: to none
         Instant stays_until = forever;   // though it is to go: stays_yet(); long_ago: no more; forever: it isn't to go
+        Instant leave_at = forever;         // The end of the ride-out, while the peer is the better node.
+        Local const* leaves_for = nullptr;  // The blocked resource for which a move is requested.
     };
     // Of a group, as it was when something of it last changed: reconciler_report.cpp.
     struct Glance {
@@ -147,6 +156,7 @@ private:
         Decision const* decision = nullptr;
         DecisionId id;
         bool may_run = false, may_start = false, leaving_now = false, peer_takes = false;
+        std::uint32_t networks_down = 0;
         bool operator==(Under const&) const = default;
     };
 
@@ -167,6 +177,23 @@ private:
     bool comes(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const;
     bool outlives(Local const& l) const;
     static bool is_to_be_checked(Local const& l);
+
+    // reconciler_waiting.cpp
+    static void note_obstacle(Now now, Local& l, event::ResourceChanged const& e);
+    void begin_waiting(Now now, Local& l, bool untouched, Effects& out);
+    static std::string const* shown_obstacle(Local const& l);
+    static Instant next_recheck(Local const& l);
+    void recheck_if_due(Now now, Local& l, Rights const& rights, Effects& out);
+    static void log_waiting(Local& l, Effects& out);
+    bool weigh_obstacles(Now now, Group& g, Rights const& rights, GroupDecision const* d, Effects& out);
+    Local const* better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const;
+    bool is_cut_off(Local const& subject) const;
+
+    // reconciler_repair.cpp
+    static bool is_repairable(Local const& l);
+    bool begin_repair(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
+    void drive_repair(Now now, Local& l, Rights const& rights, Effects& out);
+    void take_repair_result(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
 
     // reconciler_report.cpp
     void touched(Now now, Local const& l);
@@ -195,12 +222,14 @@ private:
     void drive(Now now, Local& l, Rights const& rights, Effects& out);
     bool dependents_stopped(Local const& l) const;
     bool bears_what_is_to_go(Local const& l) const;
+    static bool is_idle(Local const& l) { return l.action == 0 || l.waiting.rechecking; }
     bool needs_met(Local const& l) const;     // what it needs is online: it may be started
     static void mark_founded(Group const& g);
     void act(Now now, Local& l, ActionKind kind, Effects& out);
     void set_state(Now now, Local& l, ResourceState s, std::string message, Effects& out);
     void run_checks(Local& l, bool run, Effects& out);
     void failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out);
+    void give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out);
     void forgive(Local& l);
     Health health_of(Local const& l) const;
     ResourceState shown_state(Local const& l) const;
@@ -216,6 +245,7 @@ private:
     bool ordered_ = false;          // some group waits for another, or has priority
     std::set<std::size_t> due_;     // places in groups_: what reconcile() looks at
     std::set<std::size_t> staying_; // likewise, of those that stay yet: what the peer says of them counts
+    std::set<std::size_t> blocked_; // Likewise for groups of which something is blocked on either node.
     std::set<std::size_t> untold_;  // likewise: what refresh_report() does
     Instant look_at_ = long_ago;    // the earliest Glance::look, or before it
     Under under_;
@@ -226,5 +256,17 @@ private:
     std::uint64_t next_action_ = 1;
     bool unseen_ = false;
 };
+
+// As names.hpp's: is it fulfilled, given which resources count as there?
+template <class There>
+bool Reconciler::fulfilled(Needs const& n, There const& there) {
+    auto const child = [&](Needs const& c) { return fulfilled(c, there); };
+    switch (n.kind) {
+    case Dependency::Kind::name: return there(*n.local);
+    case Dependency::Kind::all: return std::all_of(n.children.begin(), n.children.end(), child);
+    case Dependency::Kind::any: return std::any_of(n.children.begin(), n.children.end(), child);
+    }
+    return false;
+}
 
 }  // namespace clusterd

@@ -63,6 +63,7 @@ Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec
         l.health.assign(r.health.size(), Health::none);
         l.failed_in_row.assign(r.health.size(), 0);
         l.unknown_in_row.assign(r.health.size(), 0);
+        l.starting_until.assign(r.health.size(), long_ago);
         l.checks_run = l.checks_run && !r.health.empty();
     }
     l.spec = &r;
@@ -79,6 +80,7 @@ void Reconciler::take_places(Now now) {
     sum_ = {};
     due_.clear();
     staying_.clear();
+    blocked_.clear();
     untold_.clear();
     look_at_all();
     for (std::size_t place = 0; place < groups_.size(); ++place) {

@@ -10,7 +10,7 @@ namespace {
 constexpr Duration probe_pace = std::chrono::seconds(1);  // of a state that can't be found out
 constexpr int probes_in_vain = 5;                         // then it counts as failed: nothing waits for ever
 constexpr Duration kill_pace_most = std::chrono::seconds(30);
-constexpr Duration longest_retry = std::chrono::hours(1);
+constexpr Duration repeated_failures_logged_every = std::chrono::minutes(15);
 }  // namespace
 
 void Reconciler::on_changed(Now now, event::ResourceChanged const& e, Effects& out) {
@@ -27,6 +27,15 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     bool const asked = e.action != 0;
     l.action = 0;
     std::string const& why = e.message;
+    bool const rechecked = std::exchange(l.waiting.rechecking, false);
+    note_obstacle(now, l, e);
+    if (rechecked && e.state != ResourceState::online) return;
+    if (asked && l.repair.pending()) return take_repair_result(now, l, e, out);
+    bool const lost = !asked && l.state == ResourceState::online && (e.state == ResourceState::failed || e.state == ResourceState::offline);
+    if (lost && begin_repair(now, l, e, out)) return;
+    bool const refused = asked && kind == ActionKind::start && e.state != ResourceState::online;
+    bool const found_failed = asked && kind == ActionKind::probe && e.state == ResourceState::failed;
+    if (!e.obstacle.empty() && (lost || refused || found_failed) && !l.ahead) return begin_waiting(now, l, refused && e.state == ResourceState::offline, out);
     if (asked && kind == ActionKind::start && (e.state == ResourceState::unknown || e.state == ResourceState::offline)) {
         failed(now, l, why.empty() ? "did not come online" : why, e.restart_here, out);  // what is left of it is cleaned up as of any failure
         return;
@@ -95,22 +104,22 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     bool const well = e.result == Health::ok || e.result == Health::degraded;
     l.failed_in_row[i] = e.result == Health::failed ? l.failed_in_row[i] + 1 : well ? 0 : l.failed_in_row[i];
     l.unknown_in_row[i] = e.result == Health::unknown ? l.unknown_in_row[i] + 1 : well ? 0 : l.unknown_in_row[i];
+    if (well) l.starting_until[i] = long_ago;
+    bool const starting = now.mono < l.starting_until[i];
+    bool const excused = !well && (starting || is_cut_off(l));
+    if (excused) l.failed_in_row[i] = l.unknown_in_row[i] = 0;
+    if (excused && starting) l.health[i] = Health::degraded;
     bool const all_ok = std::all_of(l.health.begin(), l.health.end(), [](Health h) { return h == Health::ok || h == Health::none; });
     if (all_ok) l.message.clear();
-    else if (e.result != Health::ok) l.message = "check " + check.type + ": " + e.message;
+    else if (e.result != Health::ok) l.message = (starting ? "starting; check " + check.type + " has not passed yet: " : "check " + check.type + ": ") + e.message;
     if (l.hands_off) return;  // shown
     bool const too_often = l.failed_in_row[i] >= check.failures;
     bool const unknown_too_often = check.unknown_failures > 0 && l.unknown_in_row[i] >= check.unknown_failures;
     if (!too_often && !unknown_too_often) return;
+    // A restart that did not help within a whole start period is not repeated, because the other node may be able to serve.
+    if (l.starting_until[i] != long_ago) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, l.restarts.empty(), out);
     int const times = too_often ? l.failed_in_row[i] : l.unknown_in_row[i];
     failed(now, l, "check " + check.type + (too_often ? " failed " : " could not be run ") + std::to_string(times) + " times in a row: " + e.message, true, out);
-}
-
-void Reconciler::fail(Now now, std::string const& resource, std::string const& why, bool restart_here, Effects& out) {
-    auto const it = locals_.find(resource);
-    if (it == locals_.end() || it->second.state != ResourceState::online || it->second.action != 0 || it->second.hands_off) return;
-    failed(now, it->second, why, restart_here, out);
-    touched(now, it->second);
 }
 
 // A real failure: restart here while the window allows it, else give up and let the leader move the group.
@@ -137,13 +146,21 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
                                           "failed: " + why + "; restarted here (" + std::to_string(l.restarts.size()) + " of " + std::to_string(r.limit) + ")", EventKind::restarted, seen});
         return;
     }
+    give_up(now, l, why + (restart_here ? "; its restarts here are used up" : "; a restart here can't help"), seen, out);
+}
+
+// Retries can be frequent, so a failure that keeps coming back is logged only now and then.
+void Reconciler::give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out) {
+    bool const repeated = l.backoff == l.spec->retry_at_most && now.mono - l.gave_up_at < 4 * l.backoff && now.mono - l.logged_at < repeated_failures_logged_every;
     l.gave_up = true;
-    l.backoff = l.backoff.count() == 0 ? l.spec->retry_after : std::min(2 * l.backoff, longest_retry);
+    l.gave_up_at = now.mono;
+    l.backoff = l.backoff.count() == 0 ? l.spec->retry_after : std::min(2 * l.backoff, l.spec->retry_at_most);
     l.retry_at = now.mono + l.backoff;
     l.retry_wall_ms = now.wall_ms + to_ms(l.backoff);
-    out.push_back(effect::RecordEvent{Severity::error, l.group->name, l.spec->name,
-                                      "failed: " + why + (restart_here ? "; its restarts here are used up" : "; a restart here can't help") +
-                                          "; tried again in " + std::to_string(to_ms(l.backoff) / 1000) + " s if it stays here", EventKind::restarts_used_up, seen});
+    if (repeated) return;
+    l.logged_at = now.mono;
+    out.push_back(effect::RecordEvent{Severity::error, l.group->name, l.spec->name, "failed: " + why + "; tried again in " + std::to_string(to_ms(l.backoff) / 1000) + " s if it stays here",
+                                      EventKind::restarts_used_up, evidence});
 }
 
 void Reconciler::forget_states(Now now, bool proven, std::string const& why, Effects& out) {
@@ -157,6 +174,8 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.not_before = long_ago;
         l.kills = 0;
         l.not_found_out = 0;
+        l.waiting.rechecking = false;
+        l.repair.cause.clear();
     }
     look_at_all();
     for (std::size_t i = 0; i < groups_.size(); ++i) look_over(now, i);

@@ -24,7 +24,7 @@ void Reconciler::look_over(Now now, std::size_t place) {
     Glance& glance = glances_[place];
     auto const any = [&g](auto const& is) { return std::any_of(g.members.begin(), g.members.end(), is) ? std::size_t{1} : std::size_t{0}; };
     sum_.take(glance.sum);
-    glance.sum = {.running = any([](Local const* l) { return active(l->state) || l->action != 0; }),
+    glance.sum = {.running = any([](Local const* l) { return active(l->state) || !is_idle(*l); }),
                   .known = any([](Local const* l) { return active(l->state) && l->state != ResourceState::unknown; }),
                   .online = any([](Local const* l) { return l->state == ResourceState::online && !l->ahead; }),
                   .unstoppable = any([](Local const* l) { return l->kills > 1; })};
@@ -46,7 +46,10 @@ void Reconciler::look_over(Now now, std::size_t place) {
 
 Instant Reconciler::wakeup(Now now, Group const& g) {
     Instant at = g.stays_until > now.mono ? g.stays_until : forever;
+    if (g.leave_at > now.mono) at = std::min(at, g.leave_at);
     for (Local const* l : g.members) {
+        if (Instant const recheck = next_recheck(*l); recheck > now.mono) at = std::min(at, recheck);
+        if (l->repair.pending() && l->action == 0 && l->repair.due > now.mono) at = std::min(at, l->repair.due);
         if (l->gave_up && l->retry_at > now.mono) at = std::min(at, l->retry_at);
         bool const waits = l->action == 0 && l->not_before > long_ago &&
                            (l->state == ResourceState::unknown || l->state == ResourceState::failed || (l->hands_off && l->state == ResourceState::offline));
@@ -75,6 +78,7 @@ std::string Reconciler::unstoppable(GroupSpec const& g) const {
 // ---- the report -----------------------------------------------------------------------------------------------------------------
 
 Health Reconciler::health_of(Local const& l) const {
+    if (l.state == ResourceState::online && (shown_obstacle(l) || l.repair.pending())) return Health::degraded;
     Health const otherwise = l.but.empty() ? Health::none : Health::degraded;
     if (!l.checks_run) return otherwise;
     for (auto h : {Health::failed, Health::degraded, Health::unknown, Health::ok})
@@ -110,15 +114,18 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
             changed = false;
             ResourceReport& e = *l->told;
             put(e.state, shown_state(*l));
-            put(e.stopped, l->state == ResourceState::offline && l->action == 0);
+            put(e.stopped, l->state == ResourceState::offline && is_idle(*l));
             put(e.health, health_of(*l));
             put(e.since_wall_ms, l->since_wall_ms);
             put(e.restarts_in_window, static_cast<int>(l->restarts.size()));
             put(e.retry_wall_ms, l->retry_wall_ms);
-            put(e.message, !l->waits.empty() ? l->waits : l->message.empty() ? l->but : l->message);
+            std::string const* const obstacle = l->gave_up ? nullptr : shown_obstacle(*l);
+            put(e.blocked, obstacle != nullptr);
+            put(e.message, obstacle ? *obstacle : l->repair.pending() ? l->repair.cause : !l->waits.empty() ? l->waits : l->message.empty() ? l->but : l->message);
             if (changed) news_.resources.push_back(&l->spec->name);
             if (l->gave_up && l->spec->affects_group && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
         }
+        if (!gave_up && g.leaves_for && g.leaves_for->told->blocked) gave_up = &g.leaves_for->spec->name;
         changed = !gave_up && report_.failed_groups.erase(g.spec->name) != 0;
         if (gave_up) put(report_.failed_groups[g.spec->name], *gave_up);
         any = any || changed || !news_.resources.empty();

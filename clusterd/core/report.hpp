@@ -32,7 +32,7 @@ struct Report {
     bool leaving = false;        // a clean stop is under way: move everything away
     bool giving_up = false;      // something wanted here can't be stopped: the rest is to move away, then the permit is given up
     std::map<std::string, ResourceReport> resources;
-    std::map<std::string, std::string> failed_groups;  // group -> resource that used up its restarts here
+    std::map<std::string, std::string> failed_groups;  // group -> resource that used up its restarts here, or is blocked only here
     bool operator==(Report const&) const = default;
 };
 

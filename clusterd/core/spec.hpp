@@ -74,8 +74,8 @@ struct HealthSpec {
     Duration timeout = std::chrono::seconds(1);
     int failures = 2;          // this many `failed` in a row make the resource fail
     int unknown_failures = 0;  // this many `unknown` in a row do, too; 0 = never
-    // After a start, failures are ignored for this long or until the check has passed once. Unset: the resource's online_timeout.
-    std::optional<Duration> start_period = {};
+    // After a start, failures are ignored for this long or until the check has passed once.
+    Duration start_period{0};
     bool operator==(HealthSpec const&) const = default;
 };
 
@@ -146,6 +146,7 @@ struct ResourceSpec {
     Duration online_timeout = std::chrono::minutes(3);
     Duration offline_timeout = std::chrono::minutes(3);
     bool isolate = false;
+    bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
     bool operator==(ResourceSpec const&) const = default;
 };
 

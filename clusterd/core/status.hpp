@@ -49,6 +49,7 @@ struct GroupStatus {
     bool shared_disk = false;                    // it has such disks
     std::vector<ResourceStatus> resources;
     std::string note = {};  // Full sentences on why the group does not fail over or fail back now, and when it will. Often empty.
+    bool failover_backoff = false;  // Failovers beyond failover_limit are delayed, not forbidden.
 };
 struct QuorumStatus {
     std::string disk;

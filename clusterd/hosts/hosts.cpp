@@ -91,7 +91,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (!gate) r.attributes["gate"] = "no";
         }
         for (HealthSpec& check : r.health)  // the message has no field for it (agents/host/checks.cpp)
-            if (check.type == "redis" || check.type == "postgres") check.attributes["start-period"] = format_duration(r.online_timeout);
+            if (check.type == "redis" || check.type == "postgres") check.attributes["start-period"] = format_duration(check.start_period);
         return {std::move(r)};
     }
 

@@ -234,8 +234,7 @@ TEST(NodePolicy, ANetworkThatIsDownHereAndWellThereMovesTheGroup) {
     p.c.network(a, false);
     p.run(5 * s);
     EXPECT_TRUE(p.web_on(b));
-    ASSERT_EQ(p.web().failovers.size(), 1U);
-    EXPECT_EQ(p.web().failovers[0].resource, "web-ip");
+    EXPECT_TRUE(p.web().failovers.empty());
 }
 
 TEST(NodePolicy, ANetworkThatIsDownOnBothMovesNothing) {

@@ -60,7 +60,7 @@ bool pure(std::string const& symbol) {
                  "std::exception::.*", "std::bad_(alloc|function_call|variant_access|optional_access)::.*", "std::(logic_error|runtime_error|out_of_range|length_error|invalid_argument)::.*",
                  "std::__exception_ptr::.*", "std::(rethrow|current)_exception.*",
                  // containers and strings
-                 "std::__cxx11::basic_string<.*", "(.* )?std::__cxx11::to_string.*", "std::_Rb_tree_(increment|decrement|insert_and_rebalance|rebalance_for_erase|black_count).*",
+                 "std::__cxx11::basic_string<.*", "std::allocator<char>::.*", "(.* )?std::__cxx11::to_string.*", "std::_Rb_tree_(increment|decrement|insert_and_rebalance|rebalance_for_erase|black_count).*",
                  "std::_Hash_bytes.*", "std::__detail::(_Prime_rehash_policy|_List_node_base).*", "std::_Sp_make_shared_tag::.*",
                  "std::(to_chars|from_chars)\\(.*",
                  // shared_ptr asks whether there are threads at all; it makes none

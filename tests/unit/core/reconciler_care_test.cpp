@@ -288,9 +288,8 @@ TEST(Unknown, WhatIsNoticedDuringAnActionIsLeftToItsAnswer) {
 TEST(Unknown, AResourceThatIsntConfiguredIsNobodys) {
     Bench bench(web_spec());
     bench.tell("stranger", 0, ResourceState::failed);
-    Effects out;
-    bench.reconciler.fail(bench.now(), "stranger", "x", true, out);
-    EXPECT_THAT(out, IsEmpty());
+    EXPECT_THAT(bench.events, IsEmpty());
+    EXPECT_THAT(bench.pending, IsEmpty());
 }
 
 // ---- reports ------------------------------------------------------------------------------------------------------------------------
@@ -312,19 +311,6 @@ TEST(Reports, OfALaterWorkerOfTheSameIncarnationAreNewer) {
     Bench second(web_spec());
     second.elapsed = 1s;
     EXPECT_GT(second.report().sequence, first.report().sequence);
-}
-
-TEST(Reports, AnAddressThatIsToFailForItsNetworkFailsOnlyWhileOnline) {
-    Bench bench(web_spec());
-    Effects out;
-    bench.reconciler.fail(bench.now(), "ip", "network public is down here", false, out);
-    EXPECT_THAT(out, IsEmpty());
-    bench.settle();
-    bench.reconciler.fail(bench.now(), "ip", "network public is down here", false, out);
-    bench.reconciler.fail(bench.now(), "ip", "network public is down here", false, out);
-    bench.take(out);
-    EXPECT_EQ(bench.events.size(), 1U) << "told once";
-    EXPECT_EQ(bench.report().failed_groups.at("web"), "ip");
 }
 
 TEST(Wakeup, ARetryThatIsDueAlreadyIsNoReasonToSpin) {

@@ -1,0 +1,44 @@
+// The state that the reconciler keeps for a resource that waits for a precondition or is repaired in place.
+#pragma once
+
+#include "clusterd/core/time.hpp"
+
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+inline constexpr Duration recheck_when_urgent = std::chrono::milliseconds(200);
+inline constexpr Duration recheck_on_standby = std::chrono::seconds(1);
+
+// See reconciler_waiting.cpp.
+struct Waiting {
+    std::string obstacle;  // From the driver's last response.
+    std::string network;   // Names a <network> of this resource that is down on this node.
+    // The obstacle was met while everything that the resource depends on was online. Otherwise it may only mean that a dependency
+    // has not been started, as with a device that appears when its volume group is activated.
+    bool confirmed = false;
+    bool holds_start = false;  // A start was refused, and the next one waits until the obstacle is gone.
+    bool on_peer = false;      // The peer reports this resource as blocked.
+    bool standby = false;      // The other node owns the group.
+    bool rechecking = false;   // The probe in progress only asks for the obstacle.
+    bool logged = false;       // An event has reported the wait.
+    Instant checked = long_ago;
+};
+
+inline constexpr std::size_t repairs_allowed = 10;
+inline constexpr Duration repair_window = std::chrono::minutes(1);
+inline constexpr int repair_attempts = 3;
+inline constexpr Duration repair_retry_delay = std::chrono::milliseconds(100);
+
+// See reconciler_repair.cpp.
+struct Repair {
+    std::string cause;  // Not empty while the resource is missing. It still counts as online, so that its dependents keep running.
+    Instant due = long_ago;
+    int failed_attempts = 0;
+    std::vector<Instant> recent;  // Within repair_window.
+
+    bool pending() const { return !cause.empty(); }
+};
+
+}  // namespace clusterd
