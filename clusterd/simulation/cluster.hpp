@@ -82,6 +82,7 @@ struct Conditions {
     std::array<bool, 2> network_well{true, true};
     std::array<std::set<std::string>, 2> networks_down;  // some of them, by name
     std::array<std::set<std::string>, 2> cannot_run;     // resources that fail at each start
+    std::array<std::set<std::string>, 2> blocked;        // Resources whose precondition is missing.
     std::array<bool, 2> healthy{true, true};    // what health agents find
     std::array<Agents, 2> agents{};             // and what they say of it
     std::array<Ns, 2> wall{};                   // how far the wall clock is off
@@ -282,6 +283,8 @@ struct Cluster {
     void resource_sticks(NodeIndex n, std::string const& resource, Ns until);  // fails, and can't be killed
     void network(NodeIndex n, bool well);
     void network(NodeIndex n, std::string const& name, bool well);
+    void block(NodeIndex n, std::string const& resource, bool blocked);
+    std::string obstacle(NodeIndex n, std::string const& resource) const;
     void resource_breaks(NodeIndex n, std::string const& resource);  // dies, and can't be started there any more
     void upgrade(NodeIndex n, Ns takes);             // the worker ends cleanly, and a new one goes on
     void step_wall_clock(NodeIndex n, Ns by);

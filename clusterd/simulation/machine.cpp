@@ -319,6 +319,8 @@ struct Perform {
     void operator()(effect::RevertConfiguration const& e) const { c.revert(m, e); }
     void operator()(effect::CommandUpdate const& e) const { c.command_update(m, e); }
     void operator()(effect::RecordEvent const& e) const {
+        if (e.kind == EventKind::restarted || e.kind == EventKind::restarts_used_up) c.probe("a failure was counted");
+        if (e.kind == EventKind::repaired) c.probe("a resource was repaired in place");
         if (c.logging) c.note(std::string(name_of(m.self)) + " says: " + e.message + (e.resource.empty() ? "" : " [" + e.resource + "]"));
     }
     void operator()(effect::RecordFailover const& e) const {

@@ -2,6 +2,7 @@
 // committed; run.cpp asks for the operators' last words at the end.
 #include "clusterd/simulation/cluster.hpp"
 
+#include "clusterd/core/failover_policy.hpp"
 #include "clusterd/core/names.hpp"
 
 #include <algorithm>
@@ -55,7 +56,11 @@ void Cluster::count_failovers(Decision const& before, Decision const& committed)
         while (!counted.empty() && is_over(counted.front())) counted.pop_front();
         counted.push_back(decided);
         if (static_cast<int>(counted.size()) == g.failover_limit) probe("the failover limit was used up");
-        if (static_cast<int>(counted.size()) > g.failover_limit)
+        if (static_cast<int>(counted.size()) > g.failover_limit && g.failover_backoff) {
+            probe("a failover was delayed by back-off");
+            if (decided - counted[counted.size() - 2] < first_failover_delay.count())
+                throw Violation("limit", to_string(committed.id) + " fails group " + g.name + " over again without waiting for its back-off");
+        } else if (static_cast<int>(counted.size()) > g.failover_limit)
             throw Violation("limit", to_string(committed.id) + " fails group " + g.name + " over for the " + std::to_string(counted.size()) +
                                          ". time within its window; the limit is " + std::to_string(g.failover_limit));
     }

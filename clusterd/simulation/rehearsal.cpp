@@ -223,7 +223,7 @@ private:
                 retry = r.report.retry_wall_ms;
             }
         std::string const again = retry == 0 ? "" : "; it is tried again only " + std::to_string(std::max<std::int64_t>(1, (retry - c_.now_at(n).wall_ms) / 60'000)) + " min later (retry-after)";
-        if (state->owner == other(n) && state->failovers_in_window >= g.failover_limit)
+        if (state->owner == other(n) && !g.failover_backoff && state->failovers_in_window >= g.failover_limit)
             return (failed.empty() ? std::string("it") : failed) + " failed on " + there + ", and the group has used its failovers (failover-limit=\"" + std::to_string(g.failover_limit) + "\")" + again;
         if (!failed.empty()) return failed + " failed on " + node_name(spec_, state->owner) + again;
         if (!g.after.empty() && !up(g.after)) return "it waits for " + g.after + " (after=\"" + g.after + "\")";

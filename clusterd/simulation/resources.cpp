@@ -70,7 +70,7 @@ void Cluster::act_next(Machine& m, Running& r) {
 }
 
 void Cluster::report(Machine& m, Running const& r, Running::Queued const& q, ResourceState state, char const* message) {
-    deliver_to(m, q.instance, event::ResourceChanged{r.spec->name, q.action.action, state, message});
+    deliver_to(m, q.instance, event::ResourceChanged{r.spec->name, q.action.action, state, message, true, obstacle(m.self, r.spec->name)});
 }
 
 void Cluster::finish(Machine& m, std::string const& name, std::uint64_t serial, std::function<void(Running&)> what) {
@@ -101,11 +101,18 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
         });
         break;
     case ActionKind::start:
+        if (r.truth == Truth::dying && r.spec->repairable) {  // A repair cannot know that it is stuck, and fails.
+            end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::failed, "did not start"); });
+            break;
+        }
         if (r.truth == Truth::dying) throw Violation("resource", std::string(name_of(m.self)) + " starts " + name + " beside what can't be killed");
         if (clock(m.self) >= m.permit_end - spec().timing.kill) {  // the guard starts nothing without a permit
             end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::failed, "refused: no permit"); });
         } else if (r.truth == Truth::on) {
             end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::online, ""); });
+        } else if (conditions.blocked[at(m.self)].contains(name)) {
+            probe("a start waited for its precondition");
+            end(ms / 10, [this, &m, q](Running& x) { deliver_to(m, q.instance, event::ResourceChanged{x.spec->name, q.action.action, ResourceState::offline, "", false, "its precondition is missing"}); });
         } else if (hangs) {
             probe("a start hung");
             set_truth(m, r, Truth::starting);
@@ -117,6 +124,10 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
             set_truth(m, r, Truth::starting);
             bool const fails = random.chance(conditions.start_fails) || conditions.cannot_run[at(m.self)].contains(name);
             end(std::min(timeout, draw(conditions.start)), [this, &m, q, fails](Running& x) {
+                if (!x.address && conditions.blocked[at(m.self)].contains(x.spec->name)) {
+                    set_truth(m, x, Truth::off);
+                    return report(m, x, q, ResourceState::failed, "did not start");
+                }
                 if (fails) set_truth(m, x, random.chance(0.5) ? Truth::remains : Truth::off);
                 else set_truth(m, x, Truth::on);
                 report(m, x, q, fails ? ResourceState::failed : ResourceState::online, fails ? "did not start" : "");

@@ -1,5 +1,5 @@
 // What a seed means: the configuration, the rates of trouble ("swarm": each seed has its own), and the faults of the safety phase.
-#include "tests/sim/scenario.hpp"
+#include "tests/sim/ordinary_days.hpp"
 
 namespace clusterd::sim {
 
@@ -398,7 +398,7 @@ void crowd(Scenario& s) {
 
 }  // namespace
 
-Scenario draw_scenario(std::uint64_t seed, double minutes) {
+Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_days) {
     Random r(seed * 2 + 1);
     Scenario s;
     s.seed = seed;
@@ -441,6 +441,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes) {
     s.rest = draw_rest(r, s);
     draw_firewall(s);
     draw_mute(s);
+    if (with_ordinary_days) add_ordinary_days(s);
     return s;
 }
 

@@ -89,12 +89,15 @@ std::string missing(Cluster& c, Scenario const& s) {
         if (s.resource_trouble) continue;  // what failed too often stays failed
         bool const sticks = s.rest.sticks == static_cast<int>(clusterd::at(d.owner));
         if (sticks && (newest->paused[clusterd::at(other(d.owner))] || old_copy(g, *newest, other(d.owner)))) continue;  // nobody could take it
+        bool const blocked_there = s.rest.blocked == static_cast<int>(clusterd::at(d.owner));
+        if (blocked_there && (newest->paused[clusterd::at(other(d.owner))] || !possible_now(g, *newest, other(d.owner)))) continue;
         std::set<std::string> held;  // with what needs it, also what a later configuration brought
         for (auto const& name : d.held_offline)
             if (find_by_name(newest->config->spec, name).group == &g) held.merge(with_dependents(g, name));
         auto const is_on = [](Machine const& there, std::string const& name) { return there.running.contains(name) && there.running.at(name).truth == Truth::on; };
         for (auto const& r : g.resources) {
             if (!held.contains(r.name) && !is_on(m, r.name)) return r.name + " is not online on " + name_of(d.owner);
+            if (!held.contains(r.name) && !c.obstacle(d.owner, r.name).empty()) return r.name + " stays blocked on " + name_of(d.owner);
             if (s.rest.sticks < 0 && !d.draining_to && c.permitted(other(d.owner)) && is_on(c.machine(other(d.owner)), r.name)) return r.name + " is still online on " + name_of(other(d.owner));
         }
     }
@@ -199,7 +202,9 @@ void check_liveness(Cluster& c, Scenario const& s) {
     Ns const fenced = c.spec().fences.empty() ? 0 : 30'000 * ms;
     Ns const hindered = s.rest.mute >= 0 ? 5000 * ms + 3 * std::max<Ns>(5000 * ms, t.permit.count()) : s.rest.only_heartbeats ? 12'000 * ms + waited_blindly(c) : 0;  // store_patience twice; talk_patience, and some short sessions
     Ns const starts = starts_in_a_row(c.spec()) * c.conditions.start.high + 3 * c.conditions.stop.high;
-    Ns const bound = t.permit_with_drift().count() * 101 / 100 + 2 * t.suspect.count() + 4 * cycle + 6 * fsync + starts + 4 * t.heartbeat.count() + 400 * ms + hung + fenced + hindered + trial_lasts(c);
+    // An obstacle is polled, ridden out, and may show only on the node that a group has just been moved to.
+    Ns const waited = s.ordinary_days ? 3 * (4000 * ms + starts) : 0;
+    Ns const bound = waited + t.permit_with_drift().count() * 101 / 100 + 2 * t.suspect.count() + 4 * cycle + 6 * fsync + starts + 4 * t.heartbeat.count() + 400 * ms + hung + fenced + hindered + trial_lasts(c);
     Ns from = c.now;
     std::string why = "not looked at";
     std::uint64_t came_back = c.memory.came_back;

@@ -47,7 +47,8 @@ char const* const must_happen[] = {"takeover by time", "takeover by stop mark", 
                                    "a mirror went on alone", "an operator forced quorum", "what is warm ran on both nodes", "a group stays offline, because what is left of its data is old",
                                    "a paused machine woke with a permit", "a machine that had just woken heard that its clock had stood still", "a lost node was switched off", "a fence device failed",
                                    "another configuration was committed", "something made way for another configuration", "a resource was changed in place", "worker died between two effects",
-                                   "begun before it was decided whose it is", "a node left and gave its vote back", "guard stops before a worker whose timer is late"};
+                                   "begun before it was decided whose it is", "a node left and gave its vote back", "guard stops before a worker whose timer is late",
+                                   "a start waited for its precondition", "a resource was repaired in place", "waiting was checked for its cost", "a failover was delayed by back-off"};
 
 [[noreturn]] void usage() {
     std::fprintf(stderr, "usage: sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--verbose] "

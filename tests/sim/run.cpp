@@ -1,6 +1,7 @@
 // Carries a scenario out: the safety phase, in which anything of its list may happen, and the liveness phase, in which nothing new
 // happens and everything wanted must come online in time. Also shrinks a failing one.
 #include "tests/sim/liveness.hpp"
+#include "tests/sim/ordinary_days.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -16,7 +17,7 @@ char const* kind_name(Kind k) {
                                         "state store lost", "a resource dies", "a resource can't be killed", "unhealthy", "network down", "clock rate", "dies between effects",
                                         "command", "heartbeats reordered", "disk loses a write", "disk tears a slot", "wall clock set", "health agents lie",
                                         "starts hang", "stops hang", "a resource dies unseen", "upgrade", "another configuration", "the machine is paused", "another quorum disk", "quorum lost, and forced",
-                                        "own disk full", "own disk stalls", "only heartbeats pass"};
+                                        "own disk full", "own disk stalls", "only heartbeats pass", "a precondition is missing", "an address is removed"};
     return names[static_cast<int>(k)];
 }
 
@@ -46,6 +47,7 @@ public:
         calm.scheduling.high = std::min<Ns>(calm.scheduling.high, t.heartbeat.count() / 10);
         for (auto& d : calm.disk) d.error = 0, d.io = {ms, std::min<Ns>(d.io.high, t.permit.count() / 60)}, d.failing = d.hanging = false;
         calm.fsync = {ms, std::min<Ns>(calm.fsync.high, t.permit.count() / 30)};
+        calm.blocked = c_.conditions.blocked;
         calm.only_fault = c_.conditions.only_fault;
         (s_.seed % 2 == 0 ? calm.only_heartbeats : calm.only_small) = rest.only_heartbeats;
         if (rest.mute >= 0) calm.store[static_cast<std::size_t>(rest.mute)].failing = true;
@@ -57,6 +59,7 @@ public:
             c_.thaw(n);
             c_.go_to_new_disk(n);
             c_.network(n, true);
+            for (auto const& name : calm.blocked[at(n)]) c_.block(n, name, false);
             if (!rest.up[at(n)]) {
                 c_.power_cut(n);
             } else {
@@ -69,6 +72,8 @@ public:
                 if (r.truth == Truth::dying) r.dies_at = c_.now;
         }
         if (rest.sticks >= 0) stick(rest.sticks == 0 ? NodeIndex::a : NodeIndex::b);
+        if (rest.blocked >= 0)
+            for (auto const& g : c_.spec().groups) c_.block(rest.blocked == 0 ? NodeIndex::a : NodeIndex::b, lastingly_blocked(s_, g), true);
         return rest;
     }
 
@@ -217,6 +222,14 @@ private:
             c_.conditions.stop_hangs = 0.5;
             later(f, [this] { c_.conditions.stop_hangs = s_.conditions.stop_hangs; });
             break;
+        case Kind::blocked:
+            c_.block(n, name, true);
+            later(f, [this, n, name] { c_.block(n, name, false); });
+            break;
+        case Kind::address_removed:
+            for (auto const& r : g.resources)
+                if (r.repairable) c_.resource_dies(n, r.name);
+            break;
         case Kind::resource_dies_unseen: c_.resource_dies_unseen(n, name); break;
         default: break;
         }
@@ -360,6 +373,7 @@ Result run(Scenario const& scenario, std::size_t log_lines) {
         s.rest = player.heal();
         check_liveness(c, s);
         check_last_words(c);
+        check_waiting_was_free(c, s);
     } catch (Violation const& v) {
         result.failed = true;
         result.invariant = v.invariant;
@@ -380,7 +394,7 @@ Result run(Scenario const& scenario, std::size_t log_lines) {
 
 // Leaves faults out, in ever smaller pieces, as long as the same invariant is still broken.
 Scenario shrink(Scenario s, Result const& failure, int runs) {
-    if (failure.invariant != "5" && failure.invariant != "word") {
+    if (failure.invariant != "5" && failure.invariant != "word" && failure.invariant != "waiting") {
         s.safety_ends = std::max(s.safety_ends, failure.at);
         std::erase_if(s.faults, [&](Fault const& f) { return f.at > failure.at; });
     }

@@ -10,7 +10,7 @@ enum class Kind : std::uint8_t {
     cut_both, cut_one_way, cut_one_link, loss, disk_fails, disk_hangs, disk_slow, store_slow, kill_worker, freeze_worker, freeze_all, kill_service,
     power_cut, leave, lose_store, resource_dies, resource_sticks, unhealthy, network_down, clock_rate, die_in_effects, command, reordered, lost_write,
     torn_write, wall_clock, agents_lie, starts_hang, stops_hang, resource_dies_unseen, upgrade, apply, pause_machine, new_disk, force,
-    store_fails, store_stalls, only_heartbeats
+    store_fails, store_stalls, only_heartbeats, blocked, address_removed
 };
 
 struct Fault {
@@ -33,6 +33,7 @@ struct Rest {
     int sticks = -1;  // on this node, a resource of each of its groups fails and can't be killed
     bool only_heartbeats = false;
     int mute = -1;  // this node's state directory can't be written
+    int blocked = -1;  // On this node, a resource of each group lacks a precondition.
 };
 
 struct Scenario {
@@ -41,6 +42,7 @@ struct Scenario {
     Setup setup;
     Conditions conditions;
     bool resource_trouble = false, commands = false;
+    bool ordinary_days = false;  // ordinary_days.hpp
     std::vector<Fault> faults;
     std::size_t drawn = 0;  // faults that the seed means; some may be left out since
     double minutes = 0;
@@ -59,7 +61,7 @@ struct Result {
     std::deque<std::string> log;
 };
 
-Scenario draw_scenario(std::uint64_t seed, double minutes);
+Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_days = true);
 Result run(Scenario const& scenario, std::size_t log_lines = 0);  // 0: no log
 Scenario shrink(Scenario scenario, Result const& failure, int runs);
 

@@ -84,7 +84,7 @@ mutant("fences-who-was-stopped", "always=\"yes\": a node that was stopped cleanl
 mutant("fences-for-nothing", "a lost node is switched off for a group that this node wouldn't start anyway",
        ("fencing.cpp", "return «!v.leaving && !v.acting->paused[at(other(v.peer))]» && d !=", "true"))
 mutant("fails-back-into-a-dead-network", "a group goes home though its addresses can't be reached there",
-       (PLANNER, "peer_ready(to) && «reachable(g, to)» &&", "true"))
+       (PLANNER, "peer_ready(g, to) && «can_run(g, seen, to)» &&", "true"))
 mutant("confirmed-and-lost", "who confirms while the configuration is being taken back is told yes, and it goes on",
        (LEADING, "if («change && !taken_back_to.empty()» && change", "false"))
 mutant("waits-for-a-new-disk-that-fails", "a node that goes on by itself lists a new disk that doesn't answer",
@@ -166,7 +166,7 @@ mutant("failback-to-a-node-that-flaps", "a node that is lost again and again is 
 mutant("paused-node-is-given-groups", "a paused node is given groups",
        (PLANNER, "possible_now(g, decision(), n) && «!paused(n)» && !leaving(n)", "true"))
 mutant("no-failover-limit", "a group fails over as often as it fails",
-       (PLANNER, "if («static_cast<int>(seen.failovers.size()) < g.failover_limit») fail_over", "true"))
+       (PLANNER, "if («!may_fail_over(g, seen, report, view_.now.wall_ms)» ||", "false"))
 mutant("offline-does-not-last", "an operator's offline is forgotten with the next decision of another leader",
        (LEADING, "changed = replication.base_unproven();\n    Decision d;\n    if (replication.base()) {\n        «d = *replication.base();»", "d = *replication.base(); if (replication.base_unproven()) for (auto& [n, g] : d.groups) g.wanted_online = true;"))
 mutant("failed-there-sent-home", "failback sends a group to where it has just failed",
