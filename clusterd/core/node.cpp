@@ -244,7 +244,10 @@ void Node::Impl::on(Now now, event::PeerSays const& e, Effects&) {
 }
 
 void Node::Impl::on(Now now, event::SyncReceived const& e, Effects& out) {
-    if (std::holds_alternative<sync::StoreDecision>(e.message) || std::holds_alternative<sync::DecisionStored>(e.message)) brief_sessions = 0, talked_at = now.mono;  // it does what it is for
+    // Only a newer decision proves that the channel works. Each new session repeats the last acknowledgement, which is small enough to pass any MTU.
+    auto const* const order = std::get_if<sync::StoreDecision>(&e.message);
+    auto const* const receipt = std::get_if<sync::DecisionStored>(&e.message);
+    if (order || (receipt && receipt->id != std::exchange(last_receipt, receipt->id))) brief_sessions = 0, talked_at = now.mono;
     if (auto const* m = std::get_if<sync::FollowerState>(&e.message)) replication.on_sync(now, *m, membership, out);
     else if (auto const* s = std::get_if<sync::StoreDecision>(&e.message)) replication.on_sync(now, *s, membership, out);
     else if (auto const* d = std::get_if<sync::DecisionStored>(&e.message)) replication.on_sync(now, *d, membership);

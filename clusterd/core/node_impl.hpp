@@ -46,6 +46,7 @@ struct Node::Impl {
 
     bool sync_up = false;
     Instant sync_came = long_ago;
+    DecisionId last_receipt;  // The decision that the peer acknowledged last.
     int brief_sessions = 0;  // in a row: it broke soon after it was made
     bool lets_in = false;    // it can start nothing, and wants the disk only for a peer that lost its store
     Instant talked_at;       // when the channel was last good for something: it stood for long, or a decision came; before that, when this process began
