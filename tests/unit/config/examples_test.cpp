@@ -82,7 +82,11 @@ TEST(Examples, WebIsReadIntoEveryField) {
     processes.type = "process";
     processes.attributes = {{"min", "2"}};
     processes.every = 5s;
+    http.start_period = processes.start_period = server.online_timeout;
     server.health = {http, processes};
+    ip.repairable = true;
+    ip.retry_after = server.retry_after = 2s;
+    ip.retry_at_most = server.retry_at_most = 15s;
     server.restart = {3, 15min, 0s};
     GroupSpec web;
     web.name = "web";

@@ -180,6 +180,7 @@ TEST(Table, DefaultsAreThoseOfTheSpec) {
     HealthSpec plain_health;
     plain_health.type = "process";
     plain_health.attributes = {{"min", "1"}};
+    plain_health.start_period = resource.online_timeout;
     EXPECT_EQ(health, plain_health);
     ResourceSpec plain;
     plain.name = "p";
@@ -187,11 +188,14 @@ TEST(Table, DefaultsAreThoseOfTheSpec) {
     plain.line = 5;
     plain.attributes = resource.attributes;
     plain.health = {health};
+    plain.retry_after = std::chrono::seconds(2);
+    plain.retry_at_most = std::chrono::seconds(15);
     EXPECT_EQ(resource, plain);
     GroupSpec plain_group;
     plain_group.name = "g";
     plain_group.line = 5;
     plain_group.resources = {resource};
+    plain_group.failover_backoff = true;
     EXPECT_EQ(group, plain_group);
 }
 
