@@ -6,6 +6,7 @@
 #include "agents/dns.hpp"
 #include "agents/exec.hpp"
 #include "agents/http.hpp"
+#include "agents/mariadb.hpp"
 #include "agents/nfs.hpp"
 #include "agents/ping.hpp"
 #include "agents/postgres.hpp"
@@ -44,6 +45,7 @@ constexpr Type types[] = {
     {"exec", make_exec_agent},
     {"http", make_http_agent},
     {"load", make_load_agent},
+    {"mariadb", make_mariadb_agent},
     {"nfs", make_nfs_agent},
     {"ping", make_ping_agent},
     {"postgres", make_postgres_agent},

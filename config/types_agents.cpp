@@ -203,6 +203,25 @@ TypeInfo postgres() {
             .example = R"(<health type="postgres" address="10.0.0.100" user="monitor" password-file="/etc/clusterd/secrets/pg" database="shop" every="2s"/>)"};
 }
 
+TypeInfo mariadb() {
+    return {.name = "mariadb",
+            .description = "checks that a MariaDB server accepts clients, and runs a query if a user is given",
+            .needs_root = false,
+            .attributes =
+                {
+                    {.name = "address", .kind = Kind::address, .description = "the server's address", .required = true},
+                    port("the server's port", "3306"),
+                    {.name = "user", .kind = Kind::text, .description = "the account to log in with; without it, no query is run"},
+                    {.name = "password-file",
+                     .kind = Kind::path,
+                     .description = "a file whose first line is that user's password; on each node, root's, mode 0600",
+                     .secret_file = true},
+                    {.name = "database", .kind = Kind::text, .description = "the default database of the query; needs user"},
+                    {.name = "query", .kind = Kind::text, .description = "the statement to run instead of SELECT 1; needs user"},
+                },
+            .example = R"(<health type="mariadb" address="10.0.0.100" user="monitor" password-file="/etc/clusterd/secrets/db" every="2s"/>)"};
+}
+
 TypeInfo unit() {
     return {.name = "unit",
             .description = "looks whether a systemd unit is active, such as one that runs on both nodes and the resource needs",
@@ -303,7 +322,7 @@ TypeInfo load() {
 
 std::vector<TypeInfo> const& agents() {
     static std::vector<TypeInfo> const table{http(), tcp(),   process_agent(), exec(), command_agent(), ping(), arp(),      dns(),
-                                             redis(), postgres(), nfs(), smb(), unit(), certificate(), disk(), pressure(), load()};
+                                             redis(), postgres(), mariadb(), nfs(), smb(), unit(), certificate(), disk(), pressure(), load()};
     return table;
 }
 
