@@ -61,6 +61,12 @@ bool looks_like_a_plugin(std::string const& command) {
 
 void advise_on_checks(ResourceSpec const& resource, std::vector<Problem>& advice) {
     for (HealthSpec const& check : resource.health) {
+        if (check.type == "tcp" && check.attributes.at("port") == "3306")
+            advice.push_back(
+                advice_for(resource,
+                           "<health type=\"tcp\"> on port 3306 disconnects without logging in. MariaDB and MySQL count "
+                           "that as an error, and block the node's address after max_connect_errors (100) of them. Use "
+                           "<health type=\"mariadb\">"));
         if (check.type != "exec" || looks_like_a_plugin(check.attributes.at("command"))) continue;
         advice.push_back(
             advice_for(resource,

@@ -399,7 +399,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
         if (auto const why = why_no_share({{"protocol", "smb"}, {"share", given.text("share")}}, "share"))
             problems_.error(given.line("share"), what + ": attribute 'share': " + *why);
     }
-    if (agent->name == "postgres" && !given.given("user")) {
+    if ((agent->name == "postgres" || agent->name == "mariadb") && !given.given("user")) {
         for (char const* const name : {"password-file", "database", "query"})
             if (given.given(name)) problems_.error(given.line(name), what + ": attribute '" + name + "' needs 'user'");
     }

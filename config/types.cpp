@@ -311,7 +311,7 @@ std::vector<ElementInfo> make_elements() {
            .kind = Kind::choice,
            .description = "which agent checks",
            .required = true,
-           .choices = {"http", "tcp", "process", "exec", "command", "ping", "arp", "dns", "redis", "postgres", "nfs", "smb", "unit", "certificate", "disk",
+           .choices = {"http", "tcp", "process", "exec", "command", "ping", "arp", "dns", "redis", "postgres", "mariadb", "nfs", "smb", "unit", "certificate", "disk",
                        "pressure", "load"}},
           {.name = "every", .kind = Kind::duration, .description = "how often", .default_value = "1s", .min = "10ms", .max = "1d"},
           {.name = "timeout",

@@ -7,6 +7,7 @@ if(CLUSTERD_CORE_ONLY)
   # The parsers outside config and wire. Only their files are compiled, because their whole rooms take minutes under sanitizers.
   set(sources
       agents/http_answer agents/plugin agents/postgres_answer agents/redis_answer agents/rpc agents/scram agents/smb_answer agents/text
+      agents/mariadb_packets agents/mariadb_password
       clusterd/address/neighbours clusterd/address/netlink clusterd/api/request clusterd/link/address clusterd/link/session
       clusterd/quorum/disk_file clusterd/quorum/reseal clusterd/quorum/session clusterd/quorum/signatures clusterd/quorum/witness_answer
       clusterd/store/record clusterd/talk/dns_answer

@@ -88,6 +88,15 @@ TEST(Advice, TheActionParameterOfAFenceDeviceIsWarnedAbout) {
                    "<fence name=\"f\">: <param name=\"action\"> is ignored");
 }
 
+TEST(Advice, ATcpCheckOnMariadbsPortIsWarnedAbout) {
+    auto const with_check = [](std::string const& attributes) {
+        return group("<dummy name='d'><health address='192.0.2.9' " + attributes + "/></dummy>");
+    };
+    expect_warning(with_check("type='tcp' port='3306'"), "Use <health type=\"mariadb\">");
+    expect_no_problem(with_check("type='tcp' port='3307'"));
+    expect_no_problem(with_check("type='mariadb'"));
+}
+
 TEST(Advice, AnExecCheckThatIsNoPluginIsWarnedAbout) {
     auto const with_check = [](std::string const& command) {
         return group("<dummy name='d'><health type='exec' command='" + command + "'/></dummy>");

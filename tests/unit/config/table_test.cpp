@@ -265,7 +265,7 @@ TEST(Show, AnUnknownTypeIsToldWithTheNearest) {
     EXPECT_EQ(show_type("proces"), std::nullopt);
     EXPECT_EQ(unknown_type("proces"),
               "there is no type or agent \"proces\"; did you mean \"process\"? known are disk, dummy, filesystem, ip-address, process, script, service, ocf, file-share, network-name, route, print-queue, mirror, "
-              "http, tcp, exec, command, ping, arp, dns, redis, postgres, nfs, smb, unit, certificate, pressure, load");
+              "http, tcp, exec, command, ping, arp, dns, redis, postgres, mariadb, nfs, smb, unit, certificate, pressure, load");
 }
 
 TEST(Show, TimingTellsWhatIsLeftForDiskCycles) {
