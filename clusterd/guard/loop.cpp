@@ -21,6 +21,7 @@ namespace {
 constexpr std::int64_t look_for_permit = 250 * ms;  // permit_began() comes at once; this is for a worker that dies before it
 constexpr std::int64_t look_for_answers = 5 * ms;
 constexpr std::int64_t stop_limit = 10 * second;  // what stops everything at the end of a leave takes less
+constexpr std::int64_t after_last_stop = 30 * second;  // for a kill, if that stop fails, and for the handover
 constexpr std::int64_t new_worker_limit = 10 * second;  // so long a worker that isn't ready counts as being started
 
 std::int64_t leave_limit() {
@@ -48,6 +49,16 @@ void leave_signal() {
     text.add("STOPPING=1\nSTATUS=Leaving the cluster\nEXTEND_TIMEOUT_USEC=%lld", static_cast<long long>((limit + stop_limit) / 1000));
     tell_systemd(text.s);
     send_leave();
+}
+
+// A resource that is stopping gets its whole offline-timeout, unless the administrator has set a limit for the leave.
+void extend_leave_for_stops(std::int64_t now) {
+    if (!g.leaving || g.finishing || g.left || g.leave_until > now + after_last_stop) return;
+    if (g.shared->stops_until_s.load() * second <= now || getenv("CLUSTERD_LEAVE_TIMEOUT_S")) return;
+    g.leave_until = now + after_last_stop + second;
+    Text<64> text;
+    text.add("EXTEND_TIMEOUT_USEC=%lld", static_cast<long long>((g.leave_until - now + stop_limit) / 1000));
+    notify(text.s);  // repeated every second, so a lost one does no harm
 }
 
 void reload_signal() {
@@ -113,6 +124,7 @@ void do_what_is_due(std::int64_t now) {
     if (g.worker.pid == 0 && !g.finishing && now >= g.worker.start_at) try_to_start_worker(now);
     if (!g.untold.empty() && notify(g.untold.s)) g.untold.set("");
     tell_watchdog(now);
+    extend_leave_for_stops(now);
     if (g.leaving && !g.finishing && now > g.leave_until) {
         if (!g.left) log(Level::error, "the clean leave has not come to its end in time: everything is stopped now");
         begin_finish(g.left ? 0 : 1);

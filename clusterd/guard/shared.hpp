@@ -56,6 +56,8 @@ struct Shared {
         0};  // CLOCK_BOOTTIME; 0 or past = none. After none -> valid: GuardClient::permit_began()
     std::atomic<std::int64_t> kill_ns{250'000'000};  // K: the emergency stop starts at permit_end - K
     std::atomic<std::uint32_t> idle{0};  // 1: no resource does, or may do, anything here; written before that changes
+    // CLOCK_BOOTTIME: the last deadline of the stop actions in progress, or 0. It fills what was padding in release 0.1.0.
+    std::atomic<std::uint32_t> stops_until_s{0};
     std::atomic<std::uint64_t> alive{0};             // moves at least once a second while the worker's loop runs
 
     // Written by the guard.
@@ -120,6 +122,7 @@ private:
         return copy.crc == crc_of(copy, sequence) ? sequence : 0;
     }
 };
+static_assert(offsetof(Shared, alive) == 40, "a re-executed guard maps the memory that the previous release made");
 static_assert(std::atomic<std::int64_t>::is_always_lock_free && std::atomic<std::uint64_t>::is_always_lock_free);
 
 // Made once, by the guard. Sealed in size, so that no one's mistake turns an access into SIGBUS. -1: errno says why.

@@ -185,7 +185,7 @@ void Worker::happen(Event event) {
 
 void Worker::handle(Event const& event) {
     Now const now = loop_.now();
-    if (auto const* changed = std::get_if<event::ResourceChanged>(&event)) on_resource(*changed);
+    if (auto const* changed = std::get_if<event::ResourceChanged>(&event)) on_resource(*changed), pending_stops_.ended(changed->action);
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_->spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok) counts_.disk_cycles.add(now.mono - cycle->started);
     Effects const effects = node_->step(now, event);
@@ -208,6 +208,7 @@ void Worker::handle(Event const& event) {
     breathe();
     if (node_->config() != shown_config_) configured();  // first: the effects may be about resources that it brings
     for (auto const& e : effects) breathe(), std::visit([this](auto const& effect) { do_effect(effect); }, e);
+    if (shared_) shared_->stops_until_s.store(pending_stops_.last_deadline());
     managed_units_->follow(node_->config(), node_->decision(), permit_told_ > now.mono);
     if (DecisionPtr const d = node_->decision(); quorum_ && d && d->cluster != expected_cluster_) {
         expected_cluster_ = d->cluster;
@@ -402,6 +403,7 @@ void Worker::do_effect(effect::ResourceAction const& e) {
         happen(event::ResourceChanged{e.resource, e.action, ResourceState::failed, no_gate_ + ". Then restart clusterd on this node", false});
         return;
     }
+    pending_stops_.begun(e, loop_.now().mono);
     if (e.kind == ActionKind::stop || e.kind == ActionKind::kill) clients_->gone(e.resource);
     if (std::string const* address = address_of(e.resource); address && e.kind == ActionKind::start) (void)gate_->allow(*address);
     if (e.kind == ActionKind::stop || e.kind == ActionKind::kill) keeper_->online(e.resource, false);
