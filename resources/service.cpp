@@ -67,7 +67,10 @@ public:
             watch();
             return online(**bus, *state);
         }
-        if (!state->ended() || state->job) return failed("systemd is about to start or stop it");
+        if (!state->ended() || state->job) {
+            if (condition_.in_maintenance()) watch_for_start();
+            return failed("systemd is about to start or stop it");
+        }
         condition_.forbid_start();
         watch_for_start();
         if (state->active == "failed") return failed(how_it_ended(*state));
@@ -114,6 +117,11 @@ public:
         if (stray_.exchange(false)) outcome.message = say("it was started outside the cluster on this node, and has been stopped");
         watch_for_start();
         return outcome;
+    }
+
+    std::string obstacle(Instant deadline) override {
+        auto const bus = SystemdManager::connect(deadline);
+        return bus ? std::string() : bus.error();
     }
 
     DriverOutcome kill(Instant deadline) override {
@@ -289,6 +297,14 @@ private:
         context_.changed({ResourceState::online, failure.message, true});
         context_.changed(failure);
     }
+    void ended_outside(UnitState const& state, unsigned which) {
+        std::lock_guard const lock(watch_mutex_);
+        if (watched_ != which) return;
+        watched_ = 0;
+        // During maintenance the next start is reported at once. Otherwise the cluster would restart the unit if the maintenance ended before its next probe.
+        if (condition_.in_maintenance()) watched_offline_ = ++watches_;
+        context_.changed(failed(how_it_ended(state)));
+    }
     void run_watch() {
         std::unique_ptr<SystemdManager> bus;
         while (!stopping_) {
@@ -304,12 +320,12 @@ private:
             std::uint64_t times;
             [[maybe_unused]] ssize_t const n = read(wake_fd_, &times, sizeof times);
             if (stopping_) return;
-            unsigned which = watched_;  // taken first: what was seen before a start says nothing of what was started
+            unsigned const which = watched_;  // taken first: what was seen before a start says nothing of what was started
             unsigned const offline = watched_offline_;
             auto const state = bus->state(unit_);
             if (state && !state->ended() && offline != 0) started_outside(*bus, *state, offline);
             // While systemd has a job for it, it isn't over: a package's upgrade restarts what it brings. The checks go on meanwhile.
-            if (state && !state->runs() && !state->job && which != 0 && watched_.compare_exchange_strong(which, 0)) context_.changed(failed(how_it_ended(*state)));
+            if (state && !state->runs() && !state->job && which != 0) ended_outside(*state, which);
             bus->deadline(forever);
             if (!state || !bus->wait_for_change(unit_, wake_fd_)) {
                 bus.reset();

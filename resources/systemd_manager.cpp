@@ -2,6 +2,7 @@
 #include "resources/systemd_manager.hpp"
 
 #include "resources/clock.hpp"
+#include "resources/unit_files.hpp"
 
 #include <fmt/format.h>
 #include <systemd/sd-bus.h>
@@ -187,14 +188,7 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
         s.main_code = number(*path, service_interface, "ExecMainCode");
         s.main_status = number(*path, service_interface, "ExecMainStatus");
     }
-    BusError error;
-    sd_bus_message* raw = nullptr;
-    if (sd_bus_get_property(bus_, service, path->c_str(), unit_interface, "Job", &error.e, &raw, "(uo)") >= 0) {
-        Message const reply(raw);
-        std::uint32_t id = 0;
-        char const* job = nullptr;
-        s.job = sd_bus_message_read(reply.get(), "(uo)", &id, &job) >= 0 && id != 0;
-    }
+    s.job = has_job(*path);
     // Each property is a call of its own. A restart that finished between two of them must not look like a unit that has stopped.
     if (!s.job && !s.runs()) {
         std::string const now = text(*path, unit_interface, "ActiveState");
@@ -205,22 +199,60 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
 
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }
 
-Result<Done> SystemdManager::run_job(char const* member, std::string const& unit) {
+bool SystemdManager::has_job(std::string const& path) {
+    BusError error;
+    sd_bus_message* raw = nullptr;
+    if (sd_bus_get_property(bus_, service, path.c_str(), unit_interface, "Job", &error.e, &raw, "(uo)") < 0) return false;
+    Message const reply(raw);
+    std::uint32_t id = 0;
+    char const* job = nullptr;
+    return sd_bus_message_read(reply.get(), "(uo)", &id, &job) >= 0 && id != 0;
+}
+
+Result<Done> SystemdManager::start(std::string const& unit) {
+    return job_result("StartUnit", unit, queue_job("StartUnit", unit, "replace"));
+}
+
+// During a shutdown the unit already has a stop job, which is ordered after clusterd's own. A second request in the mode ignore-dependencies is
+// merged into that job and lets it run. The shutdown may also begin while our job is waiting for another unit.
+Result<Done> SystemdManager::stop(std::string const& unit) {
+    auto job = queue_job("StopUnit", unit, "replace");
+    while (job && !lost() && (deadline_ == forever || ms_left(deadline_) > 0)) {
+        if (auto const target = path_of(unit_files::shutdown_target); target && has_job(*target)) {
+            job = queue_job("StopUnit", unit, "ignore-dependencies");
+            break;
+        }
+        if (await_job(*job, std::min(deadline_, boot_now() + std::chrono::seconds(1)))) break;
+    }
+    return job_result("StopUnit", unit, job);
+}
+
+Result<std::string> SystemdManager::queue_job(char const* member, std::string const& unit, char const* mode) {
     limit();
     BusError error;
     sd_bus_message* raw = nullptr;
-    int r = sd_bus_call_method(bus_, service, manager_path, manager, member, &error.e, &raw, "ss", unit.c_str(), "replace");
+    int r = sd_bus_call_method(bus_, service, manager_path, manager, member, &error.e, &raw, "ss", unit.c_str(), mode);
     Message const reply(raw);
     char const* job = nullptr;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "o", &job);
     if (r < 0) return Error{fmt::format("unit {}: {}", unit, error.say(r))};
-    std::string const path = job;
-    while (!signals_->jobs_done.contains(path)) {
-        if (!pump(-1, deadline_)) return Error{fmt::format("unit {}: the connection to systemd is lost", unit)};
-        if (!signals_->jobs_done.contains(path) && deadline_ != forever && ms_left(deadline_) == 0)
-            return Error{fmt::format("unit {}: {} isn't done in time", unit, member)};
+    return std::string(job);
+}
+
+// False if `until` has come or the connection is lost.
+bool SystemdManager::await_job(std::string const& job, Instant until) {
+    while (!signals_->jobs_done.contains(job)) {
+        if (!pump(-1, until)) return false;
+        if (!signals_->jobs_done.contains(job) && until != forever && ms_left(until) == 0) return false;
     }
-    std::string const result = signals_->jobs_done[path];
+    return true;
+}
+
+Result<Done> SystemdManager::job_result(char const* member, std::string const& unit, Result<std::string> const& job) {
+    if (!job) return Error{job.error()};
+    if (!await_job(*job, deadline_))
+        return Error{lost() ? fmt::format("unit {}: the connection to systemd is lost", unit) : fmt::format("unit {}: {} isn't done in time", unit, member)};
+    std::string const result = signals_->jobs_done[*job];
     signals_->jobs_done.clear();
     if (result != "done" && result != "skipped") return Error{fmt::format("unit {}: {}: {}", unit, member, result)};
     return Done{};

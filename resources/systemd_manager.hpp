@@ -52,8 +52,8 @@ public:
     Result<UnitState> state(std::string const& unit);  // loads it, if need be
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
-    Result<Done> start(std::string const& unit) { return run_job("StartUnit", unit); }
-    Result<Done> stop(std::string const& unit) { return run_job("StopUnit", unit); }
+    Result<Done> start(std::string const& unit);
+    Result<Done> stop(std::string const& unit);  // also during a shutdown, when the unit's stop job is waiting for clusterd
     Result<Done> reset_failed(std::string const& unit);
     Result<Done> reload();  // unit files and drop-ins are read again
 
@@ -65,7 +65,10 @@ private:
     SystemdManager(sd_bus* bus);
     Result<std::string> path_of(std::string const& unit);
     Result<Done> call(char const* member, char const* text);
-    Result<Done> run_job(char const* member, std::string const& unit);
+    Result<std::string> queue_job(char const* member, std::string const& unit, char const* mode);  // returns the job's path
+    bool await_job(std::string const& job, Instant until);
+    Result<Done> job_result(char const* member, std::string const& unit, Result<std::string> const& job);
+    bool has_job(std::string const& path);
     std::string text(std::string const& path, char const* interface, char const* member);
     std::vector<std::string> texts(std::string const& path, char const* member);
     std::vector<std::string> start_programs(std::string const& path);

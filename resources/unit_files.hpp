@@ -14,12 +14,14 @@
 #include <fstream>
 #include <sstream>
 #include <string>
+#include <vector>
 
 namespace clusterd::unit_files {
 
 inline constexpr char const* started_marker = "started";
 inline constexpr char const* maintenance_marker = "maintenance";
 inline constexpr char const* drop_in_prefix = "zzz-clusterd-owner-";
+inline constexpr char const* shutdown_target = "clusterd-resources.target";  // see clusterd/shell/unit_drop_ins.hpp
 
 // systemd's directories for units: the persistent one, and the one that is used if that is read-only. Tests bring their own.
 inline std::array<std::filesystem::path, 2> unit_directories() {
@@ -53,6 +55,25 @@ inline std::string read_text(std::filesystem::path const& path) {
     std::ostringstream text;
     text << file.rdbuf();
     return text.str();
+}
+
+// A reader sees the old text or the new one, never a part.
+inline bool replace_text(std::filesystem::path const& path, std::string const& text) {
+    std::error_code error;
+    std::filesystem::create_directories(path.parent_path(), error);
+    std::string const draft = path.string() + ".new";
+    if (!(std::ofstream(draft) << text << std::flush)) return false;
+    std::filesystem::rename(draft, path, error);
+    return !error;
+}
+
+// Empty if the directory cannot be read.
+inline std::vector<std::filesystem::path> entries_of_directory(std::filesystem::path const& directory) {
+    std::vector<std::filesystem::path> entries;
+    std::error_code error;
+    for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end; it.increment(error))
+        entries.push_back(it->path());
+    return entries;
 }
 
 inline bool create_marker(std::filesystem::path const& marker) {

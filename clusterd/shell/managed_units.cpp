@@ -2,10 +2,11 @@
 #include "clusterd/shell/managed_units.hpp"
 
 #include "clusterd/core/warm.hpp"
+#include "clusterd/shell/unit_drop_ins.hpp"
 #include "resources/unit_files.hpp"
 
-#include <systemd/sd-bus.h>
 #include <systemd/sd-daemon.h>
+#include <systemd/sd-login.h>
 
 #include <unistd.h>
 #include <algorithm>
@@ -19,35 +20,15 @@ bool has_unit_condition(ResourceSpec const& resource) {
     return resource.type == "service" && !is_warm(resource);
 }
 
-// Empty if the directory cannot be read.
-std::vector<std::filesystem::path> entries_of_directory(std::filesystem::path const& directory) {
-    std::vector<std::filesystem::path> entries;
-    std::error_code error;
-    for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end; it.increment(error))
-        entries.push_back(it->path());
-    return entries;
-}
-
 std::vector<std::filesystem::path> installed_unit_conditions() {
     std::vector<std::filesystem::path> files;
     for (auto const& root : unit_files::unit_directories())
-        for (auto const& directory : entries_of_directory(root)) {
-            if (!directory.string().ends_with(".service.d")) continue;
-            for (auto const& file : entries_of_directory(directory))
+        for (auto const& directory : unit_files::entries_of_directory(root)) {
+            if (!directory.string().ends_with(".d")) continue;
+            for (auto const& file : unit_files::entries_of_directory(directory))
                 if (file.filename().string().starts_with(unit_files::drop_in_prefix)) files.push_back(file);
         }
     return files;
-}
-
-// If this fails, systemd keeps the removed condition until its next reload, and `systemctl start` says that one is needed.
-void ask_systemd_to_reload() {
-    char const* const for_tests = std::getenv("CLUSTERD_SYSTEMD_ADDRESS");
-    sd_bus* bus = nullptr;
-    if (sd_bus_new(&bus) < 0) return;
-    if (sd_bus_set_address(bus, for_tests != nullptr ? for_tests : "unix:path=/run/systemd/private") >= 0 && sd_bus_start(bus) >= 0)
-        sd_bus_call_method(bus, "org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager",
-                           "Reload", nullptr, nullptr, nullptr);
-    sd_bus_close_unref(bus);
 }
 
 void remove_unit_conditions_except(std::set<std::string> const& titles, std::string const& run_dir) {
@@ -60,12 +41,29 @@ void remove_unit_conditions_except(std::set<std::string> const& titles, std::str
     if (removed) ask_systemd_to_reload();
 }
 
+std::map<std::string, std::string> unit_names_by_group(Spec const& spec) {
+    std::map<std::string, std::string> names;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.type == "service") names[group.name] += " " + resource.attributes.at("unit");
+    return names;
+}
+
+// A daemon that a test or the demo has started must leave the machine's shutdown order alone.
+bool runs_as_clusterd_service() {
+    char* unit = nullptr;
+    bool const is_ours = sd_pid_get_unit(0, &unit) >= 0 && std::string_view(unit) == "clusterd.service";
+    std::free(unit);
+    return is_ours;
+}
+
 }  // namespace
 
 ManagedUnits::ManagedUnits(Loop& loop, NodeIndex self, std::string run_dir)
-    : loop_(loop), self_(self), run_dir_(std::move(run_dir)) {
+    : loop_(loop), self_(self), run_dir_(std::move(run_dir)), published_(unit_files::read_text(run_dir_ + "/owned-units")) {
     // An earlier worker may have left markers.
-    for (auto const& directory : entries_of_directory(unit_files::marker_root(run_dir_))) marked_.insert(directory.filename());
+    for (auto const& directory : unit_files::entries_of_directory(unit_files::marker_root(run_dir_)))
+        marked_.insert(directory.filename());
 }
 
 void ManagedUnits::follow(ConfigPtr const& config, DecisionPtr const& decision, bool has_permit) {
@@ -73,11 +71,15 @@ void ManagedUnits::follow(ConfigPtr const& config, DecisionPtr const& decision, 
     bool const reconfigured = std::exchange(config_, config) != config;
     decision_ = decision;
     has_permit_ = has_permit;
-    if (reconfigured) remove_obsolete_drop_ins();
+    if (reconfigured) {
+        units_of_groups_ = unit_names_by_group(config_->spec);
+        update_drop_ins();
+    }
     update_maintenance_markers();
+    publish_owned_units();
 }
 
-void ManagedUnits::remove_obsolete_drop_ins() {
+void ManagedUnits::update_drop_ins() {
     if (sd_booted() <= 0 && std::getenv("CLUSTERD_SYSTEMD_UNITS") == nullptr) return;
     std::set<std::string> titles;
     for (GroupSpec const& group : config_->spec.groups)
@@ -85,9 +87,10 @@ void ManagedUnits::remove_obsolete_drop_ins() {
             if (has_unit_condition(resource))
                 titles.insert(unit_files::drop_in_title(resource.name, resource.attributes.at("unit")));
     if (!thread_) thread_ = std::make_unique<IoThread>("units", loop_);
-    thread_->run([titles = std::move(titles), run_dir = run_dir_] {
+    thread_->run([titles = std::move(titles), run_dir = run_dir_, config = config_] {
         as_any_thread();
         remove_unit_conditions_except(titles, run_dir);
+        if (runs_as_clusterd_service()) update_runtime_drop_ins(config->spec);
     });
 }
 
@@ -115,6 +118,18 @@ void ManagedUnits::update_maintenance_markers() {
         if (!wanted.contains(resource)) unlink(marker(resource).c_str());
     for (std::string const& resource : wanted) unit_files::create_marker(marker(resource));
     marked_ = std::move(wanted);
+}
+
+// packaging/debian/apt-hook reads this file. Each line has a group, the end of its maintenance or 0, and its units.
+void ManagedUnits::publish_owned_units() {
+    if (!decision_) return;
+    std::string text;
+    for (auto const& [group, units] : units_of_groups_) {
+        auto const state = decision_->groups.find(group);
+        if (state == decision_->groups.end() || state->second.owner != self_ || !state->second.wanted_online) continue;
+        text += group + " " + std::to_string(state->second.maintenance_until) + units + "\n";
+    }
+    if (text != published_ && unit_files::replace_text(std::filesystem::path(run_dir_) / "owned-units", text)) published_ = text;
 }
 
 }  // namespace clusterd

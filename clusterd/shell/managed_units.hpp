@@ -1,11 +1,13 @@
 // The worker's part of the condition that lets a systemd unit start only on its owner (resources/unit_files.hpp). It does what
 // needs the whole configuration or the decision, which drivers do not know: it lets an administrator start units by hand during
 // maintenance, and it removes the drop-ins of resources that are not configured, even if this node was down when they were removed.
+// It also keeps the runtime drop-ins up to date (unit_drop_ins.hpp), and lists the units that this node owns for the apt hook.
 #pragma once
 
 #include "clusterd/core/decision.hpp"
 #include "clusterd/shell/io_thread.hpp"
 
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -20,13 +22,16 @@ public:
     void follow(ConfigPtr const& config, DecisionPtr const& decision, bool has_permit);
 
 private:
-    void remove_obsolete_drop_ins();
+    void update_drop_ins();
+    void publish_owned_units();
     void update_maintenance_markers();
     std::set<std::string> resources_in_maintenance() const;
 
     Loop& loop_;
     NodeIndex self_;
     std::string run_dir_;
+    std::string published_;                               // the text of the file owned-units
+    std::map<std::string, std::string> units_of_groups_;  // each name follows a space
     ConfigPtr config_;
     DecisionPtr decision_;
     bool has_permit_ = false;
