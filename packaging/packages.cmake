@@ -2,6 +2,9 @@
 # The Debian package has everything that CMakeLists.txt installs except the component `source`, and the component `debian`.
 add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-remote)  # what build-deb must have built
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
+install(PROGRAMS debian/apt-hook DESTINATION libexec/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
+install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)
+install(PROGRAMS debian/needrestart DESTINATION /etc/needrestart/restart.d RENAME clusterd.service COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/copyright DESTINATION share/doc/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/lintian-overrides DESTINATION share/lintian/overrides RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 

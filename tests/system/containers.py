@@ -447,6 +447,7 @@ def main():
     parser.add_argument("--bin", default=os.path.join(HERE, "../../build/release/bin"))
     parser.add_argument("--logs")
     parser.add_argument("--services", action="store_true", help="resources that are systemd units (services.py), not clusterd's own unit")
+    parser.add_argument("--units", action="store_true", help="reboots, package upgrades, timers and sockets (shutdown.py, upgrades.py, triggers.py)")
     parser.add_argument("--fileserver", action="store_true", help="shares of Samba and nfs-ganesha (fileserver.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
     parser.add_argument("--example", action="append", default=[], metavar="NAME", help="an example of config/examples with the software it is about (examples.py)")
@@ -469,6 +470,10 @@ def main():
     if options.services:
         import services
         world, steps = services.ServiceWorld(options.bin), services.STEPS
+    if options.units:
+        import shutdown
+        import upgrades
+        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS
     if options.fileserver:
         import fileserver
         world, steps = fileserver.FileWorld(options.bin), fileserver.STEPS

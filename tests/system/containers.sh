@@ -2,8 +2,9 @@
 # clusterd as a systemd service, for real: boots two containers with systemd over this machine's own files, installs clusterd in them
 # as `cmake --install` does, and plays what happens to a service: start, reload, a killed worker, stop, power cut, a hung guard.
 #
-#   sudo tests/system/containers.sh [--services | --fileserver | --package | --example NAME | --examples] [--bin DIR] [--logs DIR]
+#   sudo tests/system/containers.sh [--services | --units | --fileserver | --package | --example NAME | --examples] [--bin DIR] [--logs DIR]
 #     --services   resources that are systemd units, instead: start, move, failures, power cut, and the guard's hold on them
+#     --units      reboots, package upgrades, timers and sockets, with MariaDB, nginx and Samba (about ten minutes)
 #     --fileserver shares of Samba and nfs-ganesha, instead: clients read during moves, faults and a power cut
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)
@@ -18,13 +19,13 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
 for argument; do
-  [[ $argument != -h && $argument != --help ]] || { sed -n '2,16s/^# \{0,1\}//p' "$0"; exit 0; }
+  [[ $argument != -h && $argument != --help ]] || { sed -n '2,17s/^# \{0,1\}//p' "$0"; exit 0; }
 done
 if [[ $EUID -ne 0 ]]; then
   echo "containers: it boots containers, which takes root: run 'sudo tests/system/containers.sh'." >&2
   exit 1
 fi
-for program in systemd-nspawn nginx nsenter unshare losetup ip smbd smbclient ganesha.nfsd nfs-cat psql xfs_io redis-server mariadbd haproxy cupsd lp named dig; do
+for program in systemd-nspawn nginx nsenter unshare losetup ip smbd smbclient ganesha.nfsd nfs-cat psql xfs_io redis-server mariadbd haproxy cupsd lp named dig dpkg-repack; do
   command -v "$program" >/dev/null || { echo "containers: SKIPPED: $program is missing: run 'sudo packaging/install-deps'." >&2; exit 77; }
 done
 [[ -x /lib/systemd/systemd ]] || { echo "containers: SKIPPED: systemd is missing: run 'sudo packaging/install-deps'." >&2; exit 77; }

@@ -190,7 +190,8 @@ def same_as_from_source(world, node):
     packed = {re.sub(r"\.gz$", "", path) for path in package}
     differs = source ^ packed
     expected = {"/usr/share/doc/clusterd/LICENSE", "/usr/share/doc/clusterd/copyright", "/usr/share/doc/clusterd/changelog", "/usr/share/doc/clusterd/changelog.Debian",
-                "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd"}
+                "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd", "/usr/libexec/clusterd/apt-hook",
+                "/etc/apt/apt.conf.d/80clusterd", "/etc/apt/apt.conf.d/99zz-clusterd", "/etc/needrestart/restart.d/clusterd.service"}
     expect(differs == expected, "the same files from `cmake --install` and from the package", sorted(differs ^ expected))
     say(f"{len(source & packed)} files, the same from `cmake --install` and from the package")
 
