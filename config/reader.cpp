@@ -68,8 +68,8 @@ std::optional<std::string> why_not_interface(std::string const& value) {
 }
 
 std::optional<std::string> why_not_unit(std::string const& value) {
-    constexpr std::string_view suffix = ".service";
-    bool const well = value.size() > suffix.size() && value.size() <= 255 && value.ends_with(suffix) && value[0] != '.' &&
+    bool const typed = value.ends_with(".service") || value.ends_with(".timer") || value.ends_with(".socket");
+    bool const well = typed && value.size() <= 255 && value[0] != '.' &&
                       std::all_of(value.begin(), value.end(), [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || std::strchr(":_.\\@-", c); });
     if (well && value.find("@.") == std::string::npos) return std::nullopt;
     return "isn't " + std::string(kind_allowed(Kind::unit)) + (well ? "; of a template the instance is named: NAME@INSTANCE.service" : "");

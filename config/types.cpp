@@ -52,7 +52,7 @@ KindRow kind_row(Kind kind) {
         case Kind::interface:
             return {"interface", "a network interface's name, at most 15 characters"};
         case Kind::unit:
-            return {"unit", "a systemd service's name, such as nginx.service"};
+            return {"unit", "the name of a systemd service, timer or socket, such as nginx.service"};
         case Kind::ocf_agent:
             return {"ocf-agent", "an OCF agent's provider and type, such as heartbeat:pgsql"};
         case Kind::url:

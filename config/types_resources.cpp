@@ -227,6 +227,10 @@ TypeInfo service() {
             .attributes =
                 {
                     {.name = "unit", .kind = Kind::unit, .description = "the unit; not to be enabled at boot on either node", .required = true},
+                    {.name = "stop-signal",
+                     .kind = Kind::choice,
+                     .description = "sent to the main process when the stop begins, for a unit whose own stop waits for open connections",
+                     .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
                     warm,
                 },
             .example = R"(<service name="web-server" unit="nginx.service"/>)"};
