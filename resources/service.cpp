@@ -6,6 +6,7 @@
 #include "resources/attributes.hpp"
 #include "resources/clock.hpp"
 #include "resources/systemd_manager.hpp"
+#include "resources/triggered_unit.hpp"
 #include "resources/unit_condition.hpp"
 #include "resources/unit_problems.hpp"
 
@@ -22,6 +23,7 @@
 #include <filesystem>
 #include <fstream>
 #include <mutex>
+#include <optional>
 #include <sstream>
 #include <thread>
 
@@ -31,9 +33,21 @@ namespace {
 constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
 // A stray unit is killed after this long, because a takeover waits for it. MariaDB, for one, can hang if it is stopped while it is starting.
 constexpr Duration stray_stop_timeout = std::chrono::seconds(10);
-constexpr char drop_in_text[] =
-    "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n"
-    "[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=no\n";
+
+// RemainAfterExit= keeps a oneshot unit active after its run, so that the run is not mistaken for a failure and repeated.
+std::string supervision_drop_in(UnitState const& state) {
+    std::string text = "# Written by clusterd, which starts and stops this unit; removed when its configuration has the unit no longer.\n[Unit]\nStartLimitIntervalSec=0\n";
+    if (!is_trigger_unit(state.id)) text += "[Service]\nRestart=no\n";
+    if (state.type == "oneshot") text += "RemainAfterExit=yes\n";
+    return text;
+}
+
+int stop_signal_of(ResourceSpec const& resource) {  // 0: none
+    std::string const name = Attributes(resource.attributes).text("stop-signal", "");
+    for (int signal = 1; signal < NSIG; ++signal)
+        if (char const* const known = sigabbrev_np(signal); known && name == known) return signal;
+    return 0;
+}
 
 std::string units_directory() {  // tests bring their own
     char const* const given = std::getenv("CLUSTERD_SYSTEMD_UNITS");
@@ -63,7 +77,7 @@ public:
         if (!state) return unknown(state.error());
         if (state->runs()) {
             // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.
-            if (auto const adopted = adopt(*state); !adopted) return unknown(adopted.error());
+            if (auto const adopted = adopt(**bus, *state); !adopted) return unknown(adopted.error());
             watch();
             return online(**bus, *state);
         }
@@ -72,6 +86,10 @@ public:
             return failed("systemd is about to start or stop it");
         }
         condition_.forbid_start();
+        if (auto const triggered = triggered_by_it(**bus, *state); triggered && triggered->runs) {
+            if (auto const named = name_to_guard(**bus, *state); !named) return unknown(named.error());
+            return failed(fmt::format("it is stopped, but {} is still running", triggered->id));
+        }
         watch_for_start();
         if (state->active == "failed") return failed(how_it_ended(*state));
         return disowned();
@@ -85,12 +103,16 @@ public:
         if (!before) return failed(before.error());
         if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install it, or take the node out with possible=\"...\""), false};
         if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("it is {} on this node; see systemctl status {}", before->load, unit_)), false};
-        std::string const group = cgroup_of_unit(before->slice, before->id);
-        if (group.empty()) return {ResourceState::failed, say("it stands in no slice of its own (Slice=-.slice), so the guard couldn't end it; give it one"), false};
-        if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
+        bool const trigger = is_trigger_unit(unit_);
+        if (trigger)
+            if (auto const found = find_triggered_unit(**bus, before->id); !found) return {ResourceState::failed, say(found.error()), false};
+        std::string const group = cgroup_to_guard(**bus, *before);
+        if (group.empty() && !trigger) return {ResourceState::failed, say("it stands in no slice of its own (Slice=-.slice), so the guard couldn't end it; give it one"), false};
+        if (!group.empty())
+            if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
         if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
-        auto const started = order(*bus, deadline, &SystemdManager::start);
+        auto const started = order(*bus, deadline, &Service::start_unit);
         auto const after = (*bus)->state(unit_);
         if (!after) return failed(after.error());
         if (!started || !after->runs()) {
@@ -110,7 +132,7 @@ public:
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
         if (stray_) [[maybe_unused]] auto const restored = take_control(**bus);  // its drop-in may have been removed
-        auto const stopped = order(*bus, stray_ ? std::min(deadline, boot_now() + stray_stop_timeout) : deadline, &SystemdManager::stop);
+        auto const stopped = order(*bus, stray_ ? std::min(deadline, boot_now() + stray_stop_timeout) : deadline, &Service::stop_units);
         (*bus)->deadline(deadline);
         DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error());
         if (outcome.state != ResourceState::offline) return outcome;
@@ -134,10 +156,10 @@ public:
 
 private:
     // A systemd that is re-executed (its package's upgrade) ends every connection, and goes on with its jobs: to order the same again joins them.
-    Result<Done> order(std::unique_ptr<SystemdManager>& bus, Instant deadline, Result<Done> (SystemdManager::*what)(std::string const& unit)) const {
+    Result<Done> order(std::unique_ptr<SystemdManager>& bus, Instant deadline, Result<Done> (Service::*what)(SystemdManager&) const) const {
         for (;;) {
             bus->deadline(deadline == forever ? forever : deadline - to_clean_up);
-            Result<Done> done = (bus.get()->*what)(unit_);
+            Result<Done> done = (this->*what)(*bus);
             bool const again = !done && bus->lost() && (deadline == forever || ms_left(deadline - to_clean_up) > 0);
             if (again) {
                 std::this_thread::sleep_for(std::chrono::milliseconds(100));
@@ -147,6 +169,28 @@ private:
             bus->deadline(deadline);
             return done;
         }
+    }
+
+    Result<Done> start_unit(SystemdManager& bus) const { return bus.start(unit_); }
+    Result<Done> stop_units(SystemdManager& bus) const {
+        if (!is_trigger_unit(unit_)) return bus.stop(unit_, stop_signal_of(resource_));
+        auto const state = bus.state(unit_);
+        if (!state) return Error{state.error()};
+        auto const triggered = triggered_by_it(bus, *state);
+        auto const stopped = bus.stop(unit_);
+        return stopped && triggered ? bus.stop(triggered->to_stop, stop_signal_of(resource_)) : stopped;
+    }
+
+    // The service that this timer or socket starts, unless that service is a resource itself.
+    std::optional<TriggeredUnit> triggered_by_it(SystemdManager& bus, UnitState const& state) const {
+        if (!is_trigger_unit(unit_) || state.load != "loaded") return {};
+        auto const found = find_triggered_unit(bus, state.id);
+        if (!found || condition_.belongs_to_another_resource(found->id)) return {};
+        return *found;
+    }
+    std::string cgroup_to_guard(SystemdManager& bus, UnitState const& state) const {
+        if (auto const triggered = triggered_by_it(bus, state)) return triggered->cgroup;
+        return state.cgroup.empty() ? cgroup_of_unit(state.slice, state.id) : state.cgroup;
     }
 
     std::string say(std::string const& what) const { return fmt::format("unit {}: {}", unit_, what); }
@@ -161,21 +205,23 @@ private:
     }
 
     // Also without a permit: what runs here then (started at boot, left by a stop that didn't end it) the guard ends.
-    Result<Done> name_to_guard(UnitState const& state) const {
-        std::string const group = state.cgroup.empty() ? cgroup_of_unit(state.slice, state.id) : state.cgroup;
+    Result<Done> name_to_guard(SystemdManager& bus, UnitState const& state) const {
+        std::string const group = cgroup_to_guard(bus, state);
         return group.empty() ? Result<Done>(Done{}) : context_.guard.own_cgroup(resource_.name, group, false);
     }
-    Result<Done> adopt(UnitState const& state) const {
-        auto const named = name_to_guard(state);
+    Result<Done> adopt(SystemdManager& bus, UnitState const& state) const {
+        auto const named = name_to_guard(bus, state);
         return named ? condition_.allow_start() : named;
     }
 
     // A unit that runs although the cluster has not started it was started before its dependencies were online.
     Result<Done> stop_stray(std::unique_ptr<SystemdManager>& bus, UnitState const& state, Instant deadline) {
         stray_ = false;
-        if (warm_ || state.ended() || condition_.start_allowed()) return Done{};
-        auto stopped = order(bus, std::min(deadline, boot_now() + stray_stop_timeout), &SystemdManager::stop);
-        if (!stopped && context_.guard.kill_all(resource_.name)) stopped = order(bus, deadline, &SystemdManager::stop);
+        auto const triggered = triggered_by_it(*bus, state);
+        bool const ended = state.ended() && !(triggered && triggered->runs);
+        if (warm_ || ended || condition_.start_allowed()) return Done{};
+        auto stopped = order(bus, std::min(deadline, boot_now() + stray_stop_timeout), &Service::stop_units);
+        if (!stopped && context_.guard.kill_all(resource_.name)) stopped = order(bus, deadline, &Service::stop_units);
         bus->deadline(deadline);
         if (stopped) return stopped;
         return Error{"it was started outside the cluster, and could not be stopped for a clean start: " + stopped.error()};
@@ -221,24 +267,43 @@ private:
 
     // ---- drop-ins
 
-    // Installs both drop-ins, and returns the unit's state.
+    // Installs the drop-ins, and returns the unit's state.
     Result<UnitState> take_control(SystemdManager& bus) const {
+        static std::atomic<int> writers{0};  // the drivers of this host that may be about to need a reload
+        bool changed = false;
+        ++writers;
+        auto const state = write_drop_ins(bus, changed);
+        --writers;
+        if (!changed) return state;
+        // All units are probed at once after a boot, and systemd responds to nobody while it reloads. Waiting lets one reload serve them all.
+        for (int waits = 0; waits == 0 || (waits < 50 && writers > 0); ++waits) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+        if (auto const reloaded = bus.reload(); !reloaded) return Error{reloaded.error()};
+        return state ? bus.state(unit_) : state;
+    }
+
+    // Sets `changed` if systemd has to reload, even if there is an error afterwards.
+    Result<UnitState> write_drop_ins(SystemdManager& bus, bool& changed) const {
         auto const state = bus.state(unit_);
         if (!state) return state;
-        auto const restart = take_restart();
-        if (!restart) return Error{restart.error()};
-        auto const condition = warm_ ? Result<bool>(condition_.uninstall(state->id)) : condition_.install(state->id);
-        bool const changed = *restart || (condition && *condition);
-        if (changed)
-            if (auto const reloaded = bus.reload(); !reloaded) return Error{reloaded.error()};
-        if (!condition) return Error{condition.error()};
-        return changed ? bus.state(unit_) : state;
+        for (Result<bool> const& written : {take_restart(supervision_drop_in(*state)), confine_triggered(bus, *state),
+                                            warm_ ? Result<bool>(condition_.uninstall(state->id)) : condition_.install(state->id)}) {
+            changed = changed || !written || *written;
+            if (!written) return Error{written.error()};
+        }
+        return state;
+    }
+
+    // True if a file has changed.
+    Result<bool> confine_triggered(SystemdManager& bus, UnitState const& state) const {
+        auto const triggered = triggered_by_it(bus, state);
+        if (!triggered) return false;
+        return warm_ ? Result<bool>(condition_.uninstall(triggered->id)) : condition_.install_on_triggered(triggered->id);
     }
 
     std::string drop_in() const { return units_directory() + "/" + unit_ + ".d/zzz-clusterd.conf"; }  // read last
 
     // True if the file was written, so that systemd has to reload.
-    Result<bool> take_restart() const {
+    Result<bool> take_restart(std::string const& drop_in_text) const {
         std::string const path = drop_in();
         std::ifstream present(path);
         std::stringstream text;
@@ -283,14 +348,14 @@ private:
         std::lock_guard const lock(watch_mutex_);
         if (watched_offline_ != which) return;
         if (condition_.in_maintenance()) {
-            if (!state.runs() || !adopt(state)) return;
+            if (!state.runs() || !adopt(bus, state)) return;
             watched_offline_ = 0;
             watched_ = ++watches_;
             return context_.changed(online(bus, state));
         }
         watched_offline_ = 0;
         stray_ = true;
-        [[maybe_unused]] auto const named = name_to_guard(state);
+        [[maybe_unused]] auto const named = name_to_guard(bus, state);
         // The core ignores the failure of an offline resource. It stops an online one that is not wanted here, and the failure that follows makes
         // it stop one that has just become wanted, too.
         DriverOutcome const failure = failed("it was started outside the cluster on this node");

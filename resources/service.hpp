@@ -1,4 +1,4 @@
-// The type `service`: a systemd unit. Attribute: unit.
+// The type `service`: a systemd unit. Attributes: unit, stop-signal, warm. For timers and sockets, see triggered_unit.hpp.
 //
 // systemd starts and stops it, and says by a signal when it fails: nothing polls. While the resource is configured here, a drop-in in /run
 // takes Restart= from the unit: it is the cluster that starts it again, or what the guard kills would come back by itself. The guard knows

@@ -10,10 +10,13 @@
 #include <poll.h>
 #include <unistd.h>
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <map>
+#include <mutex>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -23,6 +26,8 @@ constexpr char manager_path[] = "/org/freedesktop/systemd1";
 constexpr char manager[] = "org.freedesktop.systemd1.Manager";
 constexpr char unit_interface[] = "org.freedesktop.systemd1.Unit";
 constexpr char service_interface[] = "org.freedesktop.systemd1.Service";
+constexpr char socket_interface[] = "org.freedesktop.systemd1.Socket";
+constexpr char timer_interface[] = "org.freedesktop.systemd1.Timer";
 
 struct BusError {
     sd_bus_error e = SD_BUS_ERROR_NULL;
@@ -105,7 +110,21 @@ Result<Done> SystemdManager::call(char const* member, char const* text_argument)
 }
 
 Result<Done> SystemdManager::reset_failed(std::string const& unit) { return call("ResetFailedUnit", unit.c_str()); }
-Result<Done> SystemdManager::reload() { return call("Reload", nullptr); }
+
+// A reload is slow, and at boot every driver wants one. Any reload that began after the caller's request has read the caller's files.
+Result<Done> SystemdManager::reload() {
+    static std::timed_mutex one_at_a_time;
+    static std::atomic<std::uint64_t> requests{0};
+    static std::uint64_t served = 0;
+    std::uint64_t const request = ++requests;
+    std::unique_lock const lock(one_at_a_time, std::chrono::system_clock::now() + std::chrono::milliseconds(deadline_ == forever ? 25'000 : ms_left(deadline_)));
+    if (!lock) return Error{"systemd: Reload: an earlier reload has not finished"};
+    if (served >= request) return Done{};
+    std::uint64_t const covered = requests;
+    auto done = call("Reload", nullptr);
+    if (done) served = covered;
+    return done;
+}
 
 Result<std::string> SystemdManager::path_of(std::string const& unit) {
     limit();
@@ -167,7 +186,11 @@ std::vector<std::string> SystemdManager::start_programs(std::string const& path)
 UnitRelations SystemdManager::relations(std::string const& unit) {
     auto const path = path_of(unit);
     if (!path) return {};
-    return {texts(*path, "TriggeredBy"), texts(*path, "ConsistsOf"), start_programs(*path), text(*path, unit_interface, "FragmentPath")};
+    BusError error;
+    int accepts = 0;
+    if (unit.ends_with(".socket")) sd_bus_get_property_trivial(bus_, service, path->c_str(), socket_interface, "Accept", &error.e, 'b', &accepts);
+    return {texts(*path, "TriggeredBy"), texts(*path, "ConsistsOf"), start_programs(*path), text(*path, unit_interface, "FragmentPath"),
+            texts(*path, "Triggers"), accepts != 0};
 }
 
 Result<UnitState> SystemdManager::state(std::string const& unit) {
@@ -181,7 +204,10 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
     if (s.active.empty()) return Error{fmt::format("unit {}: systemd doesn't say in which state it is", unit)};
     s.sub = text(*path, unit_interface, "SubState");
     s.file = text(*path, unit_interface, "UnitFileState");
-    if (s.load == "loaded") {
+    if (s.load == "loaded" && !s.id.ends_with(".service")) {
+        s.result = text(*path, s.id.ends_with(".timer") ? timer_interface : socket_interface, "Result");
+    } else if (s.load == "loaded") {
+        s.type = text(*path, service_interface, "Type");
         s.result = text(*path, service_interface, "Result");
         s.cgroup = text(*path, service_interface, "ControlGroup");
         s.slice = text(*path, service_interface, "Slice");
@@ -215,16 +241,21 @@ Result<Done> SystemdManager::start(std::string const& unit) {
 
 // During a shutdown the unit already has a stop job, which is ordered after clusterd's own. A second request in the mode ignore-dependencies is
 // merged into that job and lets it run. The shutdown may also begin while our job is waiting for another unit.
-Result<Done> SystemdManager::stop(std::string const& unit) {
+Result<Done> SystemdManager::stop(std::string const& unit, int signal) {
     auto job = queue_job("StopUnit", unit, "replace");
     while (job && !lost() && (deadline_ == forever || ms_left(deadline_) > 0)) {
-        if (auto const target = path_of(unit_files::shutdown_target); target && has_job(*target)) {
-            job = queue_job("StopUnit", unit, "ignore-dependencies");
-            break;
-        }
-        if (await_job(*job, std::min(deadline_, boot_now() + std::chrono::seconds(1)))) break;
+        auto const target = path_of(unit_files::shutdown_target);
+        bool const shutting_down = target && has_job(*target);
+        if (shutting_down) job = queue_job("StopUnit", unit, "ignore-dependencies");
+        if (signal != 0) signal_main_process(unit, std::exchange(signal, 0));
+        if (shutting_down || await_job(*job, std::min(deadline_, boot_now() + std::chrono::seconds(1)))) break;
     }
     return job_result("StopUnit", unit, job);
+}
+
+// This fails if there is no main process any more, which is what the signal was meant to achieve.
+void SystemdManager::signal_main_process(std::string const& unit, int signal) {
+    sd_bus_call_method(bus_, service, manager_path, manager, "KillUnit", nullptr, nullptr, "ssi", unit.c_str(), "main", signal);
 }
 
 Result<std::string> SystemdManager::queue_job(char const* member, std::string const& unit, char const* mode) {

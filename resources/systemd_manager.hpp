@@ -25,6 +25,7 @@ struct UnitState {
     std::string file;    // enabled, disabled, static, ...
     std::string cgroup;  // empty while nothing runs
     std::string slice;
+    std::string type;    // of a service: simple, oneshot, ...
     int main_code = 0, main_status = 0;  // as of waitid, of the main process that ended last
     bool job = false;                    // something is asked of it that isn't done yet
 
@@ -37,6 +38,8 @@ struct UnitRelations {
     std::vector<std::string> consists_of;   // loaded units that have PartOf= this unit
     std::vector<std::string> programs;      // of ExecStart=
     std::string file;                       // the unit file
+    std::vector<std::string> triggers;      // what a timer or socket starts
+    bool accepts = false;                   // a socket with Accept=yes
 };
 
 class SystemdManager {
@@ -53,7 +56,8 @@ public:
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit);
-    Result<Done> stop(std::string const& unit);  // also during a shutdown, when the unit's stop job is waiting for clusterd
+    // Also works during a shutdown, when the unit's stop job is waiting for clusterd. `signal`, unless 0, is sent to the main process as the stop begins.
+    Result<Done> stop(std::string const& unit, int signal = 0);
     Result<Done> reset_failed(std::string const& unit);
     Result<Done> reload();  // unit files and drop-ins are read again
 
@@ -68,6 +72,7 @@ private:
     Result<std::string> queue_job(char const* member, std::string const& unit, char const* mode);  // returns the job's path
     bool await_job(std::string const& job, Instant until);
     Result<Done> job_result(char const* member, std::string const& unit, Result<std::string> const& job);
+    void signal_main_process(std::string const& unit, int signal);
     bool has_job(std::string const& path);
     std::string text(std::string const& path, char const* interface, char const* member);
     std::vector<std::string> texts(std::string const& path, char const* member);

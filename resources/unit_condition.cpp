@@ -64,14 +64,29 @@ std::string UnitCondition::drop_in_text() const {
 }
 
 Result<bool> UnitCondition::install(std::string const& id) const {
+    bool removed = false;
+    for (auto const& directory : unit_files::unit_directories())
+        removed = remove_other_drop_ins(directory / (id + ".d"), unit_files::drop_in_name(resource_)) || removed;
+    auto const written = install_on_triggered(id);
+    return written ? Result<bool>(*written || removed) : written;
+}
+
+bool UnitCondition::belongs_to_another_resource(std::string const& id) const {
+    for (auto const& directory : unit_files::unit_directories())
+        for (auto const& file : unit_files::entries_of_directory(directory / (id + ".d"))) {
+            std::string const name = file.filename();
+            if (name.starts_with(unit_files::drop_in_prefix) && name != unit_files::drop_in_name(resource_)) return true;
+        }
+    return false;
+}
+
+Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
     std::string const name = unit_files::drop_in_name(resource_);
     std::string const text = drop_in_text();
     auto const directories = unit_files::unit_directories();
-    bool changed = false;
-    for (auto const& directory : directories) changed = remove_other_drop_ins(directory / (id + ".d"), name) || changed;
     for (auto const& directory : directories) {
         auto const path = directory / (id + ".d") / name;
-        if (unit_files::read_text(path) == text) return changed;
+        if (unit_files::read_text(path) == text) return false;
         if (write_drop_in_durably(path, text)) return true;
     }
     return Error{fmt::format("cannot write {}: {}. Without this file the unit could start on the standby",

@@ -15,6 +15,10 @@ public:
 
     // Writes the drop-in for the unit whose Id is `id`. True if a file has changed, so that systemd has to reload.
     Result<bool> install(std::string const& id) const;
+    // The same for the service that the resource's timer or socket starts. The drop-ins of other resources stay.
+    Result<bool> install_on_triggered(std::string const& id) const;
+    // True if the unit has the condition of another resource.
+    bool belongs_to_another_resource(std::string const& id) const;
     // Removes the drop-in. True if there was one.
     bool uninstall(std::string const& id) const;
 

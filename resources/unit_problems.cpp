@@ -1,6 +1,8 @@
 // See unit_problems.hpp.
 #include "resources/unit_problems.hpp"
 
+#include "resources/triggered_unit.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -26,6 +28,15 @@ std::vector<std::string> services_under_umbrella(UnitRelations const& relations)
     return {};
 }
 
+std::vector<Lack> problems_of_trigger(SystemdManager& systemd, std::string const& trigger) {
+    auto const triggered = find_triggered_unit(systemd, trigger);
+    if (!triggered && !systemd.state(trigger)) return {};  // systemd is not responding, which says nothing about the unit
+    if (!triggered) return {{fmt::format("unit {}: {}", trigger, triggered.error()), "systemctl cat " + trigger}};
+    if (triggered->enabled.empty()) return {};
+    return {{fmt::format("{} is enabled, so systemd tries to start it at boot without {}", triggered->id, trigger),
+             "run on both nodes: " + triggered->enabled}};
+}
+
 }  // namespace
 
 bool unit_is_enabled(UnitState const& state) {
@@ -41,6 +52,7 @@ std::string how_to_disable_unit(UnitState const& state) {
 }
 
 std::vector<Lack> unit_problems(SystemdManager& systemd, UnitState const& state) {
+    if (is_trigger_unit(state.id)) return problems_of_trigger(systemd, state.id);
     std::vector<Lack> problems;
     UnitRelations const relations = systemd.relations(state.id);
     if (auto const services = services_under_umbrella(relations); !services.empty())

@@ -101,7 +101,9 @@ bool unit_cgroup(char const* group, Path& path, Line& why) {
     }
     std::size_t const n = std::strlen(group);
     auto const ends = [&](char const* with) { return n > std::strlen(with) + 1 && std::strcmp(group + n - std::strlen(with), with) == 0; };
-    bool const unit = group[0] == '/' && !std::strstr(group, "/.") && !std::strstr(group, "//") && std::strchr(group + 1, '/') && (ends(".service") || ends(".scope"));
+    // The slice of a template holds the services that a socket with Accept=yes starts.
+    bool const instances = std::strncmp(group, "/system.slice/system-", 21) == 0 && ends(".slice");
+    bool const unit = group[0] == '/' && !std::strstr(group, "/.") && !std::strstr(group, "//") && std::strchr(group + 1, '/') && (ends(".service") || ends(".scope") || instances);
     if (!unit) {
         why.add("'%.100s' is no cgroup of a service", group);
         return false;

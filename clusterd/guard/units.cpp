@@ -4,6 +4,8 @@
 #include "clusterd/guard/cgroup.hpp"
 #include "clusterd/guard/guard.hpp"
 
+#include <initializer_list>
+
 namespace clusterd::guard {
 
 namespace {
@@ -79,7 +81,16 @@ void name_running_units(Line& names) {
     });
 }
 
+// The markers (resources/unit_files.hpp) are removed first, so that no timer, socket or Restart= starts a unit again.
 void kill_units() {
+    for (OwnedCgroup const& owned : g.cgroups) {
+        if (owned.resource.empty()) continue;
+        for (char const* marker : {"started", "maintenance"}) {
+            Path path;
+            path.add("%s/units/%s/%s", g.options.run_dir.s, owned.resource.s, marker);
+            unlink(path.s);
+        }
+    }
     for_each_running_unit([](OwnedCgroup const&, char const* path) { kill_cgroup(path); });
 }
 

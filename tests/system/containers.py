@@ -472,8 +472,9 @@ def main():
         world, steps = services.ServiceWorld(options.bin), services.STEPS
     if options.units:
         import shutdown
+        import triggers
         import upgrades
-        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS
+        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS + triggers.STEPS
     if options.fileserver:
         import fileserver
         world, steps = fileserver.FileWorld(options.bin), fileserver.STEPS
