@@ -6,7 +6,6 @@ import http.client
 import os
 import signal
 import sys
-import uuid
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../system"))
 
@@ -20,15 +19,7 @@ class InstalledMachine(Machine):
     """A container whose files are those of a prepared root, with nothing from the machine that runs the test."""
 
     def make_disk_from(self, installed):
-        for name in ("up", "work", "root"):
-            os.makedirs(os.path.join(self.directory, name))
-        layers = f"lowerdir={installed},upperdir={self.directory}/up,workdir={self.directory}/work"
-        run(["mount", "-t", "overlay", "overlay", "-o", layers, self.root])
-        self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
-        self.write("/etc/hostname", self.name + "\n")
-        self.write("/etc/systemd/network/10-host0.network",
-                   f"[Match]\nName=host0\n\n[Link]\nMACAddress={self.mac}\n\n"
-                   f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n")
+        super().make_disk_from(installed)
         self.write("/var/lib/web/nginx.conf", containers.nginx_conf(self.name))
         os.mkdir(self.root + "/var/lib/web/tmp")
 

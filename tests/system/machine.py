@@ -73,6 +73,18 @@ class Machine:
                    f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n")
         run(["systemctl", "--root", self.root, "enable", "systemd-networkd.service"])
 
+    def make_disk_from(self, installed):
+        """The overlay over a prepared root, with nothing from the machine that runs the test."""
+        for name in ("up", "work", "root"):
+            os.makedirs(os.path.join(self.directory, name))
+        layers = f"lowerdir={installed},upperdir={self.directory}/up,workdir={self.directory}/work"
+        run(["mount", "-t", "overlay", "overlay", "-o", layers, self.root])
+        self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
+        self.write("/etc/hostname", self.name + "\n")
+        self.write("/etc/systemd/network/10-host0.network",
+                   f"[Match]\nName=host0\n\n[Link]\nMACAddress={self.mac}\n\n"
+                   f"[Network]\nAddress={self.address}/24\nLinkLocalAddressing=no\nIPv6AcceptRA=no\n")
+
     @staticmethod
     def _empty(directory):
         for name in os.listdir(directory) if os.path.isdir(directory) else []:

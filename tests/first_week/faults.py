@@ -1,0 +1,127 @@
+"""What happens during the week. Each function causes one fault, checks that `status` names its cause, and ends the fault.
+
+It returns the seconds for which the fault itself kept clients out, whatever the cluster did.
+"""
+import glob
+import os
+import time
+
+from containers import say
+from office import set_ports
+from probe import expect
+from tools import LabError, wait_for
+
+RIDE_OUT, PERMIT = 2.0, 1.0  # Seconds, as in office.xml.
+
+
+def wait_until_shown(node, text, *command):
+    def look():
+        shown = " ".join(node.ctl(*(command or ["status"]), check=False).stdout.split())
+        if text not in shown:
+            raise LabError(shown)
+        return True
+    wait_for(f"'{text}' in clusterctl {' '.join(command) or 'status'} on {node.name}", look, limit=60, every=0.2)
+    say(f"{node.name} shows: {text}")
+
+
+def server_processes(office, node):
+    return {unit: node.unit_property(unit, "MainPID") for unit in office.units.values()}
+
+
+def expect_undisturbed(office, owner, before):
+    expect(office.owner() is owner, f"the groups to stay on {owner.name}", "they moved")
+    expect(server_processes(office, owner) == before, f"the same server processes {before}", server_processes(office, owner))
+
+
+def reload_network(office, owner, standby):
+    before = server_processes(office, owner)
+    owner.run(["networkctl", "reconfigure", "host0"])
+    wait_until_shown(owner, "repaired in place", "events")
+    expect_undisturbed(office, owner, before)
+    return 0.0
+
+
+def restart_switch(office, owner, standby):
+    before = server_processes(office, owner)
+    ports = [owner.switch_port(), standby.switch_port()]
+    began = time.monotonic()
+    set_ports(ports, "down")
+    wait_until_shown(standby, "no carrier")
+    time.sleep(max(0.0, began + RIDE_OUT + 1 - time.monotonic()))  # The outage must be longer than the ride-out.
+    set_ports(ports, "up")
+    lasted = time.monotonic() - began
+    expect_undisturbed(office, owner, before)
+    return lasted
+
+
+def start_unit_on_standby(office, owner, standby):
+    before = server_processes(office, owner)
+    standby.systemctl("start", *office.units.values(), timeout=180)
+    running = [unit for unit in office.units.values() if standby.unit_property(unit, "ActiveState") != "inactive"]
+    expect(not running, "no managed unit to run on the standby", running)
+    expect_undisturbed(office, owner, before)
+    return 0.0
+
+
+def upgrade_packages(office, owner, standby):
+    """Reinstalling runs the same maintainer scripts as an upgrade. The time that dpkg keeps a server stopped is the fault."""
+    packages = [os.path.basename(path).split("_")[0] for pattern in ("mariadb-server_*", "postgresql-[0-9]*", "nginx_*")
+                for path in glob.glob(f"{owner.root}/var/cache/apt/archives/{pattern}")]
+    expect(len(packages) == 3, "the three servers' packages in apt's cache", packages)
+    lasted = 0.0
+    for node in (standby, owner):
+        began = time.monotonic()
+        node.run(["env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "install", "--reinstall", "--no-download", "-y", *packages],
+                 timeout=600)
+        lasted = time.monotonic() - began
+    wait_until_shown(owner, "maintenance", "events")
+    expect(office.owner() is owner, f"the groups to stay on {owner.name}", "they moved")
+    return lasted
+
+
+def reboot(node, other):
+    node.begin_reboot()
+    node.wait_until_off()
+    wait_until_shown(other, "stopped")
+    node.boot()
+
+
+def reboot_standby(office, owner, standby):
+    before = server_processes(office, owner)
+    reboot(standby, owner)
+    expect_undisturbed(office, owner, before)
+    return 0.0
+
+
+def reboot_owner(office, owner, standby):
+    reboot(owner, standby)
+    wait_until_shown(standby, f"{owner.name} is being stopped", "failovers")
+    return 0.0
+
+
+def reboot_both(office, owner, standby):
+    began = time.monotonic()
+    for node in (owner, standby):
+        node.begin_reboot()
+    for node in (owner, standby):
+        node.wait_until_off()
+    for node in (owner, standby):
+        node.boot()
+    return time.monotonic() - began
+
+
+def pull_cable(office, owner, standby):
+    port = owner.switch_port()
+    set_ports([port], "down")
+    wait_for("the groups to move", lambda: office.owner() is standby, limit=180, every=0.3)
+    wait_until_shown(standby, "no carrier")
+    set_ports([port], "up")
+    return RIDE_OUT
+
+
+def cut_power(office, owner, standby):
+    owner.power_cut()
+    wait_for("the takeover", lambda: office.owner() is standby, limit=180, every=0.3)
+    wait_until_shown(standby, f"{owner.name} is gone", "failovers")
+    owner.boot()
+    return PERMIT
