@@ -60,7 +60,7 @@ public:
     bool anything_online() const { return sum_.known != 0; }     // or being started or stopped, as far as known
     // As anything_online(), and what isn't found out counts, too, where something may have been started since all was last proven to be stopped.
     bool anything_may_be_here() const { return unseen_ ? anything_running() : anything_online(); }
-    void goes_on() { unseen_ = true; }  // a worker before this one, of the same incarnation, may have started things
+    void goes_on() { unseen_ = inherited_ = true; }  // a worker before this one, of the same incarnation, may have started things
     std::uint32_t groups_online() const { return static_cast<std::uint32_t>(sum_.online); }
     Instant next_wakeup(Now now) const;
     Report const& report() const { return report_; }
@@ -125,6 +125,7 @@ private:
         bool begun_ahead = false;   // the start under way was ahead when it was ordered
         bool failed_ahead = false;  // that didn't succeed: it starts with its group
         bool stays = false;         // online, and its group is to go: stays_yet()
+        bool was_used = false;      // It has been started or found online by this worker.
         Waiting waiting;
         Repair repair;
         std::vector<Instant> starting_until;  // The end of each check's start period.
@@ -255,6 +256,7 @@ private:
     bool reshaped_ = false;         // report_ lists other resources than it did when it was last told
     std::uint64_t next_action_ = 1;
     bool unseen_ = false;
+    bool inherited_ = false;  // An earlier worker may have started resources.
 };
 
 // As names.hpp's: is it fulfilled, given which resources count as there?

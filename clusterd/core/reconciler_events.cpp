@@ -36,6 +36,8 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     bool const refused = asked && kind == ActionKind::start && e.state != ResourceState::online;
     bool const found_failed = asked && kind == ActionKind::probe && e.state == ResourceState::failed;
     if (!e.obstacle.empty() && (lost || refused || found_failed) && !l.ahead) return begin_waiting(now, l, refused && e.state == ResourceState::offline, out);
+    // Leftovers from outside the cluster, such as a start job that systemd queued at boot, are cleaned up at no cost.
+    if (found_failed && e.restart_here && !l.was_used && !inherited_ && !l.hands_off) return set_state(now, l, ResourceState::failed, why, out);
     if (asked && kind == ActionKind::start && (e.state == ResourceState::unknown || e.state == ResourceState::offline)) {
         failed(now, l, why.empty() ? "did not come online" : why, e.restart_here, out);  // what is left of it is cleaned up as of any failure
         return;

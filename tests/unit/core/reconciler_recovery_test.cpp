@@ -75,6 +75,18 @@ TEST(Retries, StayFrequentAndAreNotAllLogged) {
     EXPECT_TRUE(bench.all_online());
 }
 
+TEST(Leftovers, AreCleanedUpWithoutCountingARestart) {
+    Bench bench(web_spec());
+    bench.truth["server"] = ResourceState::failed;
+    bench.slow.insert("server");
+    bench.settle();
+    bench.slow.clear();
+    bench.settle();
+    EXPECT_EQ(bench.times("stop server"), 1);
+    EXPECT_TRUE(bench.all_online());
+    EXPECT_EQ(bench.of("server").restarts_in_window, 0);
+}
+
 TEST(NoRepair, WithoutTheRightToStart) {
     Bench bench(slowly_starting_web());
     bench.settle();
