@@ -9,6 +9,7 @@ target_compile_options(clusterd PRIVATE -fno-exceptions -fno-rtti -fno-threadsaf
 # libstdc++'s assertions need its runtime. g++ 15 enables them in unoptimised builds, and some distributions always do.
 target_compile_options(clusterd PRIVATE -U_GLIBCXX_ASSERTIONS -D_GLIBCXX_NO_ASSERTIONS)
 target_compile_definitions(clusterd PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
+target_link_libraries(clusterd PRIVATE revision)
 target_link_options(clusterd PRIVATE -static-libgcc)
 set_target_properties(clusterd PROPERTIES LINKER_LANGUAGE C RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 install(TARGETS clusterd RUNTIME DESTINATION sbin)

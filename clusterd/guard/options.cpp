@@ -1,5 +1,6 @@
 // The command line of clusterd; see options.hpp.
 #include "clusterd/guard/options.hpp"
+#include "clusterd/revision.hpp"
 
 #include "clusterd/guard/log.hpp"
 
@@ -88,7 +89,7 @@ Parsed parse_options(int argc, char** argv, Options& options) {
             return Parsed::shown;
         }
         if (std::strcmp(argument, "--version") == 0) {
-            std::puts("clusterd " CLUSTERD_VERSION);
+            std::printf("clusterd " CLUSTERD_VERSION " (revision %s)\n", clusterd_revision);
             return Parsed::shown;
         }
         char const* equals = std::strchr(argument, '=');

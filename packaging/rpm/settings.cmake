@@ -21,7 +21,7 @@ set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none")
 
 # rpmbuild finds the linked libraries. These are the programs that clusterd and its unit run, and libcurl, which is loaded
 # on demand.
-set(CPACK_RPM_PACKAGE_REQUIRES "iproute, libcurl, nftables, systemd, util-linux")
+set(CPACK_RPM_PACKAGE_REQUIRES "gzip, iproute, libcurl, nftables, systemd, util-linux")
 set(CPACK_RPM_PACKAGE_REQUIRES_POST systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")

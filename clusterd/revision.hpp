@@ -1,0 +1,4 @@
+// Identifies the source that a program was built from. packaging/cmake/write-revision.cmake generates the definition.
+#pragma once
+
+extern "C" char const clusterd_revision[];
