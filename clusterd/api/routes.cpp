@@ -105,7 +105,9 @@ std::optional<Answer> Routes::answer(Request const& r, Caller const& caller, Ins
             continue;
         }
         if (caller.access < route.needs) return refuse(in_words(route, r.body), route.needs, caller, now);
-        return (this->*route.handler)({r, std::string(*rest), caller, now, first, at_last});
+        auto answer = (this->*route.handler)({r, std::string(*rest), caller, now, first, at_last});
+        if (answer && answer->json && caller.access == Access::look) answer->body = redaction_.json(answer->body);
+        return answer;
     }
     if (!others.empty()) return wrong(405, "this path takes " + others);
     std::string known;
@@ -123,10 +125,14 @@ std::optional<Answer> Routes::key(Call const&) { return Answer{200, key_info_jso
 std::optional<Answer> Routes::quorum_vote(Call const&) { return Answer{200, quorum_vote_json(backend_.quorum_vote())}; }
 std::optional<Answer> Routes::force_preview(Call const&) { return Answer{200, backend_.force_preview(), false}; }
 
-std::optional<Answer> Routes::config(Call const&) {
+std::string Routes::configuration_for(Caller const& caller, std::string xml) {
+    return caller.access == Access::look ? redaction_.configuration(xml) : std::move(xml);
+}
+
+std::optional<Answer> Routes::config(Call const& call) {
     std::string xml = backend_.config_xml();
     if (xml.empty()) return wrong(404, "this node knows no configuration yet: it waits for its peer or the quorum disk");
-    return Answer{200, std::move(xml), false};
+    return Answer{200, configuration_for(call.caller, std::move(xml)), false};
 }
 
 Answer Routes::refuse(std::string_view what, Access needed, Caller const& caller, Instant now) {
@@ -184,7 +190,7 @@ std::optional<Answer> Routes::look_at_readiness(Call const&) {
 std::optional<Answer> Routes::revision(Call const& call) {
     if (!backend_.revisions_read()) return revisions_unread();
     std::uint64_t const number = std::strtoull(call.id.c_str(), nullptr, 10);
-    if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt) return Answer{200, std::move(*xml), false};
+    if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt) return Answer{200, configuration_for(call.caller, std::move(*xml)), false};
     return wrong(404, "revision '" + call.id + "' is not kept on this node: it is too old, or this node was away while it counted; `clusterctl show config --history` lists what is");
 }
 

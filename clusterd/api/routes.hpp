@@ -19,12 +19,14 @@
 //   GET    /v1/quorum/force                           what it would go on with (text);   POST {node}: do it
 //   GET    /v1/key                                    {key,changing,waits_for}: the key's name;   POST /v1/key/rotate: a new one
 // What each takes (looking, operating, root) stands in the table of routes.cpp; a refused one is recorded.
+// For a caller with read-only access, secrets are removed from configurations and from every JSON response (redaction.hpp).
 // Errors are {error}: 400 not understood, 403 not allowed, 404 unknown, 405 method, 409 refused, 413 too large, 503 too many.
 #pragma once
 
 #include "clusterd/api/access.hpp"
 #include "clusterd/api/api.hpp"
 #include "clusterd/api/commands.hpp"
+#include "clusterd/api/redaction.hpp"
 #include "clusterd/api/request.hpp"
 
 #include <optional>
@@ -57,7 +59,7 @@ struct Route {
 
 class Routes {
 public:
-    Routes(ApiBackend& backend, CommandLog& commands) : backend_(backend), commands_(commands) {}
+    Routes(ApiBackend& backend, CommandLog& commands) : backend_(backend), commands_(commands), redaction_(backend) {}
 
     static std::span<Route const> all();  // docs/openapi.json is held against it
 
@@ -66,6 +68,7 @@ public:
 
 private:
     Answer refuse(std::string_view what, Access needed, Caller const& caller, Instant now);
+    std::string configuration_for(Caller const& caller, std::string xml);
 
     std::optional<Answer> status(Call const& call);
     std::optional<Answer> events(Call const& call);
@@ -93,6 +96,7 @@ private:
     ApiBackend& backend_;
     CommandLog& commands_;
     RefusalLog refusals_;
+    Redaction redaction_;
 };
 
 }  // namespace clusterd::api
