@@ -1,7 +1,8 @@
 // `clusterctl agent try TYPE NAME=VALUE...`: one health check, once, on this node. It is cluster-agent, beside this program or in
 // ../libexec/clusterd, that has the agents (and curl): it is run with --try and answers for itself.
+#include "clusterd/clusterctl/child_program.hpp"
+#include "clusterd/clusterctl/output.hpp"
 #include "clusterd/clusterctl/tool.hpp"
-
 
 #include <unistd.h>
 #include <cerrno>
@@ -14,7 +15,7 @@
 namespace clusterd::tool {
 namespace {
 
-[[noreturn]] void run_agent(std::vector<std::string> const& words, bool json) {
+int run_agent(std::vector<std::string> const& words, bool json) {
     std::error_code failed;
     auto const self = std::filesystem::read_symlink("/proc/self/exe", failed);
     auto const here = failed ? std::filesystem::path("/usr/sbin") : self.parent_path();
@@ -22,12 +23,17 @@ namespace {
     if (access(program.c_str(), X_OK) != 0) program = here.parent_path() / "libexec/clusterd/cluster-agent";
     std::vector<std::string> arguments{program, json ? "--try-json" : "--try"};
     arguments.insert(arguments.end(), words.begin(), words.end());
-    std::vector<char*> argv;
-    for (auto& a : arguments) argv.push_back(a.data());
-    argv.push_back(nullptr);
-    std::fflush(stdout);
-    execv(program.c_str(), argv.data());
-    throw Stop{exit_failed, program + " can't be run: " + std::strerror(errno) + "; is clusterd installed completely?"};
+    if (access(program.c_str(), X_OK) != 0)
+        throw Stop{exit_failed, program + " can't be run: " + std::strerror(errno) + "; is clusterd installed completely?"};
+    // Its output passes through here, because it may quote a server's reply. The check has its own timeout, of at most an hour.
+    ProgramResult result = run_program(std::move(arguments), std::chrono::hours(2));
+    std::fputs(escape_controls(result.out, json ? Escaping::json : Escaping::lines).c_str(), stdout);
+    if (result.code != 0 && result.out.empty()) {
+        result.err.erase(result.err.find_last_not_of('\n') + 1);
+        throw Stop{result.code == exit_usage ? exit_usage : exit_failed, result.err.empty() ? result.failure : result.err};
+    }
+    std::fputs(result.err.c_str(), stderr);
+    return result.code < 0 ? exit_failed : result.code;
 }
 
 }  // namespace
@@ -42,7 +48,7 @@ void add_agent(Syntax const& app, Options const& options, Chosen& chosen) {
         .type_name("AGENT NAME=VALUE...")
         .expected(1, 64);
     once.callback([&chosen, &options, words] {
-        chosen = [&options, words]() -> int { run_agent(*words, options.json); };
+        chosen = [&options, words]() { return run_agent(*words, options.json); };
     });
 }
 

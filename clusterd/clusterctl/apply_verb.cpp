@@ -11,6 +11,7 @@
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/parse.hpp"
+#include "config/redact.hpp"
 #include "config/standard_text.hpp"
 
 #include <fmt/format.h>
@@ -106,7 +107,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     command.config = unread_config(std::move(file.xml));
     command.base = base;
     command.confirm_ms = to_ms(how.confirm);
-    return give(options, std::move(command));
+    return give_or_stop(options, std::move(command));
 }
 
 // A copy that is taken away again, unless it holds work that was not applied.
@@ -170,23 +171,24 @@ int edit(Options const& options, How const& how) {
     try {
         CheckedFile file = checked_file(draft.path());
         if (file.xml == standard_text(before)) return nothing_to_do(options);  // nor is it a word for a configuration on trial
-        int const code = apply_checked(options, std::move(file), "the edited configuration", how);
-        if (code != exit_done) {
-            draft.keep();
-            std::fprintf(stderr, "What you wrote is kept: clusterctl apply %s\n", draft.path().c_str());
-        }
-        return code;
-    } catch (Stop const& stop) {
+        return apply_checked(options, std::move(file), "the edited configuration", how);
+    } catch (Stop& stop) {
         draft.keep();
-        throw Stop{stop.code, fmt::format("{}\nWhat you wrote is kept: clusterctl apply {}", stop.message, draft.path())};
+        stop.message += "\nWhat you wrote is kept: clusterctl apply " + draft.path();
+        throw;
     }
 }
 
 }  // namespace
 
 int plan_apply(Options const& options, std::string const& path) {
-    CheckedFile const file = checked_file(path);
+    CheckedFile file = checked_file(path);
     Counts const counts = what_counts(options);
+    if (counts.xml.find(redaction_mark) != std::string::npos) {  // A read-only user: compare like with like.
+        auto redacted = parse_config(Redactor().configuration(file.xml), path, Standing::counts);
+        if (redacted.spec) static_cast<Configuration&>(file) = {std::move(*redacted.spec), std::move(redacted.telling)};
+        std::fputs("clusterctl: warning: secrets are hidden from read-only users, so a changed secret is not shown\n", stderr);
+    }
     std::printf("%s\n", options.json ? change_json(counts, file).c_str()
                                      : fmt::format("What {} would change in cluster {}:\n\n{}", path, counts.spec.cluster, change_text(counts, file, stdout_paint())).c_str());
     return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
@@ -216,7 +218,7 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
         verb.add_option("--confirm", asked->confirm, "What counted before comes back after so long, unless `clusterctl confirm` is said: for changes that may lock you out").type_name("DURATION");
     };
     auto const apply = app.add_subcommand("apply", "Let another configuration count: shows what it changes, asks, and changes only that");
-    apply.add_option("FILE", asked->path, "The XML file");
+    apply.add_option("FILE", asked->path, "The XML file; - is standard input");
     apply.add_option("--revision", asked->revision, "Without FILE: one that counted before (show config --history). With it: apply it only if this one counts now").type_name("N");
     common(apply);
     apply.callback([&options, &chosen, asked] {

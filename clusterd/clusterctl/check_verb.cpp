@@ -1,5 +1,7 @@
 // `clusterctl check F`: the daemon's own reading of a configuration, without a daemon and without root.
 #include "clusterd/clusterctl/config_file.hpp"
+#include "clusterd/clusterctl/failure.hpp"
+#include "clusterd/clusterctl/input_file.hpp"
 #include "clusterd/clusterctl/tool.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/advice.hpp"
@@ -23,31 +25,6 @@
 
 namespace clusterd::tool {
 namespace {
-
-// At most one byte more than is allowed: parse_config then says that it is too large.
-std::string contents(std::string const& path) {
-    int const fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-    struct stat what {};
-    if (fd < 0 || fstat(fd, &what) != 0) {
-        Stop const stop{exit_failed, fmt::format("{}: can't be read: {}", path, std::strerror(errno))};
-        if (fd >= 0) close(fd);
-        throw stop;
-    }
-    if (!S_ISREG(what.st_mode) && !S_ISFIFO(what.st_mode)) {
-        close(fd);
-        throw Stop{exit_failed, fmt::format("{}: is not a file; a cluster.xml is expected", path)};
-    }
-    fcntl(fd, F_SETFL, 0);  // O_NONBLOCK was for opening only
-    std::string text;
-    char buffer[65536];
-    ssize_t got = 0;
-    while (text.size() <= config_max_bytes && (got = read(fd, buffer, sizeof buffer)) > 0)
-        text.append(buffer, static_cast<std::size_t>(got));
-    int const number = errno;
-    close(fd);
-    if (got < 0) throw Stop{exit_failed, fmt::format("{}: can't be read: {}", path, std::strerror(number))};
-    return text;
-}
 
 // What systemd starts at boot runs on both nodes at once. Only this machine can be looked at; one without the unit says nothing.
 void check_units(Spec const& spec, std::vector<Problem>& problems) {
@@ -177,57 +154,66 @@ void check_witness(Spec const& spec, std::string const& xml, std::vector<Problem
 
 std::string many(std::size_t n, std::string const& one) { return fmt::format("{} {}{}", n, one, n == 1 ? "" : "s"); }
 
-CheckedFile checked_for(std::string const& path, bool json) {
+CheckedFile checked_with_verdict(std::string const& path) {
     try {
         return checked_file(path);
-    } catch (Stop const& stop) {
-        if (json) std::printf("{\"valid\":false,\"path\":%s,\"message\":%s}\n", json_text(path).c_str(), json_text(stop.message).c_str());
+    } catch (Stop& stop) {
+        stop.result = fmt::format(R"({{"valid":false,"path":{},"message":{}}})", json_text(path), json_text(stop.message));
         throw;
     }
 }
 
 int check(std::string const& path, bool json) {
-    CheckedFile const file = checked_for(path, json);
+    CheckedFile const file = checked_with_verdict(path);
     std::size_t resources = 0;
     for (auto const& g : file.spec.groups) resources += g.resources.size();
     if (json) {
-        std::printf("{\"valid\":true,\"path\":%s,\"cluster\":%s,\"groups\":%zu,\"resources\":%zu,\"warnings\":%zu}\n", json_text(path).c_str(), json_text(file.spec.cluster).c_str(), file.spec.groups.size(),
-                    resources, file.warnings);
+        std::printf("{\"valid\":true,\"path\":%s,\"cluster\":%s,\"groups\":%zu,\"resources\":%zu,\"warnings\":%zu,\"problems\":%s}\n", json_text(path).c_str(), json_text(file.spec.cluster).c_str(), file.spec.groups.size(),
+                    resources, file.warnings, file.problems.c_str());
         return exit_done;
     }
-    std::printf("%s is valid: cluster %s, %s, %s%s\n", path.c_str(), file.spec.cluster.c_str(), many(file.spec.groups.size(), "group").c_str(),
+    std::printf("%s is valid: cluster %s, %s, %s%s\n", input_name(path).c_str(), file.spec.cluster.c_str(), many(file.spec.groups.size(), "group").c_str(),
                 many(resources, "resource").c_str(), file.warnings > 0 ? (", " + many(file.warnings, "warning")).c_str() : "");
     return exit_done;
 }
 
-}  // namespace
-
-CheckedFile checked_file(std::string const& path) {
-    CheckedFile file;
-    file.xml = standard_text(contents(path));
-    auto result = parse_config(file.xml, path);
-    if (!result.rewritten.empty()) file.xml = std::move(result.rewritten);
-    if (result.spec) std::ranges::move(advice_on(*result.spec), std::back_inserter(result.problems));
-    if (result.spec) check_units(*result.spec, result.problems);
-    if (result.spec) check_ocf(*result.spec, result.problems);
-    if (result.spec) check_fences(*result.spec, result.problems);
-    if (result.spec) check_witness(*result.spec, file.xml, result.problems);
+// Prints the problems, and throws Stop if one of them is an error.
+CheckedFile reported(CheckedFile file, ParseResult result, std::string const& path) {
     std::size_t errors = 0;
     for (auto const& p : result.problems) {
         ++(p.warning ? file.warnings : errors);
         std::fprintf(stderr, "%s\n", format(p, path).c_str());
     }
+    file.problems = problems_json(result.problems, path);
     if (!result.spec)
-        throw Stop{exit_failed, fmt::format("{} is not valid: {}{}", path, many(errors, "error"), file.warnings > 0 ? ", " + many(file.warnings, "warning") : "")};
+        throw Stop{exit_failed, fmt::format("{} is not valid: {}{}", path, many(errors, "error"), file.warnings > 0 ? ", " + many(file.warnings, "warning") : ""), file.problems};
     file.spec = std::move(*result.spec);
     file.telling = std::move(result.telling);
     return file;
 }
 
+}  // namespace
+
+CheckedFile checked_file(std::string const& given_path, MachineChecks machine) {
+    std::string const path = input_name(given_path);
+    CheckedFile file;
+    file.xml = standard_text(read_input(given_path));
+    auto result = parse_config(file.xml, path);
+    if (!result.rewritten.empty()) file.xml = std::move(result.rewritten);
+    if (result.spec) std::ranges::move(advice_on(*result.spec), std::back_inserter(result.problems));
+    if (result.spec && machine == MachineChecks::skipped) return reported(std::move(file), std::move(result), path);
+    if (result.spec) check_units(*result.spec, result.problems);
+    if (result.spec) check_ocf(*result.spec, result.problems);
+    if (result.spec) check_fences(*result.spec, result.problems);
+    if (result.spec) check_witness(*result.spec, file.xml, result.problems);
+    return reported(std::move(file), std::move(result), path);
+}
+
 void add_check(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const verb = app.add_subcommand("check", "Check a configuration; needs no daemon and no root");
     auto const path = std::make_shared<std::string>();
-    verb.add_option("FILE", *path, "The XML file").required();
+    *path = default_config_path();
+    verb.add_option("FILE", *path, "The XML file (default: /etc/clusterd/cluster.xml); - is standard input");
     verb.callback([&options, &chosen, path] { chosen = [&options, path] { return check(*path, options.json); }; });
 }
 

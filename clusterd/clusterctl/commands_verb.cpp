@@ -1,5 +1,6 @@
 // online, offline, move, fail, reset, pause, resume: gives the command, shows what happens and answers with what became of it.
 #include "clusterd/clusterctl/daemon.hpp"
+#include "clusterd/clusterctl/failure.hpp"
 #include "clusterd/clusterctl/give.hpp"
 #include "clusterd/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
@@ -91,41 +92,56 @@ void abandon(Daemon& daemon, std::string const& id) {
 
 }  // namespace
 
-int give(Options const& options, Command command) {
+std::string submit(Daemon& daemon, Options const& options, Command command) {
     command.user = user_name();
     command.reason = options.reason;
-    Daemon daemon(options.socket);
-    Reply const reply = daemon.request("POST", "/v1/commands", command_json(command), answer_within());
-    if (!reply.ok()) throw Stop{reply.status == 409 ? exit_refused : exit_failed, error_of(reply.body)};
-    auto const id = parse_accepted(reply.body);
+    auto const id = parse_accepted(daemon.post("/v1/commands", command_json(command)));
     if (!id) throw Stop{exit_failed, id.error()};
+    return *id;
+}
+
+std::string await_outcome(Daemon& daemon, Options const& options, std::string const& id) {
+    Ending end;
+    try {
+        end = wait_for(daemon, options, id);
+    } catch (Stop const& stop) {
+        if (stop.code != exit_interrupted) throw;
+        abandon(daemon, id);
+        throw Stop{exit_interrupted, "no longer waiting; the command goes on, see clusterctl status"};
+    }
+    if (end.code == exit_timed_out) abandon(daemon, id);
+    if (end.code == exit_done) return end.message;
+    std::string const message = end.message.starts_with(end.outcome) ? end.message : end.outcome + ": " + end.message;
+    throw Stop{.code = end.code, .message = printable(message), .result = outcome_json(id, end.outcome, end.message)};
+}
+
+int give_or_stop(Options const& options, Command command) {
+    Daemon daemon(options.socket);
+    std::string const id = submit(daemon, options, std::move(command));
     if (options.no_wait) {
         std::printf("%s\n",
-                    options.json ? outcome_json(*id, "running", "").c_str() : fmt::format("given, as command {}", *id).c_str());
+                    options.json ? outcome_json(id, "running", "").c_str() : fmt::format("given, as command {}", id).c_str());
         return exit_done;
     }
     catch_interrupts();
-    Ending end;
+    std::string const message = await_outcome(daemon, options, id);
+    if (options.silent) return exit_done;
+    std::printf("%s\n", (options.json ? outcome_json(id, "done", message) : message.empty() ? "done" : printable(message)).c_str());
+    return exit_done;
+}
+
+int give(Options const& options, Command command) {
     try {
-        end = wait_for(daemon, options, *id);
+        return give_or_stop(options, std::move(command));
     } catch (Stop const& stop) {
-        if (stop.code != exit_interrupted) throw;
-        abandon(daemon, *id);
-        throw Stop{exit_interrupted, "no longer waiting; the command goes on, see clusterctl status"};
+        if (stop.result.empty()) throw;
+        return report_failure(stop, options.json);
     }
-    if (end.code == exit_timed_out) abandon(daemon, *id);
-    if (options.silent && end.code == exit_done) return end.code;
-    if (options.json) {
-        std::printf("%s\n", outcome_json(*id, end.outcome, end.message).c_str());
-    } else if (end.code == exit_done) {
-        std::printf("%s\n", end.message.empty() ? "done" : printable(end.message).c_str());
-    } else {
-        std::string_view const said = end.message;
-        bool const repeats = said.starts_with(end.outcome);
-        std::fprintf(stderr, "clusterctl: %s\n",
-                     repeats ? printable(said).c_str() : fmt::format("{}: {}", end.outcome, printable(said)).c_str());
-    }
-    return end.code;
+}
+
+void add_move_destination(Syntax const& verb, std::string& node) {
+    auto const argument = verb.add_option("NODE", node, "The node to move it to (default: the other one)");
+    verb.add_option("--to", node, "The same as NODE").type_name("NODE").excludes(argument);
 }
 
 namespace {
@@ -149,18 +165,18 @@ void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) 
                     if (!parsed || parsed->count() <= 0) throw Stop{exit_usage, fmt::format("--for {}: a duration such as 30min or 2h is expected", *length)};
                     command->for_ms = to_ms(*parsed);
                 }
-                return give(options, *command);
+                return give_or_stop(options, *command);
             };
         });
     }
 }
 
 Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb verb, std::shared_ptr<Command> const& command,
-                   std::string const& target, std::string const& help) {
-    auto const sub = app.add_subcommand(std::string(spell(verb)), help);
+                   std::string const& target, std::string const& help, std::string const& other_name = {}) {
+    auto const sub = app.add_subcommand(other_name.empty() ? std::string(spell(verb)) : other_name, help);
     sub.add_option(target, command->target, "Its name in the configuration").required();
     command->verb = verb;
-    sub.callback([&options, &chosen, command] { chosen = [&options, command] { return give(options, *command); }; });
+    sub.callback([&options, &chosen, command] { chosen = [&options, command] { return give_or_stop(options, *command); }; });
     return sub;
 }
 
@@ -172,10 +188,11 @@ void add_commands(Syntax const& app, Options const& options, Chosen& chosen) {
              "Bring online, with what it depends on; lasts until `offline`");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP",
              "Take offline, with what depends on it; lasts until `online`");
+    add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP", "The same as `online`", "start");
+    add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP", "The same as `offline`", "stop");
+    add_restart(app, options, chosen);
     auto const move = fresh();
-    add_verb(app, options, chosen, Verb::move, move, "GROUP", "Move a group to the other node")
-        .add_option("--to", move->to, "The node to move it to")
-        .type_name("NODE");
+    add_move_destination(add_verb(app, options, chosen, Verb::move, move, "GROUP", "Move a group to the other node"), move->to);
     add_verb(app, options, chosen, Verb::fail, fresh(), "RESOURCE", "Let a resource fail, as a test; counts as a real failure");
     add_verb(app, options, chosen, Verb::reset, fresh(), "RESOURCE|GROUP", "Forget its failures and try again");
     auto const pause = fresh();

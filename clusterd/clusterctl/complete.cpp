@@ -121,6 +121,17 @@ void add_options(Candidates& found, CLI::App const* verb) {
     }
 }
 
+// `help quorum in`: the words so far name a command, and the next one is among its subcommands.
+void add_commands_for_help(Candidates& found, Place const& place) {
+    auto verbs = verbs_of(*place.verb->get_parent());
+    for (std::string const& word : place.words) {
+        auto const named = std::find_if(verbs.begin(), verbs.end(), [&](CLI::App const* v) { return v->get_name() == word; });
+        if (named == verbs.end()) return;
+        verbs = verbs_of(**named);
+    }
+    for (CLI::App const* verb : verbs) found.push_back({verb->get_name(), verb->get_description()});
+}
+
 // The verb's arguments: the first, the second ..., and for one that takes several, any.
 void add_arguments(Candidates& found, Place const& place, Options const& options) {
     auto const arguments = place.verb->get_options([](CLI::Option const* o) { return o->get_positional(); });
@@ -128,6 +139,7 @@ void add_arguments(Candidates& found, Place const& place, Options const& options
     CLI::Option const& argument = *arguments[std::min(place.words.size(), arguments.size() - 1)];
     if (place.words.size() >= arguments.size() && argument.get_items_expected_max() <= 1) return;
     std::string const name = argument.get_name(true);
+    if (name == "COMMAND") return add_commands_for_help(found, place);
     TypeInfo const* const agent = name == "AGENT" && !place.words.empty() ? find_agent(place.words.front()) : nullptr;
     if (agent == nullptr) return add_values(found, name, options);
     for (Attribute const& row : agent->attributes) found.push_back({std::string(row.name) + "=", std::string(row.description)});

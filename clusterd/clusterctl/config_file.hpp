@@ -10,8 +10,11 @@ namespace clusterd::tool {
 struct CheckedFile : Configuration {
     std::string xml;
     std::size_t warnings = 0;
+    std::string problems;  // the warnings, as JSON
 };
+// Whether this machine's units, files and agents are checked too. That runs the agents.
+enum class MachineChecks : std::uint8_t { included, skipped };
 // Prints each problem on stderr. Throws Stop where the file can't be read or isn't valid.
-CheckedFile checked_file(std::string const& path);
+CheckedFile checked_file(std::string const& path, MachineChecks machine = MachineChecks::included);
 
 }  // namespace clusterd::tool

@@ -137,7 +137,11 @@ Leg go(Options const& options, Daemon& daemon, std::string const& group, std::st
         quiet.json = false;
         quiet.silent = options.json;
         quiet.reason = options.reason.empty() ? "drill" : options.reason;
-        if (int const code = give(quiet, command); code != exit_done) throw Stop{code, "the drill ends here"};
+        try {
+            give_or_stop(quiet, command);
+        } catch (Stop const& stop) {
+            throw Stop{stop.code, stop.message + "\nThe drill ends here."};
+        }
     }
     wait_online(daemon, options, group, to);
     auto const when = Clock::now();

@@ -1,5 +1,6 @@
 // `clusterctl key new|rotate`: the secret that both nodes share, and another one in its place while everything runs.
 #include "clusterd/clusterctl/daemon.hpp"
+#include "clusterd/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key_news.hpp"
 
@@ -46,7 +47,7 @@ int rotate(Options const& options) {
         if (now && !now->changing && now->key != before->key)
             return tell(*now, fmt::format("Both nodes have a new key (its name is {}; it was {}). Nothing was restarted.", now->key, before->key)), exit_done;
         if (now && !now->changing) throw Stop{exit_failed, "the new key could not be stored; clusterctl events says why. The old one counts"};
-        if (now && now->waits_for != waits_for && !now->waits_for.empty() && !options.json) std::printf("waits: %s\n", now->waits_for.c_str());
+        if (now && now->waits_for != waits_for && !now->waits_for.empty() && !options.json) std::printf("waits: %s\n", printable(now->waits_for).c_str());
         if (now) waits_for = now->waits_for;
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }

@@ -1,6 +1,7 @@
 // `clusterctl plan fail|move|pause|apply`: what would happen, without doing it. The daemon runs its own planner on a copy.
 #include "clusterd/clusterctl/apply.hpp"
 #include "clusterd/clusterctl/daemon.hpp"
+#include "clusterd/clusterctl/give.hpp"
 #include "clusterd/clusterctl/plan_text.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -20,9 +21,9 @@ int plan(Options const& options, Command const& command, std::string const& ques
     std::string const& json = reply.body;
     auto const answer = parse_plan(json);
     if (!answer) throw Stop{exit_failed, answer.error() + "; are clusterctl and clusterd of the same version?"};
-    if (options.json) std::printf("%s\n", json.c_str());
-    if (!answer->typical.refused.empty()) throw Stop{exit_refused, "it would be refused, or can't be said: " + answer->typical.refused};
-    if (!options.json) std::fputs(plan_text(*answer, question, stdout_paint()).c_str(), stdout);
+    if (!answer->typical.refused.empty())
+        throw Stop{.code = exit_refused, .message = "it would be refused, or can't be said: " + answer->typical.refused, .result = json};
+    std::fputs((options.json ? json + "\n" : plan_text(*answer, question, stdout_paint())).c_str(), stdout);
     return exit_done;
 }
 
@@ -44,7 +45,7 @@ void add_plan(Syntax const& app, Options const& options, Chosen& chosen) {
         return sub;
     };
     add(Verb::fail, "NODE|RESOURCE", "A node were lost, or a resource failed", "{} failed{}");
-    add(Verb::move, "GROUP", "A group were moved", "{} were moved{}").add_option("--to", command->to, "The node (default: the other one)").type_name("NODE");
+    add_move_destination(add(Verb::move, "GROUP", "A group were moved", "{} were moved{}"), command->to);
     add(Verb::pause, "NODE", "A node were paused", "{} were paused{}").add_flag("--drain", command->drain, "Its groups moved away first");
 
     auto const path = std::make_shared<std::string>();

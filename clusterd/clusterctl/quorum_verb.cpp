@@ -1,6 +1,7 @@
 // `clusterctl quorum init|replace|show|force`: makes a quorum disk, puts another in its place, looks at one, and goes on without any when an operator says so.
 #include "clusterd/clusterctl/daemon.hpp"
 #include "clusterd/clusterctl/new_quorum_disk.hpp"
+#include "clusterd/clusterctl/output.hpp"
 #include "clusterd/clusterctl/terminal.hpp"
 #include "clusterd/quorum/admin.hpp"
 #include "clusterd/wire/api.hpp"
@@ -77,7 +78,7 @@ int show(Options const& options, std::string const& path, std::string const& key
     auto const view = quorum_show(path, key ? &*key : nullptr, access);
     if (!view) throw Stop{exit_failed, view.error()};
     if (!options.json) {
-        std::fputs(to_text(*view).c_str(), stdout);
+        std::fputs(escape_controls(to_text(*view), Escaping::lines).c_str(), stdout);
         return exit_done;
     }
     std::printf(R"({"path":%s,"bytes":%llu,"cluster":%s,"uuid":"%s","slots":[%s,%s],"decisions":[%s,%s]})"

@@ -1,10 +1,13 @@
 // `clusterctl show timing|config` asks the daemon; `show types|type NAME|agents|defaults` prints config's table and needs none.
+#include "clusterd/clusterctl/config_file.hpp"
 #include "clusterd/clusterctl/daemon.hpp"
+#include "clusterd/clusterctl/output.hpp"
 #include "clusterd/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/show.hpp"
 #include "config/values.hpp"
+#include "config/with_defaults.hpp"
 
 #include <fmt/format.h>
 
@@ -108,10 +111,15 @@ int timing(Options const& options) {
     return print(text);
 }
 
+int print_config(Options const& options, std::string const& xml) {
+    if (options.json) return print(message_json("config", xml) + "\n");
+    print_exactly(xml);
+    return exit_done;
+}
+
 int config(Options const& options, std::optional<std::uint64_t> revision) {
     Daemon daemon(options.socket);
-    std::string const xml = daemon.get(revision ? fmt::format("/v1/config/revisions/{}", *revision) : "/v1/config");
-    return print(options.json ? message_json("config", xml) + "\n" : xml);
+    return print_config(options, daemon.get(revision ? fmt::format("/v1/config/revisions/{}", *revision) : "/v1/config"));
 }
 
 int config_history(Options const& options) {
@@ -144,9 +152,14 @@ void add_show(Syntax const& app, Options const& options, Chosen& chosen) {
     add("timing", "The timing that counts, what was measured, and whether the rules hold", [&options] { return timing(options); });
     auto const history = std::make_shared<bool>(false);
     auto const revision = std::make_shared<std::optional<std::uint64_t>>();
-    auto const shown_config = add("config", "The configuration that counts now, as XML", [&options, history, revision] { return *history ? config_history(options) : config(options, *revision); });
-    shown_config.add_flag("--history", *history, "Those that counted on this node, with when, by whom and why");
-    shown_config.add_option("--revision", *revision, "One of them").type_name("N");
+    auto const file = std::make_shared<std::string>();
+    auto const shown_config = add("config", "The active configuration as XML, or how a file is understood", [&options, history, revision, file] {
+        if (!file->empty()) return print_config(options, with_defaults(checked_file(*file, MachineChecks::skipped).xml));
+        return *history ? config_history(options) : config(options, *revision);
+    });
+    auto const file_argument = shown_config.add_option("FILE", *file, "Print this file with its defaults filled in; needs no daemon; - is standard input");
+    shown_config.add_flag("--history", *history, "Those that counted on this node, with when, by whom and why").excludes(file_argument);
+    shown_config.add_option("--revision", *revision, "One of them").type_name("N").excludes(file_argument);
     add("types", "Resource types",
         [&options] { return print(options.json ? list_json(resource_types(), "resource") : show_types()); });
     add("agents", "Health agents", [&options] { return print(options.json ? list_json(agents(), "agent") : show_agents()); });

@@ -1,6 +1,8 @@
 // Colours, tables and times for people.
 #include "clusterd/clusterctl/terminal.hpp"
 
+#include "clusterd/clusterctl/output.hpp"
+
 #include <fmt/format.h>
 
 #include <langinfo.h>
@@ -75,9 +77,7 @@ int columns_of(std::string_view text) {
 }
 
 std::string printable(std::string_view text) {
-    std::string out(text);
-    std::replace_if(out.begin(), out.end(), is_control, '?');
-    return out;
+    return escape_controls(text, Escaping::line);
 }
 
 std::string clipped(std::string_view text, int columns, bool utf8) {

@@ -24,7 +24,7 @@ Paint stdout_paint();
 
 // Columns a terminal needs for UTF-8 text (one a code point; control bytes none).
 int columns_of(std::string_view text);
-// At most `columns`, the rest cut with ~ or an ellipsis. Control bytes become '?': what others say can't steer the terminal.
+// At most `columns`, the rest cut with ~ or an ellipsis. Control characters are escaped (output.hpp).
 std::string clipped(std::string_view text, int columns, bool utf8);
 std::string printable(std::string_view text);
 // Lines of at most `width` columns, all but the first indented; the first leaves room for as much, which the caller has written.

@@ -44,14 +44,17 @@ struct Options {
 
 using Chosen = std::function<int()>;
 
-// Thrown by a verb that can't go on; main prints the message on stderr.
+// Thrown by a verb that can't go on; report_failure() prints it.
 struct Stop {
     int code = exit_failed;
     std::string message;
+    std::string problems = "[]";  // for --json: the lines of a file that are wrong (problems_json)
+    std::string result = {};      // for --json: an object whose members are printed together with the error's
 };
 
 void add_status(Syntax const& app, Options const& options, Chosen& chosen);
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen);  // online, offline, move, fail, reset, pause, resume
+void add_restart(Syntax const& app, Options const& options, Chosen& chosen);
 void add_history(Syntax const& app, Options const& options, Chosen& chosen);   // events, failovers
 void add_why(Syntax const& app, Options const& options, Chosen& chosen);       // why, explain
 void add_apply(Syntax const& app, Options const& options, Chosen& chosen);     // apply, edit, confirm
@@ -68,6 +71,9 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen);
 void add_key(Syntax const& app, Options const& options, Chosen& chosen);
 void add_agent(Syntax const& app, Options const& options, Chosen& chosen);
 void add_show(Syntax const& app, Options const& options, Chosen& chosen);
+void add_report(Syntax const& app, Options const& options, Chosen& chosen);
+
+std::string version_line();  // "clusterctl 0.1.0 (revision 0123456789ab)"
 
 // The global options and all verbs of above.
 void describe(CLI::App& app, Options& options, Chosen& chosen);
@@ -80,7 +86,7 @@ int run_command_line(int argc, char** argv);
 constexpr std::string_view complete_argument = "--complete";
 int complete(CLI::App const& app, Options options, std::vector<std::string> words);
 
-// 30s, 500ms, 5min, or a plain number of seconds.
+// A duration as a configuration may spell it (30s, 5m, 1.5h), or a plain number of seconds.
 Result<Duration> parse_timeout(std::string const& text);
 
 }  // namespace clusterd::tool

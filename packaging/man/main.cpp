@@ -94,16 +94,19 @@ std::string clusterctl_page() {
     page.part("SYNOPSIS").bold("`clusterctl` [OPTION...] VERB [ARGUMENT...]");
     page.part("DESCRIPTION").text(app.get_description());
     page.text("It talks to `clusterd`(8) on this machine, and works on either node. Verbs that change something wait for the outcome and tell progress. `check`, "
-              "`quorum init`, `quorum show`, `key new`, `agent try`, `explain KIND` and `show types|type|agents|defaults` need no daemon.");
-    page.part("VERBS").text("GROUP, RESOURCE and NODE are names of the configuration.");
+              "`show config FILE`, `report`, `quorum init`, `quorum show`, `key new`, `agent try`, `explain KIND` and `show types|type|agents|defaults` need no daemon.");
+    page.part("VERBS").text("GROUP, RESOURCE and NODE are names of the configuration. A DURATION is written like 500ms, 30s, 5m or 1.5h; a plain number means seconds.");
     for (CLI::App const* each : app.get_subcommands([](CLI::App const*) { return true; })) add_verb(page, *each, "");
     page.part("OPTIONS").text("They go with every verb, before or behind it.");
     for (CLI::Option const* each : options_of(app)) page.item(spelled(*each), with_default(*each));
     page.item("`-h`, `--help`", "Of a verb: its own options");
     page.part("EXIT STATUS");
     page.item("0", "done").item("1", "failed").item("2", "wrong usage").item("3", "no daemon answers").item("4", "timed out; the command goes on").item("5", "refused, and why");
-    page.part("ENVIRONMENT").item("`CLUSTERD_SOCKET`", "the daemon's socket, where `--socket` doesn't say it").item("`VISUAL`, `EDITOR`", "what `edit` opens the configuration with");
+    page.text("With `--json`, a failure also prints one object on standard output, with the members `error`, `code`, `exit_code` and `problems`.");
+    page.part("ENVIRONMENT").item("`CLUSTERD_CONFIG`", "the file that `check` and `report` read instead of /etc/clusterd/cluster.xml");
+    page.item("`CLUSTERD_SOCKET`", "the daemon's socket, where `--socket` doesn't say it").item("`VISUAL`, `EDITOR`", "what `edit` opens the configuration with");
     page.part("EXAMPLES").item("`clusterctl move web`", "The group web to the other node").item("`clusterctl pause alpha --drain`", "Before work on alpha: its groups move away, and it gets none");
+    page.item("`clusterctl restart web-server`", "Stop and start one resource and its dependents");
     page.item("`clusterctl why web`", "Why it is where it is");
     page.part("SEE ALSO").text("`clusterd`(8), `cluster.xml`(5), /usr/share/doc/clusterd/guide.md");
     return page.source();

@@ -37,7 +37,7 @@ TEST(Clusterctl, WrongUseIsTwo) {
     for (std::vector<std::string> const& arguments : std::vector<std::vector<std::string>>{{},
                                                                                            {"explode"},
                                                                                            {"move"},
-                                                                                           {"move", "a", "b"},
+                                                                                           {"move", "a", "b", "c"},
                                                                                            {"online"},
                                                                                            {"status", "--bogus"},
                                                                                            {"online", "web", "--to", "beta"},
@@ -178,7 +178,8 @@ TEST(Clusterctl, OutcomesHaveTheirExitCodes) {
     r = run({"online", "web-ip", "--json", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 1);
     EXPECT_EQ(r.out,
-              "{\"id\":\"" + last_given(daemon).id + "\",\"outcome\":\"failed\",\"message\":\"web-ip didn't come online\"}\n");
+              "{\"id\":\"" + last_given(daemon).id + "\",\"outcome\":\"failed\",\"message\":\"web-ip didn't come online\","
+              "\"error\":\"failed: web-ip didn't come online\",\"code\":\"failed\",\"exit_code\":1,\"problems\":[]}\n");
     play(daemon, {{Outcome::done, ""}});
     EXPECT_EQ(run({"reset", "web", "--socket", daemon.socket()}).out, "done\n");
 }
