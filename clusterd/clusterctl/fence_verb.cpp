@@ -29,7 +29,7 @@ int wait_until_off(Daemon& daemon, Options const& options, std::string const& no
     auto const began = Clock::now();
     bool under_way = false;
     auto const done = [&](std::string const& said) {
-        std::printf("%s\n", options.json ? outcome_json("", "done", said).c_str() : said.c_str());
+        std::printf("%s\n", options.json ? outcome_json("", "done", said).c_str() : printable(said).c_str());
         return exit_done;
     };
     while (Clock::now() - began < options.timeout) {

@@ -1,6 +1,7 @@
 // `clusterctl status`: once, as JSON, or watched.
 #include "clusterd/clusterctl/history.hpp"
 #include "clusterd/clusterctl/protection_text.hpp"
+#include "clusterd/clusterctl/status_of_one.hpp"
 #include "clusterd/clusterctl/status_text.hpp"
 #include "clusterd/clusterctl/watch.hpp"
 #include "clusterd/clusterctl/why_text.hpp"
@@ -236,8 +237,12 @@ int status(Options const& options, bool watch) {
 void add_status(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const verb = app.add_subcommand("status", "What runs where, and what is not well");
     auto const watch = std::make_shared<bool>(false);
-    verb.add_flag("--watch", *watch, "Show it again every second, with keys to move, online, offline, pause, reset and why; until q or Ctrl-C");
-    verb.callback([&options, &chosen, watch] { chosen = [&options, watch] { return status(options, *watch); }; });
+    auto const name = std::make_shared<std::string>();
+    auto const only = verb.add_option("GROUP|RESOURCE|NODE", *name, "Show only this one");
+    verb.add_flag("--watch", *watch, "Show it again every second, with keys to move, online, offline, pause, reset and why; until q or Ctrl-C").excludes(only);
+    verb.callback([&options, &chosen, watch, name] {
+        chosen = [&options, watch, name] { return name->empty() ? status(options, *watch) : print_status_of_one(options, *name); };
+    });
 }
 
 }  // namespace clusterd::tool
