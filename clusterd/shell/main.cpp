@@ -12,6 +12,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <filesystem>
 #include <fstream>
 #include <malloc.h>
 #include <sched.h>
@@ -35,13 +36,16 @@ int inherited_fd(char const* variable) {
     return std::atoi(text);
 }
 
-// Hardly more than is allowed, whatever it is (a device, a fifo): parse_config then says that it is too large.
+// Hardly more than is allowed, whatever it is (a device, a fifo).
 Result<std::string> read_file(std::string const& path) {
     std::ifstream in(path, std::ios::binary);
     if (!in) return Error{path + " can't be read: is it there, and readable?"};
     std::string text;
     for (char part[4096]; in && text.size() <= config_max_bytes;) text.append(part, static_cast<std::size_t>(in.read(part, sizeof part).gcount()));
-    return text;
+    if (text.size() <= config_max_bytes) return text;
+    std::error_code no_size;  // a device or a FIFO
+    auto const size = std::filesystem::file_size(path, no_size);
+    return Error{path + " has " + (no_size ? "too many" : std::to_string(size)) + " bytes, but a configuration may have at most " + std::to_string(config_max_bytes) + " (4 MiB)"};
 }
 
 bool resumes() {
