@@ -164,6 +164,8 @@ class Clusterd(Manager):
         for node in filter(lambda each: each.on(), self.nodes()):
             for line in node.ctl("--json", "failovers").stdout.splitlines():
                 each = json.loads(line)
+                if "error" in each:
+                    continue
                 newest = max(newest, each, key=lambda one: one.get("start", ""))
         if newest.get("start") == self.told:
             return None
