@@ -152,8 +152,8 @@ TEST(TypedCommands, OutputThatCannotBeWrittenIsAFailure) {
 }
 
 TEST(TypedCommands, ControlCharactersNeverReachTheTerminal) {
-    std::string const hostile = "a\xc2\x9b-\xe2\x80\xae-\xc3\xa4",
-                      shown = "a<U+009B>-<U+202E>-\xc3\xa4";  // NOLINT(misc-misleading-bidirectional)
+    std::string const hostile = "a\xc2\x9b-\xe2\x80\xae-\xc3\xa4";  // NOLINT(misc-misleading-bidirectional)
+    std::string const shown = "a<U+009B>-<U+202E>-\xc3\xa4";
     ShopDaemon shop;
     shop.on_loop([&] {
         shop.record({"e1", 1'764'000'000'000, "alpha", "info", "", "", hostile});
