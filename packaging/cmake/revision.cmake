@@ -1,7 +1,7 @@
 # The library `revision` holds the string that `--version` prints. It is a source file of its own, not a compiler option, so a
 # new commit recompiles one line and every other object stays in the compiler cache.
 set(CLUSTERD_REVISION "" CACHE STRING "The revision that --version prints. Default: taken from git, or from the sources")
-set(revision_source ${PROJECT_BINARY_DIR}/revision.c)
+set(revision_source ${PROJECT_BINARY_DIR}/revision.cpp)
 add_custom_target(find-revision
                   COMMAND ${CMAKE_COMMAND} -DSOURCE=${PROJECT_SOURCE_DIR} -DOUTPUT=${revision_source}
                           -DREVISION=${CLUSTERD_REVISION} -P ${CMAKE_CURRENT_LIST_DIR}/write-revision.cmake

@@ -38,4 +38,4 @@ if("${REVISION}" STREQUAL "")
 endif()
 
 string(REGEX REPLACE "[^-A-Za-z0-9._+~]" "_" REVISION "${REVISION}")
-file(CONFIGURE OUTPUT ${OUTPUT} CONTENT "const char clusterd_revision[] = \"${REVISION}\";\n" @ONLY)
+file(CONFIGURE OUTPUT ${OUTPUT} CONTENT "extern \"C\" char const clusterd_revision[] = \"${REVISION}\";\n" @ONLY)
