@@ -1,6 +1,7 @@
 // See ocf_metadata.hpp.
 #include "config/ocf_metadata.hpp"
 
+#include "clusterd/core/fence_kind.hpp"
 #include "config/nearest.hpp"
 #include "config/values.hpp"
 
@@ -77,6 +78,7 @@ Result<OcfMetadata> parse_ocf_metadata(std::string_view xml) {
                 m.monitor_interval = timeout_of(attribute(*a, "interval"));
                 m.monitor_timeout = timeout_of(attribute(*a, "timeout"));
             }
+            if (m.actions.size() < max_entries) m.actions.insert(attribute(*a, "name"));
             if (attribute(*a, "name") == "promote") m.promotable = true;
             if (attribute(*a, "name") == "stop") m.stop_timeout = timeout_of(attribute(*a, "timeout"));
         }
@@ -105,6 +107,22 @@ std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec
         wrong.push_back(fmt::format("online-timeout is {}; the agent wants {} for its start", format_duration(resource.online_timeout), format_duration(metadata.start_timeout)));
     if (metadata.stop_timeout > resource.offline_timeout)
         wrong.push_back(fmt::format("offline-timeout is {}; the agent wants {} for its stop", format_duration(resource.offline_timeout), format_duration(metadata.stop_timeout)));
+    return wrong;
+}
+
+std::vector<std::string> check_fence_against(OcfMetadata const& metadata, FenceSpec const& fence) {
+    std::string const& action = fence.device.attributes.at("action");
+    ResourceSpec device = fence.device;
+    for (auto const& p : metadata.parameters)
+        if (p.name == "action") device.attributes["param:action"] = action;
+    std::vector<std::string> wrong = check_against(metadata, device);
+    auto const offers = [&](std::string const& name) { return metadata.actions.empty() || metadata.actions.contains(name); };
+    if (!offers(action)) {
+        char const* const instead = action == "off" ? "Use another agent" : offers("off") ? "Add action=\"off\", or cuts=\"storage\" if the agent cuts only storage access" : "Use another agent";
+        wrong.push_back(fmt::format("the agent does not support the action {}, so fencing would fail. {}", action, instead));
+    }
+    if (cuts_only_storage(fence.device) && !offers("on")) wrong.push_back("the agent does not support the action on, so the node could not be unfenced. Use another agent");
+    if (!offers("status") && !offers("monitor")) wrong.push_back("the agent supports neither status nor monitor, so its routine check will fail");
     return wrong;
 }
 

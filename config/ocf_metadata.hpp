@@ -5,6 +5,7 @@
 #include "clusterd/core/result.hpp"
 #include "clusterd/core/spec.hpp"
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,10 +23,14 @@ struct OcfMetadata {
     Duration start_timeout{0}, stop_timeout{0};  // 0: it suggests none
     Duration monitor_interval{0}, monitor_timeout{0};  // of its plain monitor, likewise
     bool promotable = false;                           // it offers the action `promote`
+    std::set<std::string> actions;
 };
 Result<OcfMetadata> parse_ocf_metadata(std::string_view xml);
 
 // What is wrong with the parameters of a resource of type ocf, and with its time-outs; each a line for people.
 std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec const& resource);
+
+// The same for a fence device, whose agent must also offer the actions that clusterd will request.
+std::vector<std::string> check_fence_against(OcfMetadata const& metadata, FenceSpec const& fence);
 
 }  // namespace clusterd

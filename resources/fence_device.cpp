@@ -1,5 +1,6 @@
 #include "resources/fence_device.hpp"
 
+#include "clusterd/core/fence_kind.hpp"
 #include "resources/attributes.hpp"
 #include "resources/fence_agent.hpp"
 #include "resources/one_shot.hpp"
@@ -24,7 +25,7 @@ public:
 
     DriverOutcome start(Instant deadline) override {
         OneShotResult const result = run("start", attributes_.text("action"), deadline);
-        if (result.succeeded()) return {ResourceState::online, {}, true};
+        if (result.succeeded()) return {may_leave_node_running(deadline) ? ResourceState::offline : ResourceState::online, {}, true};
         return {ResourceState::failed, what_happened(attributes_.text("action"), result), true};
     }
 
@@ -33,7 +34,7 @@ public:
     DriverOutcome probe(Instant deadline) override {
         std::set<std::string> const actions = supported_actions(deadline);
         if (std::string const wanted = attributes_.text("action"); !actions.empty() && !actions.contains(wanted))
-            return {ResourceState::failed, fmt::format("{} does not support the action {}, so fencing would fail. Use an agent that can cut the node's power", path_, wanted), true};
+            return {ResourceState::failed, fmt::format("{} does not support the action {}, so fencing would fail. Run 'clusterctl check' for advice", path_, wanted), true};
         std::string const action = actions.contains("status") ? "status" : "monitor";
         OneShotResult const result = run("status", action, deadline);
         bool const is_off = action == "status" && result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 2;
@@ -41,7 +42,7 @@ public:
         return {ResourceState::failed, what_happened(action, result), true};
     }
 
-    // Asked for by an operator only: nothing of a device is ever taken offline.
+    // Powers the peer on for an operator, or unfences this node.
     DriverOutcome stop(Instant deadline) override {
         OneShotResult const result = run("stop", "on", deadline);
         if (result.succeeded()) return {ResourceState::offline, "on", true};
@@ -49,6 +50,13 @@ public:
     }
 
 private:
+    // Agents that disable a switch port or a reservation have no `reboot`, and their `off` leaves the node running.
+    bool may_leave_node_running(Instant deadline) {
+        if (cuts_only_storage(resource_) || attributes_.text("action") != "off") return false;
+        std::set<std::string> const actions = supported_actions(deadline);
+        return !actions.empty() && !actions.contains("reboot");
+    }
+
     // Empty if the agent does not tell. The request is on the command line, and the input says `monitor`: a home-made script that reads only
     // its input may take an action that it does not know for an order to fence.
     std::set<std::string> supported_actions(Instant deadline) {

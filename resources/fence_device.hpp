@@ -2,6 +2,8 @@
 // the agent has confirmed it; `probe` asks whether the device answers and ends offline (it is ready) or failed. Nobody owns such a "resource": the worker
 // asks for both (clusterd/shell/fences.hpp). Attributes: agent, action, param:NAME and param-file:NAME of <fence>.
 //
+// `start` ends offline instead if the agent has succeeded but may have left the node running, although <fence> doesn't say cuts="storage".
+//
 // The agent reads its parameters from its standard input, as the Fence Agent API says, so that no secret is in anybody's list of processes.
 #pragma once
 

@@ -1,5 +1,6 @@
 #include "clusterd/core/fencing.hpp"
 
+#include "clusterd/core/fence_kind.hpp"
 #include "clusterd/core/mirrors.hpp"
 #include "clusterd/core/names.hpp"
 
@@ -52,10 +53,14 @@ void Fencing::observe(Now now, View const& v, Effects& out) {
     if (next_try_ != forever && now.mono < next_try_) return;
     next_try_ = forever;
     device_ = std::min(device_, devices.size() - 1);
+    // A node without its storage still serves its addresses until its permit expires. No permit of the peer's outlasts this moment, so a
+    // confirmation that comes after it shortens nothing. Disk cycles and heartbeats wake this node up in the meantime.
+    bool const storage = cuts_only_storage(devices[device_]->device);
+    if (storage && now.mono <= v.alone_since + v.spec.timing.permit_with_drift()) return;
     id_ = next_id_++;
     std::string const& peer = name_of(v.spec, v.peer);
-    problem_ = devices[device_]->device.name + " is switching " + peer + " off";
-    out.push_back(effect::RecordEvent{Severity::warning, "", "", peer + " is lost: " + devices[device_]->device.name + " is asked to switch it off", EventKind::fencing});
+    problem_ = devices[device_]->device.name + (storage ? " is cutting " + peer + " off from the storage" : " is switching " + peer + " off");
+    out.push_back(effect::RecordEvent{Severity::warning, "", "", peer + " is lost: " + devices[device_]->device.name + (storage ? " is asked to cut it off from the storage" : " is asked to switch it off"), EventKind::fencing});
     out.push_back(effect::Fence{id_, devices[device_]->device.name, devices[device_]->timeout});
 }
 
@@ -65,18 +70,19 @@ bool Fencing::done(Now now, event::FenceDone const& e, Spec const& spec, Effects
     auto const device = std::find_if(spec.fences.begin(), spec.fences.end(), [&](FenceSpec const& f) { return f.device.name == e.device; });
     if (device == spec.fences.end()) return false;  // another configuration counts by now
     std::string const& peer = name_of(spec, device->node);
+    bool const storage = cuts_only_storage(device->device);
     if (e.ok) {
         in_vain_ = false;
         confirmed(now);
         problem_.clear();
-        out.push_back(effect::RecordEvent{Severity::warning, "", "", peer + " is off: " + e.device + " has confirmed it", EventKind::fenced});
+        out.push_back(effect::RecordEvent{Severity::warning, "", "", peer + (storage ? " is cut off from the storage: " : " is off: ") + e.device + " has confirmed it", EventKind::fenced});
         return true;
     }
     std::size_t const count = devices_of(spec, device->node).size();
     bool const last = ++device_ >= count;
     if (last) device_ = 0, in_vain_ = true;
     next_try_ = last ? now.mono + again_after : now.mono;
-    problem_ = e.device + " could not switch " + peer + " off: " + e.message;
+    problem_ = e.device + (storage ? " could not cut " + peer + " off from the storage: " : " could not switch " + peer + " off: ") + e.message;
     out.push_back(effect::RecordEvent{Severity::critical, "", "", problem_ + (last ? "; tried again in 10 s. If " + peer + " is certainly off: clusterctl fence confirm " + peer : "; the next device is tried"),
                                       EventKind::fencing_failed});
     return false;

@@ -8,6 +8,7 @@
 #include "clusterd/core/status.hpp"
 #include "clusterd/hosts/hosts.hpp"
 #include "clusterd/shell/loop.hpp"
+#include "clusterd/shell/unfencing.hpp"
 
 #include <functional>
 #include <map>
@@ -21,11 +22,14 @@ public:
     struct Callbacks {
         std::function<void(event::FenceDone)> done;
         std::function<void(EventKind, Severity, std::string)> note;
+        std::function<void(event::ResourceChanged)> refused;  // a start that was held back
     };
     Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks);
 
     void configure(Spec const& spec);
     void perform(effect::Fence const& e);
+    bool holds_back(effect::ResourceAction const& e) { return unfencing_.holds_back(e); }  // until this node is unfenced
+    void emergency_stop() { unfencing_.emergency_stop(); }
     // The other node, by each of its devices; what comes of it is recorded.
     Result<Done> switch_on(std::string const& node);
     bool take(event::ResourceChanged const& e);  // false: it isn't about a fence device
@@ -38,13 +42,18 @@ private:
         FenceStatus shown;
         std::uint64_t fencing = 0;  // the core's id; 0: none under way
         Loop::HandlePtr next;
+        Loop::HandlePtr confirmation;  // one that waits for the end of the peer's permit
+        Instant asked = long_ago;
     };
     void look(std::string const& name);
+    void report(Device& d, bool fenced);
 
     Loop& loop_;
     Hosts& hosts_;
     NodeIndex self_;
     Callbacks callbacks_;
+    Unfencing unfencing_;
+    Duration permit_{0};
     std::vector<std::string> order_;
     std::map<std::string, Device> devices_;
 };

@@ -75,6 +75,22 @@ TEST(Fencing, WhoIsHeardHasTheTimeToStopByItself) {
     EXPECT_EQ(ordered.asked(), Names{"power-beta"}) << "an operator isn't kept waiting";
 }
 
+TEST(Fencing, AStorageDeviceIsAskedOnlyAfterThePeersPermit) {
+    FenceSpec scsi = device("scsi", b);
+    scsi.device.attributes["cuts"] = "storage";
+    Lost w({device("ipmi", b), scsi});
+    w.now = 10ms;
+    EXPECT_EQ(w.asked(), Names{"ipmi"}) << "a power device doesn't wait";
+    EXPECT_FALSE(w.answers(false, "ipmi"));
+    w.fencing.order();
+    w.now = w.spec.timing.permit_with_drift();
+    EXPECT_EQ(w.asked(), Names{}) << "not even for an operator";
+    EXPECT_EQ(w.fencing.next_wakeup(), forever);
+    w.now += 1ms;
+    EXPECT_EQ(w.asked(), Names{"scsi"});
+    EXPECT_TRUE(w.answers(true, "scsi"));
+}
+
 TEST(Fencing, IsInVainOnceEveryDeviceHasFailed) {
     Lost w({device("ipmi", b), device("outlet", b)});
     w.asked();

@@ -89,5 +89,11 @@ TEST_F(FenceAgents, RoutineCheckFailsIfTheAgentLacksTheConfiguredAction) {
     EXPECT_THAT(outcome.message, HasSubstr("does not support the action reboot"));
 }
 
+TEST_F(FenceAgents, AnAgentWithoutRebootIsNotBelievedToHaveCutThePower) {
+    std::string const actions = R"(<action name="off"/><action name="status"/>)";
+    EXPECT_EQ(script(actions, {{"action", "off"}}).start(in(60s)).state, ResourceState::offline);
+    EXPECT_EQ(script(actions + R"(<action name="reboot"/>)", {{"action", "off"}}).start(in(60s)).state, ResourceState::online);
+}
+
 }  // namespace
 }  // namespace clusterd
