@@ -2,6 +2,7 @@
 #include "config/advice.hpp"
 
 #include "config/depends.hpp"
+#include "config/fence_agents.hpp"
 #include "config/problems.hpp"
 #include "config/words.hpp"
 
@@ -76,18 +77,12 @@ void advise_on_checks(ResourceSpec const& resource, std::vector<Problem>& advice
     }
 }
 
-void advise_on_fence(FenceSpec const& fence, std::vector<Problem>& advice) {
-    if (!fence.device.attributes.contains("param:action") && !fence.device.attributes.contains("param-file:action")) return;
-    advice.push_back(advice_for(fence.device,
-                                "<param name=\"action\"> is ignored, because clusterd chooses the action of each call. Delete it; "
-                                "to keep a fenced node powered off, write action=\"off\" on <fence> itself"));
-}
-
 }  // namespace
 
 std::vector<Problem> advice_on(Spec const& spec) {
     std::vector<Problem> advice;
-    for (FenceSpec const& fence : spec.fences) advise_on_fence(fence, advice);
+    for (FenceSpec const& fence : spec.fences)
+        for (std::string const& warning : fence_warnings(fence, spec)) advice.push_back(advice_for(fence.device, warning));
     for (GroupSpec const& group : spec.groups) {
         advise_on_unused_storage(group, advice);
         for (ResourceSpec const& resource : group.resources) {

@@ -1,6 +1,7 @@
 // See builder.hpp: the elements, one function each.
 #include "config/builder.hpp"
 
+#include "config/fence_agents.hpp"
 #include "config/depends.hpp"
 #include "config/nearest.hpp"
 #include "config/secrets.hpp"
@@ -195,7 +196,10 @@ void SpecBuilder::fence(Element const& e) {
     bool const named = agent.starts_with("fence_") && agent.find('/') == std::string::npos;
     if (given.given("agent") && ((!named && !agent.starts_with('/')) || agent.find(' ') != std::string::npos))
         problems_.error(given.line("agent"), given.what() + ": attribute 'agent': a fence agent such as fence_ipmilan, or a path, is expected");
-    made.timeout = given.duration("timeout");
+    if (given.text("cuts") == "power" && is_storage_fence_agent(agent))
+        problems_.error(given.line("cuts"), given.what() + ": attribute 'cuts': " + agent + " cuts only storage access; remove the attribute");
+    if (given.text("cuts") == "storage" || is_storage_fence_agent(agent)) device.attributes["cuts"] = "storage", device.attributes["action"] = "off";
+    made.timeout = given.given("timeout") ? given.duration("timeout") : default_fence_timeout(device, given.duration("timeout"));
     made.every = given.duration("every");
     made.always = given.text("always") == "yes";
     fenced_nodes_.emplace_back(given.text("node"), given.line("node"));
@@ -420,7 +424,8 @@ void SpecBuilder::param(Element const& e, ResourceSpec& of) {
     if (!plain && given.given("name")) return problems_.error(given.line("name"), what + ": attribute 'name': letters, digits, '_' and '-' are expected");
     if (given.given("value") == given.given("value-file")) return problems_.error(e.GetLineNum(), what + ": either 'value' or 'value-file' is expected");
     bool const of_a_fence = of.type == "fence-device" && (name == "login" || name == "auth");  // a user's name, and a method: what fence agents mean by them
-    if (given.given("value") && !of_a_fence && names_a_secret(name))
+    bool const reservation_key = of.type == "fence-device" && name == "key" && is_storage_fence_agent(of.attributes.at("agent"));  // any node can read it from the disk
+    if (given.given("value") && !of_a_fence && !reservation_key && names_a_secret(name))
         return problems_.error(given.line("value"), what + ": a secret doesn't stand in the configuration; write it to a file (root's, mode 0600) on each node and name it as value-file");
     bool const fresh = !of.attributes.contains("param:" + name) && !of.attributes.contains("param-file:" + name);
     if (!fresh) return problems_.error(e.GetLineNum(), what + " is given twice");

@@ -136,9 +136,7 @@ void check_fences(Spec const& spec, std::vector<Problem>& problems) {
         }
         auto const metadata = parse_ocf_metadata(metadata_of(path, "-o metadata"));
         if (!metadata) continue;  // an agent of the user's own, perhaps
-        ResourceSpec with_action = f.device;
-        with_action.attributes["param:action"] = f.device.attributes.at("action");
-        for (auto const& wrong : check_against(*metadata, with_action)) problems.push_back({f.device.line, true, what + wrong});
+        for (auto const& wrong : check_fence_against(*metadata, f)) problems.push_back({f.device.line, true, what + wrong});
     }
 }
 

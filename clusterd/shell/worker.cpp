@@ -69,7 +69,8 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
         happen(std::move(e));
     });
     hosts_->identify(self_, start.node.incarnation);
-    fences_ = std::make_unique<Fences>(loop_, *hosts_, self_, Fences::Callbacks{[this](event::FenceDone e) { happen(std::move(e)); }, [this](EventKind kind, Severity severity, std::string const& m) { note(kind, severity, m); }});
+    fences_ = std::make_unique<Fences>(loop_, *hosts_, self_, Fences::Callbacks{[this](event::FenceDone e) { happen(std::move(e)); }, [this](EventKind kind, Severity severity, std::string const& m) { note(kind, severity, m); },
+                                                                              [this](event::ResourceChanged e) { happen(std::move(e)); }});
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     alerts_ = std::make_unique<Alerts>(loop_, counts_,
                                        Alerts::Callbacks{.send = [this](host::Alert const& a) { hosts_->alert(a); },
@@ -264,6 +265,7 @@ void Worker::emergency_ended(bool proven, std::string const& message, bool answe
     stop_told_ = which;
     if (told) return;
     stop_awaited_ = false;
+    fences_->emergency_stop();
     nothing_is_online();
     happen(event::EmergencyStopped{proven, message});
 }
@@ -320,6 +322,7 @@ void Worker::heard(Heartbeat const& heartbeat, int link) {
 
 // Waits for the guard's answer on a thread of its own: heartbeats go on meanwhile.
 void Worker::emergency() {
+    fences_->emergency_stop();
     nothing_is_online();
     stop_awaited_ = true;
     auto const back = emergency_thread_->back();
@@ -407,7 +410,7 @@ void Worker::do_effect(effect::ResourceAction const& e) {
     if (e.kind == ActionKind::stop || e.kind == ActionKind::kill) clients_->gone(e.resource);
     if (std::string const* address = address_of(e.resource); address && e.kind == ActionKind::start) (void)gate_->allow(*address);
     if (e.kind == ActionKind::stop || e.kind == ActionKind::kill) keeper_->online(e.resource, false);
-    hosts_->perform(e);
+    if (!fences_->holds_back(e)) hosts_->perform(e);
 }
 void Worker::do_effect(effect::Checks const& e) { hosts_->perform(e); }
 void Worker::do_effect(effect::EmergencyStop const&) { emergency(); }

@@ -1,6 +1,9 @@
 // A machine: power, the worker that may crash or freeze, and the state store. Its guard: guard.cpp.
 #include "clusterd/simulation/cluster.hpp"
 
+#include "clusterd/core/fence_kind.hpp"
+#include "clusterd/core/protection.hpp"
+
 #include <cstdlib>
 #include <utility>
 
@@ -340,7 +343,13 @@ void Cluster::fence(Machine& by, effect::Fence const& e) {
     event::FenceDone done{e.id, e.device, !random.chance(conditions.fence_fails), "the device doesn't answer"};
     probe(done.ok ? "a lost node was switched off" : "a fence device failed");
     Ns const takes = draw(conditions.fence);
-    if (done.ok) {
+    bool const storage = std::any_of(spec().fences.begin(), spec().fences.end(), [&](FenceSpec const& f) { return f.device.name == e.device && cuts_only_storage(f.device); });
+    if (done.ok && storage) {  // the machine runs on, but what waits for a fence there fails
+        after(takes / 2, [this, lost] {
+            for (auto& [name, r] : machine(lost).running)
+                if (r.spec && waits_for_fence(*r.spec) && r.truth != Truth::off) set_truth(machine(lost), r, Truth::off);
+        });
+    } else if (done.ok) {
         after(takes / 2, [this, lost] { power_cut(lost); });
         after(takes + draw(conditions.back_after), [this, lost] { power_on(lost); });
     }

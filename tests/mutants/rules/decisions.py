@@ -83,6 +83,8 @@ mutant("fences-who-was-stopped", "always=\"yes\": a node that was stopped cleanl
        ("fencing.cpp", "bool const always = «v.lost» &&", "true"))
 mutant("fences-for-nothing", "a lost node is switched off for a group that this node wouldn't start anyway",
        ("fencing.cpp", "return «!v.leaving && !v.acting->paused[at(other(v.peer))]» && d !=", "true"))
+mutant("storage-fence-shortens-the-permit", "a device that cuts only storage is asked, and believed, while the peer's permit may still hold",
+       ("fencing.cpp", "if («storage && now.mono <= v.alone_since + v.spec.timing.permit_with_drift()») return;", "false"))
 mutant("fails-back-into-a-dead-network", "a group goes home though its addresses can't be reached there",
        (PLANNER, "peer_ready(g, to) && «can_run(g, seen, to)» &&", "true"))
 mutant("confirmed-and-lost", "who confirms while the configuration is being taken back is told yes, and it goes on",

@@ -88,6 +88,12 @@ TEST(Advice, TheActionParameterOfAFenceDeviceIsWarnedAbout) {
                    "<fence name=\"f\">: <param name=\"action\"> is ignored");
 }
 
+TEST(Advice, TheOldSpellingsOfTheActionParameterAreWarnedAbout) {
+    for (std::string const name : {"option", "operation", "Action"})
+        expect_warning(cluster("<fence name='f' node='alpha' agent='fence_apc'><param name='" + name + "' value='off'/></fence>"),
+                       "<param name=\"" + name + "\"> is ignored");
+}
+
 TEST(Advice, ATcpCheckOnMariadbsPortIsWarnedAbout) {
     auto const with_check = [](std::string const& attributes) {
         return group("<dummy name='d'><health address='192.0.2.9' " + attributes + "/></dummy>");
