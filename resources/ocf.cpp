@@ -3,6 +3,7 @@
 
 #include "config/ocf_metadata.hpp"
 #include "resources/attributes.hpp"
+#include "resources/ocf_sessions.hpp"
 #include "resources/one_shot.hpp"
 #include "resources/secret_file.hpp"
 #include "resources/status_watch.hpp"
@@ -119,6 +120,7 @@ private:
                  "OCF_RESOURCE_TYPE=" + type_,
                  "HA_RSCTMP=/run/resource-agents",
                  "HA_LOGFACILITY=none"};  // what it says is shown; it needn't stand in syslog as well
+        if (action == "start" && ocf_agent_opens_sessions(path_)) s.env.push_back(no_system_bus);
         if (level > 0) s.env.push_back(fmt::format("OCF_CHECK_LEVEL={}", level));
         if (deadline != forever) s.env.push_back(fmt::format("OCF_RESKEY_CRM_meta_timeout={}", ms_left(deadline)));
         s.env.push_back(fmt::format("OCF_RESKEY_CRM_meta_interval={}", to_ms(every)));  // 0: an agent takes the monitor for a probe, and looks less closely
