@@ -106,7 +106,7 @@ void Membership::on_read(Now now, event::DiskReadDone const& done, Effects& out)
     lapse(now);
     if (done.id != read_id_) return;
     read_id_ = 0;
-    disk_ok_ = done.ok;
+    disk_ok_ = done.ok && done.error.empty();  // a read that succeeded has an error if the disk may not be written yet: then it is no vote
     disk_error_ = done.error;
     if (done.ok) {
         disk_took_ = now.mono - done.started;

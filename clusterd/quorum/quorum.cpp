@@ -225,10 +225,11 @@ void QuorumDisk::read(std::uint64_t id) {
             done.peer = slots->peer;
             done.disk = slots->disk;
             done.cluster = slots->cluster;
+            if (auto const usable = s.session.boot_wait_is_over(); !usable) done.error = usable.error();
         } else {
             done.error = slots.error();
         }
-        s.note(done.ok, done.error, s.options.clock() - done.started, &s.reads);
+        s.note(done.ok && done.error.empty(), done.error, s.options.clock() - done.started, &s.reads);
         s.report(std::move(done));
     });
 }

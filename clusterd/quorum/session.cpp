@@ -128,9 +128,14 @@ Result<Done> DiskSession::is_known() const {
 
 Result<Done> DiskSession::may_write_at_all() const {
     if (auto const known = is_known(); !known) return known;
+    return boot_wait_is_over();
+}
+
+Result<Done> DiskSession::boot_wait_is_over() const {
     auto const pending = file_->facts().command_time - (settings_.clock() - Instant{});
     if (pending > Duration{})
-        return about("commands from before the boot may still be pending in the device; not written for another " + std::to_string(to_ms(pending)) + " ms");
+        return about("this node has just booted, and commands from before the boot may still be pending in the device. The disk becomes usable automatically in " +
+                     std::to_string(std::chrono::ceil<std::chrono::seconds>(pending).count()) + " s, when its SCSI timeout has passed");
     return Done{};
 }
 

@@ -60,6 +60,8 @@ public:
         Uuid cluster{};
     };
     Result<Slots> read_slots();
+    // Of an open disk: an error while commands from before the machine's boot may still be pending, and nothing is written.
+    Result<Done> boot_wait_is_over() const;
     // Write my slot, then read both: the peer's, and mine as a proof that the write arrived. `started` is taken just before the
     // write, also where it fails.
     Result<Slot> cycle(Slot const& mine, Instant& started);

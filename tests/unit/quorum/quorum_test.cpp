@@ -54,6 +54,27 @@ struct Disk : testing::Test {
 
 }  // namespace
 
+TEST_F(Disk, IsReadButReportedAsUnusableDuringTheWaitAfterABoot) {
+    struct Scsi : FaultyDisk {
+        explicit Scsi(std::unique_ptr<DiskFile> real) : FaultyDisk(std::move(real), std::make_shared<Faults>()) { facts_.command_time = std::chrono::seconds(30); }
+    };
+    std::atomic<int> uptime{12};
+    QuorumDisk::Options o = options();
+    o.clock = [&uptime] { return Instant{} + std::chrono::seconds(uptime.load()); };
+    o.opener = [](std::string const& p, DiskAccess access) -> Result<std::unique_ptr<DiskFile>> { return std::unique_ptr<DiskFile>(new Scsi(std::move(*open_disk(p, access)))); };
+    QuorumDisk a(o, loop);
+    a.read(1);
+    auto const early = next<event::DiskReadDone>();
+    EXPECT_TRUE(early.ok);
+    EXPECT_EQ(early.disk, header.disk);
+    EXPECT_THAT(early.error, HasSubstr("usable automatically in 18 s"));
+    EXPECT_EQ(a.health().state, QuorumState::failed);
+    uptime = 30;
+    a.read(2);
+    EXPECT_EQ(next<event::DiskReadDone>().error, "");
+    EXPECT_NE(a.health().state, QuorumState::failed);
+}
+
 TEST_F(Disk, EveryRequestIsAnsweredByItsEvent) {
     QuorumDisk a(options(), loop);
     a.read(1);
