@@ -60,13 +60,20 @@ void refused(char const* why) {
 
 void armed(Armed const& said) {
     if (said.seconds < 1) return refused(said.why.s);
-    if (!said.stoppable) log(Level::warning, "%s knows no magic close: once armed it resets the machine also after a clean end of clusterd", g.dog.path.s);
+    Line caveat;
+    if (!said.stoppable)
+        caveat.add("%s cannot be disarmed (nowayout): stopping clusterd resets this machine after %d s. Load its driver with nowayout=0", g.dog.path.s, said.seconds);
+    else if (said.stops_at_close)
+        caveat.add("%s has no magic close, so it stops when clusterd is killed. It resets this machine only if clusterd hangs", g.dog.path.s);
+    if (!caveat.empty()) log(Level::warning, "%s", caveat.s);
+    if (said.seconds > g.dog.wanted) log(Level::notice, "watchdog %s does not support %d s, so its shortest timeout of %d s is used", g.dog.path.s, g.dog.wanted, said.seconds);
+    g.dog.stoppable = said.stoppable != 0;
     if (g.dog.seconds == 0)
         log(Level::notice, "watchdog %s (%s) is armed: it resets this machine %d s after clusterd feeds it no more", g.dog.path.s, said.identity, said.seconds);
     g.dog.seconds = said.seconds;
     g.dog.feed_at = 0;
     record();
-    send_watchdog_armed(g.dog.path.s, said.seconds, "");
+    send_watchdog_armed(g.dog.path.s, said.seconds, caveat.s);
 }
 
 void hear() {
@@ -126,6 +133,7 @@ void disarm_watchdog(bool wait) {
         ssize_t n = wait ? 1 : 0;
         while (n > 0 && poll(&end, 1, 5000) > 0) n = recv(g.dog.feeder, last, sizeof last, MSG_DONTWAIT);
         if (n > 0) log(Level::error, "watchdog %s can't be disarmed: its driver waits; this machine may be reset", g.dog.path.s);
+        else if (!g.dog.stoppable) log(Level::error, "watchdog %s cannot be disarmed (nowayout): it resets this machine in %d s unless it is fed again", g.dog.path.s, g.dog.seconds);
         else if (g.dog.seconds > 0) log(Level::notice, wait ? "watchdog %s is disarmed" : "watchdog %s is no longer wanted: it is disarmed as soon as its driver answers", g.dog.path.s);
     }
     let_go_of_feeder();

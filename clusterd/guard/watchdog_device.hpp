@@ -18,6 +18,7 @@ struct WatchdogDevice {
     int feeder = -1;
     std::int64_t ordered_at = 0;  // a feeding that isn't done yet
     std::int64_t feed_at = 0;
+    bool stoppable = true;  // false: nowayout
     bool late = false;      // that one is, and it was told
     bool withheld = false;  // the last feeding that was due
     bool starved = false;   // and that before it: told

@@ -8,7 +8,9 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/sysmacros.h>
 #include <cerrno>
 
 namespace clusterd::guard {
@@ -39,11 +41,27 @@ int open_device(FeederStart const& start) {
     }
 }
 
-// Its time-out, set; or -1.
+// Sets the shortest time-out from `seconds` on that the device has, and returns it; or -1. Some drivers round up, others (iTCO_wdt) refuse.
 int set_timeout(int device, int seconds) {
-    int timeout = seconds;
-    if (ioctl(device, WDIOC_SETTIMEOUT, &timeout) != 0 && ioctl(device, WDIOC_GETTIMEOUT, &timeout) != 0) return -1;
-    return timeout;
+    constexpr int longest_tried = 120;
+    int timeout = 0;
+    for (int wanted = seconds; wanted == seconds || wanted <= longest_tried; ++wanted) {
+        timeout = wanted;
+        if (ioctl(device, WDIOC_SETTIMEOUT, &timeout) == 0) return timeout;
+        if (errno != EINVAL) break;
+    }
+    return ioctl(device, WDIOC_GETTIMEOUT, &timeout) == 0 ? timeout : -1;
+}
+
+// With `nowayout`, nothing stops the timer once the device has been opened.
+bool has_no_way_out(int device) {
+    struct stat node {};
+    if (fstat(device, &node) != 0) return false;
+    Path path;
+    if (node.st_rdev == makedev(10, 130)) path.set("/sys/class/watchdog/watchdog0/nowayout");  // /dev/watchdog is its older name
+    else path.add("/sys/dev/char/%u:%u/nowayout", major(node.st_rdev), minor(node.st_rdev));
+    char value[8];
+    return read_file(path.s, value, sizeof value) > 0 && value[0] == '1';
 }
 
 void close_without_reset(int device) {
@@ -66,7 +84,10 @@ int arm(FeederStart const& start, Armed& armed) {
         return -1;
     }
     int const timeout = set_timeout(device, start.seconds);
-    if (timeout < 1 || timeout > start.seconds) {
+    armed.stoppable = !has_no_way_out(device);
+    // The default of 2 s is below the minimum of common chips. And to refuse a device that can't be stopped would reset the machine.
+    constexpr int always_accepted = 5;
+    if (timeout < 1 || (timeout > start.seconds && timeout > always_accepted && armed.stoppable)) {
         if (timeout < 1)
             why.add("%s: its time-out can be neither set nor read", path);
         else
@@ -75,7 +96,7 @@ int arm(FeederStart const& start, Armed& armed) {
         return -1;
     }
     armed.seconds = timeout;
-    armed.stoppable = (info.options & WDIOF_MAGICCLOSE) != 0;
+    armed.stops_at_close = armed.stoppable && (info.options & WDIOF_MAGICCLOSE) == 0;
     std::memcpy(armed.identity, info.identity, sizeof info.identity);
     return device;
 }

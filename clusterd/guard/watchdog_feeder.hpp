@@ -15,7 +15,8 @@ inline constexpr std::int64_t disarm_order = 0;  // any other: feed it; the boot
 
 struct Armed {
     std::int32_t seconds = 0;  // until it resets the machine; 0: it isn't armed, `why`
-    std::int32_t stoppable = 1;
+    std::int32_t stoppable = 1;       // 0: nowayout
+    std::int32_t stops_at_close = 0;  // it has no magic close, so the death of its feeder disarms it
     char identity[33] = {};
     Line why;
 };

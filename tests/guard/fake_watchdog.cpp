@@ -1,6 +1,7 @@
 // A watchdog device for one guard (LD_PRELOAD), as sbd's tests have one: a plain file FAKE_WATCHDOG that answers the kernel's ioctls.
 // What is done with it is written into it: k for each feeding; the guard's own writes (the magic close, V) stand in it anyway.
 // While somebody has a lock on the file FAKE_WATCHDOG.hangs, every request waits, as with a management controller that doesn't answer.
+#undef _FORTIFY_SOURCE  // it would define open()
 #include <fcntl.h>
 #include <linux/watchdog.h>
 #include <sys/file.h>
@@ -28,6 +29,11 @@ int at_least() {
     return text ? std::atoi(text) : 1;
 }
 
+bool is_kind(char const* kind) {
+    char const* const text = getenv("FAKE_WATCHDOG_KIND");
+    return text && std::strcmp(text, kind) == 0;
+}
+
 void wait_for_the_hardware() {
     char path[512] = {};
     std::strncat(path, getenv("FAKE_WATCHDOG"), sizeof path - 8);
@@ -39,6 +45,19 @@ void wait_for_the_hardware() {
 
 }  // namespace
 
+// A plain file has the device number 0:0.
+extern "C" int open(char const* path, int flags, ...) {
+    va_list arguments;
+    va_start(arguments, flags);
+    int const mode = va_arg(arguments, int);
+    va_end(arguments);
+    if (is_kind("nowayout") && std::strcmp(path, "/sys/dev/char/0:0/nowayout") == 0) {
+        int const fd = static_cast<int>(syscall(SYS_memfd_create, "nowayout", 0));
+        return pwrite(fd, "1\n", 2, 0) == 2 ? fd : -1;
+    }
+    return static_cast<int>(syscall(SYS_openat, AT_FDCWD, path, flags, mode));
+}
+
 extern "C" int ioctl(int fd, unsigned long request, ...) noexcept {
     va_list arguments;
     va_start(arguments, request);
@@ -49,15 +68,19 @@ extern "C" int ioctl(int fd, unsigned long request, ...) noexcept {
     switch (request) {
         case WDIOC_GETSUPPORT: {
             auto* const info = static_cast<watchdog_info*>(argument);
-            info->options = WDIOF_SETTIMEOUT | WDIOF_MAGICCLOSE | WDIOF_KEEPALIVEPING;
+            info->options = WDIOF_SETTIMEOUT | (is_kind("no-magic-close") ? 0 : WDIOF_MAGICCLOSE) | WDIOF_KEEPALIVEPING;
             std::strcpy(reinterpret_cast<char*>(info->identity), "a file");
             return 0;
         }
         case WDIOC_SETTIMEOUT: {
             int& seconds = *static_cast<int*>(argument);
+            if (seconds < at_least() && is_kind("itco")) return errno = EINVAL, -1;
             if (seconds < at_least()) seconds = at_least();
             return 0;
         }
+        case WDIOC_GETTIMEOUT:
+            *static_cast<int*>(argument) = 30;
+            return 0;
         case WDIOC_KEEPALIVE:
             return lseek(fd, 0, SEEK_END) >= 0 && write(fd, "k", 1) == 1 ? 0 : -1;
         default:

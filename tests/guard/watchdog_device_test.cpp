@@ -39,8 +39,8 @@ protected:
         hardware_ = open((device_ + ".hangs").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     }
     void TearDown() override { close(hardware_); }
-    void start(int least = 1) {
-        world.start({{"LD_PRELOAD", binary_dir() + "/bin/lab-watchdog.so"}, {"FAKE_WATCHDOG", device_}, {"FAKE_WATCHDOG_MIN", std::to_string(least)}});
+    void start(int least = 1, std::string const& kind = "") {
+        world.start({{"LD_PRELOAD", binary_dir() + "/bin/lab-watchdog.so"}, {"FAKE_WATCHDOG", device_}, {"FAKE_WATCHDOG_MIN", std::to_string(least)}, {"FAKE_WATCHDOG_KIND", kind}});
         worker = world.worker();
     }
     std::ptrdiff_t fed() const {
@@ -208,6 +208,36 @@ TEST_F(WatchdogDevice, ThatDoesNotFitIsRefused) {
     EXPECT_THAT(text_of(device_), EndsWith("V"));
     for (char const* bad : {"/nonexistent/watchdog", "relative", "/dev/null"}) EXPECT_FALSE(arm(*worker, bad, 5)) << bad;
     EXPECT_FALSE(arm(*worker, device_, 0));
+}
+
+TEST_F(WatchdogDevice, ThatRefusesShortTimeoutsGetsItsShortest) {
+    start(3, "itco");
+    auto const armed = arm(*worker, device_, 2);
+    ASSERT_TRUE(armed) << armed.error();
+    EXPECT_EQ(*armed, 3);
+    EXPECT_TRUE(is_fed());
+}
+
+TEST_F(WatchdogDevice, TheAdviceNamesTheShortestTimeoutAndNotTheCurrentOne) {
+    start(10, "itco");
+    auto const armed = arm(*worker, device_, 2);
+    ASSERT_FALSE(armed);
+    EXPECT_THAT(armed.error(), HasSubstr("timeout=\"10s\""));
+}
+
+TEST_F(WatchdogDevice, WithNoWayOutIsFedWhateverItsTimeoutAndWarnedAbout) {
+    start(60, "nowayout");
+    worker->guard->watchdog(device_, 5);
+    GuardEvent const armed = worker->wait_event(GuardEvent::Kind::watchdog_armed);
+    EXPECT_EQ(armed.seconds, 60);
+    EXPECT_THAT(armed.message, HasSubstr("stopping clusterd resets this machine"));
+    EXPECT_TRUE(is_fed());
+}
+
+TEST_F(WatchdogDevice, WithoutMagicCloseIsWarnedToStopWithClusterd) {
+    start(1, "no-magic-close");
+    worker->guard->watchdog(device_, 5);
+    EXPECT_THAT(worker->wait_event(GuardEvent::Kind::watchdog_armed).message, HasSubstr("it stops when clusterd is killed"));
 }
 
 // What can't be stopped: a cgroup into which something is put again and again, faster than it can be killed.
