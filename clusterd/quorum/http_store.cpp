@@ -1,6 +1,7 @@
 #include "clusterd/quorum/http_store.hpp"
 
 #include "clusterd/talk/curl_library.hpp"
+#include "clusterd/quorum/s3_error.hpp"
 #include "clusterd/quorum/witness_answer.hpp"
 #include "clusterd/shell/io_thread.hpp"
 #include "resources/secret_file.hpp"
@@ -9,6 +10,7 @@
 
 #include <algorithm>
 #include <sys/socket.h>
+#include <thread>
 
 namespace clusterd {
 
@@ -157,15 +159,25 @@ std::unique_ptr<HttpStore::Request> HttpStore::request(std::string const& name, 
     curl().easy_setopt(easy, CURLOPT_HEADERDATA, r.get());
     curl().easy_setopt(easy, CURLOPT_WRITEFUNCTION, Request::on_body);
     curl().easy_setopt(easy, CURLOPT_WRITEDATA, r.get());
-    if (!access_.ca_file.empty()) {
-        curl().easy_setopt(easy, CURLOPT_CAINFO, access_.ca_file.c_str());
-        curl().easy_setopt(easy, CURLOPT_CAPATH, nullptr);
-    }
+    choose_trusted_certificates(*r);
     if (!access_.certificate_file.empty()) {
         curl().easy_setopt(easy, CURLOPT_SSLCERT, access_.certificate_file.c_str());
         curl().easy_setopt(easy, CURLOPT_SSLKEY, access_.certificate_key_file.c_str());
     }
     return r;
+}
+
+// Given both the system's bundle and its directory, libcurl parses the whole bundle for every connection. From the directory alone it loads
+// only the certificate that it needs. The bundle alone is parsed once and cached, and is the fallback: somebody may have added to it by hand.
+void HttpStore::choose_trusted_certificates(Request& request) {
+    CURL* const easy = request.easy.get();
+    char const* directory = nullptr;
+#if CURL_AT_LEAST_VERSION(7, 84, 0)
+    curl().easy_getinfo(easy, CURLINFO_CAPATH, &directory);
+#endif
+    if (!access_.ca_file.empty()) curl().easy_setopt(easy, CURLOPT_CAINFO, access_.ca_file.c_str());
+    if (!access_.ca_file.empty() || use_bundle_) curl().easy_setopt(easy, CURLOPT_CAPATH, nullptr);
+    else if (directory) curl().easy_setopt(easy, CURLOPT_CAINFO, nullptr);
 }
 
 std::unique_ptr<HttpStore::Request> HttpStore::upload(std::string const& name, std::string const& bytes, std::string const& condition, char const* expect) {
@@ -188,10 +200,9 @@ std::unique_ptr<HttpStore::Request> HttpStore::upload(std::string const& name, s
 }
 
 // `side_by_side`: no body is sent before the server has the headers of all.
-Result<Done> HttpStore::run(Requests& all, bool side_by_side) {
+Result<Done> HttpStore::run(Requests& all, Instant until, bool side_by_side) {
     if (!gave_up_.empty()) return Error{gave_up_};
     CURLM* const multi = curl_->multi;
-    Instant const until = boottime_now() + patience_;
     for (auto const& r : all) {
         if (!r->easy) return Error{url_ + ": no memory for a request"};
         r->hold = side_by_side;
@@ -220,6 +231,7 @@ Result<Done> HttpStore::run(Requests& all, bool side_by_side) {
     for (auto const& r : all) curl().multi_remove_handle(multi, r->easy.get());  // closes the connections of those that hadn't ended
     for (auto const& r : all) {
         if (!r->ended) return Error{gave_up_ = r->url + ": no answer within " + std::to_string(to_ms(patience_)) + " ms"};
+        if (r->code == CURLE_WRITE_ERROR && r->status >= 300) continue;  // a long error page: its status says enough
         if (r->code == CURLE_WRITE_ERROR) return Error{r->url + ": the answer is longer than anything that clusterd keeps there"};
         if (r->code != CURLE_OK) return Error{r->url + ": " + first_line(*r->error ? r->error : curl().easy_strerror(r->code))};
     }
@@ -228,8 +240,12 @@ Result<Done> HttpStore::run(Requests& all, bool side_by_side) {
 
 namespace {
 
-Error refused(std::string const& url, long status) {
+// 409 is S3's status for a conditional write that met another request.
+bool is_passing(long status) { return status == 409 || status == 429 || status == 500 || status == 502 || status == 503 || status == 504; }
+
+Error refused(std::string const& url, long status, std::string const& body, bool reading) {
     std::string const what = url + ": the server answered " + std::to_string(status);
+    if (std::string const reason = explain_s3_error(read_s3_error(body), reading); !reason.empty()) return Error{what + ": " + reason};
     if (status == 401 || status == 403) return Error{what + ": it doesn't let this node in; see header-file=, certificate-file= and s3-key-file= of <quorum> (signed requests also need the right time here), and the server's log"};
     if (status == 404 || status == 409) return Error{what + ": is that directory there, and writable for the server?"};
     if (status == 405 || status == 501) return Error{what + ": it takes no writes there (WebDAV's PUT)"};
@@ -238,14 +254,33 @@ Error refused(std::string const& url, long status) {
 
 }  // namespace
 
-Result<std::vector<StoredObject>> HttpStore::get(std::vector<std::string> const& names, std::size_t most_bytes) {
+Result<HttpStore::Requests> HttpStore::run_with_retries(std::function<Requests()> const& make, bool repeatable) {
     if (auto const ready = prepare(); !ready) return Error{ready.error()};
-    Requests all;
-    for (auto const& name : names) all.push_back(request(name, most_bytes));
-    if (auto const done = run(all); !done) return Error{done.error()};
+    Instant const until = boottime_now() + patience_;
+    for (auto pause = std::chrono::milliseconds(10);;) {
+        Requests all = make();
+        auto const done = run(all, until);
+        bool const untrusted = std::any_of(all.begin(), all.end(), [](auto const& r) { return r->code == CURLE_PEER_FAILED_VERIFICATION; });
+        if (untrusted && access_.ca_file.empty() && !std::exchange(use_bundle_, true)) continue;
+        if (!done) return Error{done.error()};
+        bool const passing = std::any_of(all.begin(), all.end(), [](auto const& r) { return is_passing(r->status); });
+        if (!passing || !repeatable || pause > std::chrono::milliseconds(40) || boottime_now() + patience_ / 2 > until) return all;
+        std::this_thread::sleep_for(std::exchange(pause, 2 * pause));
+    }
+}
+
+Result<std::vector<StoredObject>> HttpStore::get(std::vector<std::string> const& names, std::size_t most_bytes) {
+    auto const make = [&] {
+        Requests made;
+        for (auto const& name : names) made.push_back(request(name, most_bytes));
+        return made;
+    };
+    auto const all = run_with_retries(make, true);
+    if (!all) return Error{all.error()};
     std::vector<StoredObject> objects;
-    for (auto const& r : all) {
-        if (r->status != 200 && r->status != 404) return refused(r->url, r->status);
+    for (auto const& r : *all) {
+        bool const absent = r->status == 404 && read_s3_error(r->answer.body()).code != "NoSuchBucket";
+        if (r->status != 200 && !absent) return refused(r->url, r->status, r->answer.body(), true);
         StoredObject object;
         object.exists = r->status == 200;
         object.cached = r->answer.from_cache();
@@ -259,16 +294,21 @@ Result<std::vector<StoredObject>> HttpStore::get(std::vector<std::string> const&
 
 Result<HttpStore::Answer> HttpStore::answer_to(Request const& upload) const {
     bool const taken = upload.status == 200 || upload.status == 201 || upload.status == 204;
-    if (!taken && upload.status != 412) return refused(upload.url, upload.status);
+    if (!taken && upload.status != 412) return refused(upload.url, upload.status, upload.answer.body(), false);
     return Answer{taken, upload.status, taken ? upload.answer.etag() : ""};
 }
 
 Result<HttpStore::Answer> HttpStore::put(std::string const& name, std::string const& bytes, std::string const& condition) {
-    if (auto const ready = prepare(); !ready) return Error{ready.error()};
-    Requests one;
-    one.push_back(upload(name, bytes, condition, "Expect:"));
-    if (auto const done = run(one); !done) return Error{done.error()};
-    return answer_to(*one.front());
+    auto const make = [&] {
+        Requests made;
+        made.push_back(upload(name, bytes, condition, "Expect:"));
+        return made;
+    };
+    // A write that was answered with an error may have landed, or may still land. With the same condition, at most one of the attempts does;
+    // the others are refused, and the caller then reads what is there. A write without a condition is never repeated.
+    auto const one = run_with_retries(make, !condition.empty());
+    if (!one) return Error{one.error()};
+    return answer_to(*one->front());
 }
 
 Result<std::array<HttpStore::Answer, 2>> HttpStore::put_both(std::string const& name, std::array<std::string, 2> const& bytes, std::string const& condition) {
@@ -278,8 +318,10 @@ Result<std::array<HttpStore::Answer, 2>> HttpStore::put_both(std::string const& 
         both.push_back(upload(name, b, condition, "Expect: 100-continue"));
         if (both.back()->easy) curl().easy_setopt(both.back()->easy.get(), CURLOPT_EXPECT_100_TIMEOUT_MS, wait_for_continue_ms);
     }
-    if (auto const done = run(both, true); !done) return Error{done.error()};
+    if (auto const done = run(both, boottime_now() + patience_, true); !done) return Error{done.error()};
     std::array<Answer, 2> answers;
+    // A write that the server was too busy for has raced with nothing, so this round proves nothing.
+    if (std::any_of(both.begin(), both.end(), [](auto const& r) { return r->status == 429 || r->status == 503; })) return answers;
     for (std::size_t n = 0; n < 2; ++n) {
         if (both[n]->status == 409 || (both[n]->status == 500 && !s3_key_.empty())) continue;  // S3's and Ceph's word for a write that met another one
         auto const answer = answer_to(*both[n]);

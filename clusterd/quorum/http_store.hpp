@@ -7,6 +7,7 @@
 #include "clusterd/core/time.hpp"
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -54,7 +55,10 @@ private:
     Result<Done> prepare();
     std::unique_ptr<Request> request(std::string const& name, std::size_t most_bytes, std::string const& body = {});
     std::unique_ptr<Request> upload(std::string const& name, std::string const& bytes, std::string const& condition, char const* expect);
-    Result<Done> run(Requests& all, bool side_by_side = false);
+    Result<Done> run(Requests& all, Instant until, bool side_by_side = false);
+    // Makes the requests anew and runs them again, a few times, while the server reports a passing condition.
+    Result<Requests> run_with_retries(std::function<Requests()> const& make, bool repeatable);
+    void choose_trusted_certificates(Request& request);
     Result<Answer> answer_to(Request const& upload) const;
 
     struct Curl;
@@ -63,6 +67,7 @@ private:
     Duration patience_;
     std::vector<std::string> headers_;
     std::string s3_key_;  // requests are signed with it
+    bool use_bundle_ = false;  // of the system's certificates, instead of its directory
     std::unique_ptr<Curl> curl_;
     std::string gave_up_;  // a request that had no answer in time: the next ones fail at once, until it is opened anew
 };

@@ -1,5 +1,6 @@
 // Any bytes as a web server's answer for an object of the witness: never a crash, never kept beyond the limits, and an ETag that is taken can
 // be sent back in a header without ending it.
+#include "clusterd/quorum/s3_error.hpp"
 #include "clusterd/quorum/witness_answer.hpp"
 
 #include <algorithm>
@@ -7,6 +8,8 @@
 
 extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
     std::string_view in(reinterpret_cast<char const*>(data), size);
+    std::string const reason = clusterd::explain_s3_error(clusterd::read_s3_error(in), true);
+    if (reason.size() > 4 * clusterd::max_s3_error_field || std::any_of(reason.begin(), reason.end(), [](char c) { return c < ' ' || c > '~'; })) std::abort();
     constexpr std::size_t most = 600;
     clusterd::WitnessAnswer answer(most);
     while (!in.empty()) {
