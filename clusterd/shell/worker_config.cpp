@@ -191,6 +191,7 @@ void Worker::watchdog_armed(GuardEvent const& e) {
     if (!watchdog_ || e.device != watchdog_->device) return;  // another one was wanted before
     watchdog_seconds_ = e.seconds;
     watchdog_problem_.clear();
+    if (e.seconds > 0 && !e.message.empty()) note(EventKind::watchdog, Severity::warning, e.message);
     if (e.seconds > 0) return;
     watchdog_problem_ = "the watchdog is not armed: " + e.message;
     note(EventKind::watchdog, Severity::warning, watchdog_problem_);

@@ -10,7 +10,7 @@ if(CLUSTERD_CORE_ONLY)
       agents/mariadb_packets agents/mariadb_password
       clusterd/address/neighbours clusterd/address/netlink clusterd/api/request clusterd/link/address clusterd/link/session
       clusterd/quorum/disk_file clusterd/quorum/reseal clusterd/quorum/session clusterd/quorum/signatures clusterd/quorum/witness_answer
-      clusterd/store/record clusterd/talk/dns_answer
+      clusterd/quorum/s3_error clusterd/store/record clusterd/talk/dns_answer
       resources/disk_identity resources/dns_update resources/fence_agent resources/nfs_words resources/print_words
       resources/samba_words resources/scsi_answer)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
