@@ -113,8 +113,12 @@ std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec
 std::vector<std::string> check_fence_against(OcfMetadata const& metadata, FenceSpec const& fence) {
     std::string const& action = fence.device.attributes.at("action");
     ResourceSpec device = fence.device;
-    for (auto const& p : metadata.parameters)
+    for (char const* ignored : {"action", "option", "operation"})  // they have a warning of their own
+        for (std::string const kind : {"param:", "param-file:"}) device.attributes.erase(kind + ignored);
+    for (auto const& p : metadata.parameters) {
         if (p.name == "action") device.attributes["param:action"] = action;
+        if (p.name == "plug" && device.attributes.at("agent").ends_with("fence_scsi")) device.attributes["param:plug"] = "";  // unused with a key
+    }
     std::vector<std::string> wrong = check_against(metadata, device);
     auto const offers = [&](std::string const& name) { return metadata.actions.empty() || metadata.actions.contains(name); };
     if (!offers(action)) {

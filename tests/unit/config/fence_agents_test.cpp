@@ -50,5 +50,13 @@ TEST(FenceAgentDefaults, AnActionThatTheAgentLacksIsWarnedAbout) {
     EXPECT_THAT(warnings("agent='/a' action='off'"), testing::IsEmpty());
 }
 
+TEST(FenceAgentDefaults, FenceScsiNeedsNoPlugBesideItsKey) {
+    auto const agent = parse_ocf_metadata(
+        "<resource-agent><parameters><parameter name='plug' required='1'/>"
+        "<parameter name='key'/></parameters></resource-agent>");
+    std::string const parameters = "<param name='key' value='a1'/><param name='option' value='off'/>";
+    EXPECT_THAT(check_fence_against(*agent, parsed_fence("agent='fence_scsi'", parameters)), testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace clusterd::test

@@ -15,7 +15,10 @@ Setup pair_with_fence_scsi(std::uint64_t seed) {
         <group name="g" preferred="alpha">
           <ip-address name="ip" address="192.0.2.100/24" interface="eth0"/>
           <disk name="data" device="/dev/data" protection="fence"/>
-        </group></cluster>)";
+        </group>
+        <!-- With more groups online, beta claims the quorum disk at once, long before alpha's permit expires. -->
+        <group name="h" preferred="beta"><dummy name="one"/></group>
+        <group name="i" preferred="beta"><dummy name="two"/></group></cluster>)";
     config->spec = parse_config(config->xml, "test.xml").spec.value();
     config->hash[0] = 1;
     return {.config = config, .seed = seed};
