@@ -4,6 +4,7 @@
 #include "clusterd/core/warm.hpp"
 #include "config/builder.hpp"
 #include "config/depends.hpp"
+#include "config/interfaces.hpp"
 #include "config/nearest.hpp"
 
 #include <algorithm>
@@ -30,6 +31,24 @@ std::string joined(std::vector<std::string> const& names, char const* between) {
         text += names[i];
     }
     return text;
+}
+
+// Whether the group is complete on this node without the resources that are not possible there. That is so if they are addresses
+// and routes that belong to a branch of an `or`, as with one address for each site.
+bool has_alternatives_on(GroupSpec const& group, std::size_t node) {
+    std::set<std::string> absent;
+    for (ResourceSpec const& r : group.resources) {
+        if (r.possible[node]) continue;
+        if (r.type != "ip-address" && r.type != "route") return false;
+        absent.insert(r.name);
+    }
+    if (with_dependents(group, absent) != absent) return false;
+    std::set<std::string> bypassed;
+    for (ResourceSpec const& r : group.resources)
+        if (r.possible[node] && !names_in(r.depends).empty())
+            for (std::string const& name : with_dependencies(group, r.name))
+                if (absent.contains(name)) bypassed.insert(name);
+    return with_dependents(group, bypassed) == absent;
 }
 
 }  // namespace
@@ -335,10 +354,13 @@ void SpecBuilder::check_possible() {
         for (ResourceSpec const& resource : group.resources) {
             for (std::size_t i = 0; i < 2; ++i) group.possible[i] = group.possible[i] && resource.possible[i];
         }
+        // Only for groups that version 0.1.0 refused: the others must mean the same to a peer that still runs it.
+        if (!group.possible[0] && !group.possible[1] && has_alternatives_on(group, 0) && has_alternatives_on(group, 1))
+            group.possible = {true, true};
         std::string const what = "<group name=" + quoted(group.name) + ">: ";
         if (!group.possible[0] && !group.possible[1]) {
-            problems_.error(group.line, what + "no node is possible for all of its resources. A group runs all of its resources on one node, even those that 'depends' joins with 'or', so "
-                                               "it cannot have a different address on each node. Change their attribute 'possible', or use one group per node");
+            problems_.error(group.line, what + "no node is possible for all of its resources. A group runs all of its resources on one node. Only addresses and routes "
+                                               "may differ per node, if another resource depends on them with 'or'. Change their attribute 'possible', or use one group per node");
         } else if (group.preferred && !group.possible[clusterd::at(*group.preferred)]) {
             problems_.error(group.line, what + "attribute 'preferred': node " +
                                             quoted(nodes_[clusterd::at(*group.preferred)].name) +
@@ -364,9 +386,11 @@ void SpecBuilder::check_room() {
 }
 
 void SpecBuilder::check_addresses() {
+    check_interfaces();
     std::map<IpAddress, AddressUse const*> links, addresses;
     for (AddressUse const& use : link_addresses_) links.insert({use.address, &use});
     for (AddressUse const& use : ip_addresses_) {
+        if (is_link_local(use.address)) continue;  // unique per interface: check_link_local()
         auto const link = links.find(use.address);
         if (link != links.end()) {
             problems_.error(use.line, use.from + ": " + format_address(use.address) + " is the address of a " + link->second->what +

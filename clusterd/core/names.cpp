@@ -1,6 +1,8 @@
 #include "clusterd/core/names.hpp"
 
+#include <arpa/inet.h>
 #include <algorithm>
+#include <charconv>
 
 namespace clusterd {
 
@@ -64,11 +66,52 @@ void collect_names(Dependency const& d, std::set<std::string>& into) {
     if (d.kind == Dependency::Kind::name) into.insert(d.name);
     for (auto const& c : d.children) collect_names(c, into);
 }
+
+// "eth0", or "alpha=eth0 beta=ens18" (config/interfaces.hpp), as pairs of node and name. An empty node stands for both.
+std::vector<std::pair<std::string_view, std::string_view>> interfaces_by_node(std::string_view text) {
+    constexpr char const* blanks = " \t\r\n";
+    if (text.find_first_of(blanks) == std::string_view::npos) return {{{}, text}};
+    std::vector<std::pair<std::string_view, std::string_view>> entries;
+    for (std::size_t from = text.find_first_not_of(blanks); from != std::string_view::npos;) {
+        std::size_t const end = text.find_first_of(blanks, from);
+        std::string_view const entry = text.substr(from, end - from);
+        entries.emplace_back(entry.substr(0, entry.find('=')), entry.substr(entry.find('=') + 1));
+        from = text.find_first_not_of(blanks, end);
+    }
+    return entries;
+}
+
+bool name_the_same_interface(std::string_view one, std::string_view other) {
+    for (auto const& [node, name] : interfaces_by_node(one))
+        for (auto const& [other_node, other_name] : interfaces_by_node(other))
+            if (name == other_name && (node.empty() || other_node.empty() || node == other_node)) return true;
+    return false;
+}
+
+// `prefix` is such as "10.0.0.100/24". Both texts were validated with the configuration.
+bool subnet_contains(std::string const& prefix, std::string const& address) {
+    std::size_t const slash = prefix.find('/');
+    int const family = prefix.find(':') == std::string::npos ? AF_INET : AF_INET6;
+    std::array<unsigned char, 16> subnet{}, host{};
+    if (slash == std::string::npos || inet_pton(family, prefix.substr(0, slash).c_str(), subnet.data()) != 1) return false;
+    if (inet_pton(family, address.c_str(), host.data()) != 1) return false;
+    int length = 0;
+    std::from_chars(prefix.data() + slash + 1, prefix.data() + prefix.size(), length);
+    for (std::size_t i = 0; i < host.size(); ++i, length -= 8)
+        if ((subnet[i] ^ host[i]) >> (8 - std::clamp(length, 0, 8)) != 0) return false;
+    return true;
+}
 }  // namespace
 
+// Both nodes must come to the same answer, so it follows from the configuration alone: by the interface if both name one, and
+// otherwise by a ping target in the address's subnet.
 bool uses_network(ResourceSpec const& resource, NetworkSpec const& network) {
-    auto const interface = resource.attributes.find("interface");
-    return resource.type == "ip-address" && interface != resource.attributes.end() && interface->second == network.interface;
+    if (resource.type != "ip-address") return false;
+    auto const interface = resource.attributes.find("interface"), address = resource.attributes.find("address");
+    if (interface != resource.attributes.end() && !network.interface.empty())
+        return name_the_same_interface(interface->second, network.interface);
+    return address != resource.attributes.end() &&
+           std::any_of(network.ping.begin(), network.ping.end(), [&](auto const& target) { return subnet_contains(address->second, target); });
 }
 
 std::set<std::string> with_dependencies(GroupSpec const& group, std::string const& resource) {
