@@ -232,6 +232,9 @@ void SpecBuilder::network(Element const& e) {
         made.ping.push_back(format_address(*address));
         ping_addresses_.push_back({*address, 0, given.what() + ": attribute 'ping'", {}, given.line("ping")});
     }
+    if (!given.written("interface") && !given.written("ping"))
+        problems_.error(e.GetLineNum(), given.what() + ": there is nothing to watch; add the attribute 'interface', 'ping' or both");
+    network_lines_.push_back(e.GetLineNum());
     spec_.networks.push_back(std::move(made));
 }
 

@@ -68,6 +68,10 @@ private:
     void check_network_names();
     void check_routes();
     void check_link_addresses();
+    void check_interfaces();  // this and the next three: builder_networks.cpp
+    void check_interface_nodes(std::string const& value, std::string const& what, int line);
+    void check_link_local(ResourceSpec const& resource, std::map<std::string, int>& lines);
+    void check_network_use(NetworkSpec const& network, int line);
     std::optional<NodeIndex> node_of(std::string const& name) const;
     std::string at(int line) const { return file_ + ":" + std::to_string(line); }
 
@@ -96,7 +100,7 @@ private:
     Spec spec_;
     Telling telling_;
     std::vector<NodeSpec> nodes_;
-    std::vector<int> node_lines_;
+    std::vector<int> node_lines_, network_lines_;
     std::map<std::string, Named> names_;
     std::set<std::string> permit_is_enough_;  // disks that say so
     std::map<std::string, Named> devices_, points_;  // of filesystems

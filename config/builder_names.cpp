@@ -48,7 +48,7 @@ void SpecBuilder::check_routes() {
             auto const text = [&r](char const* name) { return r.attributes.contains(name) ? r.attributes.at(name) : std::string(); };
             IpPrefix const to = *parse_network(text("destination"));
             auto const gateway = parse_gateway(text("gateway")), source = parse_address(text("source"));
-            if (!gateway && text("interface").empty()) problems_.error(r.line, what + ": it leads nowhere: attribute 'gateway', 'interface' or both are needed");
+            if (!gateway && !source && text("interface").empty()) problems_.error(r.line, what + ": it leads nowhere: attribute 'gateway', 'interface' or both are needed");
             if (gateway && gateway->v6 && gateway->bytes[0] == 0xfe && (gateway->bytes[1] & 0xc0) == 0x80 && text("interface").empty())
                 problems_.error(r.line, what + ": attribute 'gateway': a link-local address needs attribute 'interface', too");
             for (auto const& [name, address] : {std::pair{"gateway", &gateway}, {"source", &source}})

@@ -1,12 +1,14 @@
 // See first_format.hpp.
 #include "config/first_format.hpp"
 
+#include "config/interfaces.hpp"
 #include "config/problems.hpp"
 #include "config/types.hpp"
 #include "config/values.hpp"
 
 #include <tinyxml2.h>
 #include <algorithm>
+#include <set>
 
 namespace clusterd {
 namespace {
@@ -68,6 +70,8 @@ constexpr std::pair<std::string_view, std::string_view> first_format_attributes[
 
 bool is_added_value(std::string_view name, std::string_view value) {
     if (name == "unit") return !value.ends_with(".service");
+    if (name == "interface") return !per_node_interfaces(value).empty();
+    if (auto const prefix = parse_address_prefix(value); name == "address" && prefix) return is_link_local(prefix->address);
     if (name != "export-id") return false;
     auto const number = parse_integer(value);
     return number && *number == 0;
@@ -86,12 +90,26 @@ std::vector<std::string> first_format_names(tinyxml2::XMLElement const& element)
     return split_blanks(own + " " + names_of(tag == "health" ? "health" : find_type(tag) != nullptr ? "resource" : ""));
 }
 
+// The first release needs a node on which all resources of a group are possible.
+bool has_resources_for_each_node(tinyxml2::XMLElement const& group) {
+    std::set<std::string> only_nodes;
+    for (auto const* resource = group.FirstChildElement(); resource != nullptr; resource = resource->NextSiblingElement()) {
+        char const* const possible = resource->Attribute("possible");
+        auto const words = split_blanks(possible != nullptr ? possible : "");
+        if (std::set<std::string>(words.begin(), words.end()).size() == 1) only_nodes.insert(words.front());
+    }
+    return only_nodes.size() > 1;
+}
+
 std::optional<std::string> addition_in_element(tinyxml2::XMLElement const& element) {
     std::string const tag = element.Name();
     std::string const type = tag == "health" ? " type=" + quoted(element.Attribute("type")) : "";
     std::string const place = "<" + tag + type + "> in line " + std::to_string(element.GetLineNum());
     auto names = first_format_names(element);
     if (names.empty()) return place;
+    if (tag == "group" && has_resources_for_each_node(element)) return place + " with different addresses for each node";
+    if (tag == "route" && element.Attribute("gateway") == nullptr && element.Attribute("interface") == nullptr)
+        return place + " without the attribute 'interface'";
     for (std::string& name : names) {
         if (!name.ends_with('!')) continue;
         name.pop_back();

@@ -2,6 +2,7 @@
 #include "config/reader.hpp"
 
 #include "config/depends.hpp"
+#include "config/interfaces.hpp"
 #include "config/nearest.hpp"
 #include "config/secrets.hpp"
 #include "config/value_advice.hpp"
@@ -60,9 +61,7 @@ std::optional<std::string> why_not_addresses(std::string const& value) {
 }
 
 std::optional<std::string> why_not_interface(std::string const& value) {
-    auto const fits = [](char c) { return c > ' ' && c < 0x7f && c != '/' && c != ':'; };
-    bool const well =
-        !value.empty() && value.size() <= 15 && value != "." && value != ".." && std::all_of(value.begin(), value.end(), fits);
+    bool const well = is_interface_name(value) || !per_node_interfaces(value).empty();
     if (!well) return "isn't " + std::string(kind_allowed(Kind::interface));
     return std::nullopt;
 }

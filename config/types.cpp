@@ -50,7 +50,7 @@ KindRow kind_row(Kind kind) {
         case Kind::listen:
             return {"listen", "an IPv4 or IPv6 address, or 0.0.0.0 or :: for all of a machine's"};
         case Kind::interface:
-            return {"interface", "a network interface's name, at most 15 characters"};
+            return {"interface", "a network interface's name, at most 15 characters, or one for each node, such as alpha=eth0 beta=ens18"};
         case Kind::unit:
             return {"unit", "the name of a systemd service, timer or socket, such as nginx.service"};
         case Kind::ocf_agent:
@@ -212,7 +212,7 @@ std::vector<ElementInfo> make_elements() {
          "<cluster>",
          "a network that clients come from, watched on both nodes",
          {{.name = "name", .kind = Kind::name, .description = "for messages", .required = true},
-          {.name = "interface", .kind = Kind::interface, .description = "the same name on both nodes", .required = true},
+          {.name = "interface", .kind = Kind::interface, .description = "the interface to watch; without it, the one in the subnet of a ping target"},
           {.name = "ping",
            .kind = Kind::addresses,
            .description = "well while one of these answers; without it only the carrier counts"},

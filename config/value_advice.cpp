@@ -29,7 +29,8 @@ std::optional<std::string> reason_for_filesystem(Attribute const& row, std::stri
 
 std::optional<std::string> reason_for_interface(std::string const& value) {
     std::size_t const colon = value.find(':');
-    if (colon == std::string::npos || check_name(value.substr(0, colon))) return std::nullopt;
+    if (colon == std::string::npos || value.find(' ') != std::string::npos || check_name(value.substr(0, colon)))
+        return std::nullopt;
     return "isn't a network interface's name but an address label (alias); write " + value.substr(0, colon);
 }
 
@@ -47,9 +48,8 @@ std::optional<std::string> reason_for_address(std::string const& value) {
 std::optional<std::string> reason_for_prefix(std::string const& value) {
     std::size_t const slash = std::min(value.find('/'), value.size());
     std::string const address = value.substr(0, std::min(slash, value.find('%')));
-    if (!parse_address(address) && parse_gateway(address))
-        return "is link-local, and link-local floating addresses are not supported; use a global or unique local (fd00::/8) "
-               "address";
+    if (parse_gateway(address) && value.find('%') != std::string::npos)
+        return "has a zone (%); leave it out, and name the interface in the attribute 'interface'";
     if (parse_address(address) && value.find('.', slash) != std::string::npos)
         return "does not end in a valid netmask for this address; write the prefix length, such as /24";
     return std::nullopt;

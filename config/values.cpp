@@ -143,7 +143,7 @@ std::string format_address(IpAddress const& address) {
 Result<IpPrefix> parse_address_prefix(std::string_view text) {
     std::size_t const slash = text.find('/');
     if (slash == std::string_view::npos) return Error{"has no prefix length; write it as 10.0.0.100/24 or fd00::100/64"};
-    auto address = parse_address(text.substr(0, slash));
+    auto address = parse_gateway(text.substr(0, slash));
     if (!address) return Error{address.error()};
     std::string_view const length_text = text.substr(slash + 1);
     int const most = address->v6 ? 128 : 32;

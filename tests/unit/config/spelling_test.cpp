@@ -52,7 +52,6 @@ TEST(Spellings, OfAddresses) {
     expect_spellings("<dummy name='d'><health type='tcp' address='%' port='80'/></dummy>",
                      {{"localhost", "127.0.0.1"}, {"[fd00::1]", "fd00::1"}});
     expect_error(with_value(address, "10.0.0.9/255.0.255.0"), "does not end in a valid netmask");
-    expect_error(with_value(address, "fe80::1/64"), "link-local floating addresses are not supported");
     expect_error(group("<dummy name='d'><health type='ping' address='10.0.0.1:80'/></dummy>"), "includes a port");
     expect_error(group("<ip-address name='i' address='10.0.0.9/24' interface='eth0:1'/>"), "address label (alias); write eth0");
     expect_warning(group("<ip-address name='i' address='10.0.0.9/24' interface='eth0.7@eth0'/>"), "write only eth0.7");
@@ -98,7 +97,7 @@ TEST(Spellings, AnUnsupportedFilesystemIsNotTakenForATypo) {
     EXPECT_THAT(text, testing::Not(testing::HasSubstr("did you mean")));
 }
 
-TEST(Spellings, AnAddressForEachNodeIsRefusedWithTheReason) {
+TEST(Spellings, OtherResourcesForEachNodeAreRefusedWithTheReason) {
     expect_error(group("<dummy name='a' possible='alpha'/><dummy name='b' possible='beta'/><dummy name='c' depends='a or b'/>"),
                  "A group runs all of its resources on one node");
 }

@@ -54,6 +54,7 @@ bool pure(std::string const& symbol) {
                  // memory and strings of C
                  "(memcpy|memmove|memset|memcmp|bcmp|memchr|strlen|strcmp|abort|__stack_chk_fail|__dso_handle|_GLOBAL_OFFSET_TABLE_)(@.*)?",
                  "__(memcpy|memmove|memset|strcpy|strcat|snprintf|vsnprintf)_chk(@.*)?", "v?snprintf(@.*)?",
+                 "inet_pton(@.*)?",  // only converts text
                  // C++: allocation, exceptions, type information, one-time initialisation of constants
                  "operator (new|delete)(\\[\\])?\\(.*", "__cxa_(?!thread_atexit).*", "__gxx_personality_v0", "_Unwind_Resume", "__gnu_cxx::.*",
                  "(vtable|typeinfo|VTT)( name)? for (std|__cxxabiv1)::.*", "std::terminate\\(\\)", "std::__throw_.*", "std::__glibcxx_assert_fail.*",

@@ -1,5 +1,5 @@
-<!-- wrong: an address without interface
-     expect: 10: <ip-address name="ip">: attribute 'interface' is missing; it is a network interface's name
+<!-- wrong: an ip-address without its address
+     expect: 10: <ip-address name="ip">: attribute 'address' is missing; it is an address with its prefix length
      xsd: refuses
 -->
 <cluster name="c">
@@ -7,6 +7,6 @@
   <node name="beta"><link address="192.168.50.2"/></node>
   <quorum disk="/dev/quorum"/>
   <group name="g">
-    <ip-address name="ip" address="10.0.0.100/24"/>
+    <ip-address name="ip" interface="eth0"/>
   </group>
 </cluster>
