@@ -9,11 +9,12 @@ namespace clusterd {
 
 namespace {
 
-GroupState state_of(GroupSpec const& g, Report const* r) {
+GroupState state_of(GroupSpec const& g, NodeIndex owner, Report const* r) {
     int online = 0, offline = 0, up = 0, down = 0, failed = 0, unknown = 0;
     for (auto const& spec : g.resources) {
         auto const it = r ? r->resources.find(spec.name) : decltype(r->resources.find(spec.name)){};
         auto const s = r && it != r->resources.end() ? it->second.state : ResourceState::unknown;
+        if (!spec.possible[at(owner)] && s == ResourceState::offline) continue;  // the other site's address
         switch (s) {
         case ResourceState::online: ++online; break;
         case ResourceState::offline: ++offline; break;
@@ -141,7 +142,7 @@ Status Node::status(Now now) const {
         s.warnings.push_back(name_of(spec, n.peer()) + " hasn't stored what was decided " + std::to_string(to_ms(now.mono - sent) / 1000) +
                              " s ago, so nothing else can be decided. An older clusterd can't read what only a newer one knows: install the same on both nodes; for anything else see 'clusterctl events' there");
     for (std::size_t i = 0; i < n.networks.size(); ++i)
-        if (n.networks[i] == 0) s.warnings.push_back("network " + spec.networks[i].name + " (" + spec.networks[i].interface + ") is down on this node");
+        if (n.networks[i] == 0) s.warnings.push_back("network " + spec.networks[i].name + (spec.networks[i].interface.empty() ? "" : " (" + spec.networks[i].interface + ")") + " is down on this node");
     Timing const& t = spec.timing;
     Duration const need = 2 * t.suspect + 2 * m.cycle_p99() + m.fsync_p99() + t.kill;
     if (need >= t.permit)
@@ -197,7 +198,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             }
             group.resources.push_back(std::move(e));
         }
-        group.state = d ? state_of(g, r) : GroupState::offline;
+        group.state = d ? state_of(g, d->owner, r) : GroupState::offline;
         s.groups.push_back(std::move(group));
     }
 }

@@ -100,7 +100,7 @@ bool group_online(Looked const& l, std::string* stuck) {
     bool all = true;
     auto const down = with_dependents(*l.group, l.decision->held_offline);
     for (auto const& r : l.group->resources) {
-        if (down.contains(r.name)) continue;
+        if (down.contains(r.name) || (l.group->possible[at(l.decision->owner)] && !r.possible[at(l.decision->owner)])) continue;
         auto const* e = report_of(l, r.name);
         all = all && e && e->state == ResourceState::online;
         if (stuck && e && e->state == ResourceState::failed && e->retry_wall_ms != 0) *stuck = r.name + ": " + e->message;

@@ -147,9 +147,8 @@ private:
         if (!up_[at(n)] || !votes) return false;
         return std::all_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
             if (r.affects_group && broken(n, r.name)) return false;
-            auto const interface = r.attributes.find("interface");
-            return r.type != "ip-address" || interface == r.attributes.end() || std::none_of(spec_.networks.begin(), spec_.networks.end(), [&](NetworkSpec const& w) {
-                return w.interface == interface->second && c_.conditions.networks_down[at(n)].contains(w.name);
+            return !r.possible[at(n)] || std::none_of(spec_.networks.begin(), spec_.networks.end(), [&](NetworkSpec const& w) {
+                return uses_network(r, w) && c_.conditions.networks_down[at(n)].contains(w.name);
             });
         });
     }
