@@ -3,6 +3,8 @@
 
 #include "resources/clock.hpp"
 #include "clusterd/address/neighbours.hpp"
+#include "clusterd/address/subnets.hpp"
+#include "config/interfaces.hpp"
 
 #include <fmt/format.h>
 
@@ -22,6 +24,7 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <utility>
 
 namespace clusterd::net {
 namespace {
@@ -33,16 +36,22 @@ constexpr Duration retry_pace = milliseconds(20);  // of an announcement that ma
 constexpr Duration retry_for = std::chrono::seconds(30);
 constexpr Duration renew_again = milliseconds(20);  // where the permit known is too old for a lifetime: a newer one is on its way
 constexpr Duration slow_renewal = milliseconds(5);
+constexpr Duration before_yielding = milliseconds(250);        // by then, a floating address that was just added is watched
+constexpr Duration between_yields = std::chrono::seconds(10);  // addresses in two agent hosts must not yield to each other for ever
 
-// Every renewal of a lifetime is told to all listeners. Nothing here is to be learned from a new address: it needn't wake us.
-void ignore_new_addresses(int netlink_fd) {
+// Every renewal of a lifetime is told to all listeners. Nothing here is to be learned from a new primary IPv4 address: it needn't wake us.
+void ignore_new_primary_addresses(int netlink_fd) {
     sock_filter code[] = {
         {BPF_LD | BPF_H | BPF_ABS, 0, 0, offsetof(nlmsghdr, nlmsg_type)},
-        {BPF_JMP | BPF_JEQ | BPF_K, 0, 1, htons(RTM_NEWADDR)},  // BPF reads big-endian, netlink writes as the machine does
+        {BPF_JMP | BPF_JEQ | BPF_K, 0, 5, htons(RTM_NEWADDR)},  // BPF reads big-endian, netlink writes as the machine does
+        {BPF_LD | BPF_B | BPF_ABS, 0, 0, NLMSG_HDRLEN + offsetof(ifaddrmsg, ifa_family)},
+        {BPF_JMP | BPF_JEQ | BPF_K, 0, 3, AF_INET},
+        {BPF_LD | BPF_B | BPF_ABS, 0, 0, NLMSG_HDRLEN + offsetof(ifaddrmsg, ifa_flags)},
+        {BPF_JMP | BPF_JSET | BPF_K, 1, 0, IFA_F_SECONDARY},
         {BPF_RET | BPF_K, 0, 0, 0},
         {BPF_RET | BPF_K, 0, 0, 0xffffffff},
     };
-    sock_fprog const program{4, code};
+    sock_fprog const program{8, code};
     setsockopt(netlink_fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
 }
 
@@ -57,6 +66,14 @@ std::optional<Mac> mac_of(ifinfomsg const& link, std::size_t size) {
         return mac;
     }
     return std::nullopt;
+}
+
+IpAddress ipv4_address_of(ifaddrmsg const& message, std::size_t size) {
+    IpAddress address;
+    auto left = static_cast<int>(size - NLMSG_ALIGN(sizeof message));
+    for (rtattr const* a = IFA_RTA(&message); RTA_OK(a, left); a = RTA_NEXT(a, left))
+        if (a->rta_type == IFA_LOCAL && RTA_PAYLOAD(a) == 4) std::memcpy(address.bytes.data(), RTA_DATA(a), 4);
+    return address;
 }
 
 Duration since_begin(int announcement) {
@@ -91,7 +108,7 @@ Result<std::shared_ptr<AddressWatch>> AddressWatch::shared() {
         if (wake >= 0) close(wake);
         return e;
     }
-    ignore_new_addresses(fd);
+    ignore_new_primary_addresses(fd);
     auto watch = std::make_shared<AddressWatch>(fd, wake);
     current = watch;
     return watch;
@@ -168,6 +185,61 @@ void AddressWatch::take_requests() {
     requests_.clear();
 }
 
+void AddressWatch::review_entries() {
+    for (auto& [id, e] : entries_) {
+        if (std::exchange(e.fresh, false))
+            if (auto const now = find_link(e.watched.link.name); now && *now) link_changed(e, (*now)->up, (*now)->carrier);
+        if (std::exchange(e.review_source, false)) deprecate_if_possible(e);
+    }
+}
+
+// The node's own address may come later than the floating one: after a reload of the network, or by autoconfiguration.
+void AddressWatch::deprecate_if_possible(Entry& entry) {
+    Watched& w = entry.watched;
+    if (entry.lost || w.deprecated || !w.address.v6) return;
+    auto const local = list_addresses();
+    if (!local || !should_be_deprecated(*local, w.address, w.link.index)) return;
+    // The change would add an address that has just been removed.
+    if (std::none_of(local->begin(), local->end(), [&](AddressOnLink const& a) { return a.address == w.address && a.link == w.link.index; })) return;
+    if (entry.renewal != forever) entry.renewal = boot_now();
+    else if (!set_lifetime(w.address, w.prefix, w.link.index, 0, true)) return;
+    w.deprecated = true;
+}
+
+bool AddressWatch::is_watched(IpAddress const& address) const {
+    return std::any_of(entries_.begin(), entries_.end(), [&](auto const& each) { return each.second.watched.address == address; });
+}
+
+// IPv4 takes the first address of a subnet as the source. If the node's own address was added after a floating one, as in a reload of
+// the network, the floating one is removed and added again. Its connections survive that.
+Instant AddressWatch::yield_due() {
+    if (yield_at_ > boot_now()) return yield_at_;
+    yield_at_ = forever;
+    auto const local = list_addresses();
+    if (!local) return forever;
+    for (AddressOnLink const& own : *local) {
+        if (own.address.v6 || !own.deprecated || is_watched(own.address)) continue;
+        for (AddressOnLink const& earlier : *local) {  // in the kernel's order, in which they would be promoted
+            if (earlier.link != own.link || earlier.prefix != own.prefix || !in_subnet(earlier.address, {own.address, own.prefix})) continue;
+            auto const entry = std::find_if(entries_.begin(), entries_.end(), [&](auto const& each) { return each.second.watched.address == earlier.address; });
+            if (entry == entries_.end()) break;
+            yield_to(entry->second, own);
+        }
+    }
+    return forever;
+}
+
+void AddressWatch::yield_to(Entry& entry, AddressOnLink const& secondary) {
+    Watched const& w = entry.watched;
+    if (entry.lost || w.link.index != secondary.link || boot_now() - entry.yielded_at < between_yields) return;
+    bool const expires = entry.renewal != forever;
+    std::uint32_t const seconds = expires ? lifetime_for(w.lifetime.permit_end() - boot_now(), w.lifetime.alone) : 0;
+    if (expires && seconds == 0) return;
+    entry.yielded_at = boot_now();
+    // If adding fails, the event of the removal reports the address as lost.
+    if (remove_address(w.address, w.prefix, w.link.index)) (void)add_address(w.address, w.prefix, w.link.index, seconds);
+}
+
 void AddressWatch::run() {
     for (;;) {
         Instant next;
@@ -175,7 +247,8 @@ void AddressWatch::run() {
             std::lock_guard lock(mutex_);
             if (ending_) return;
             take_requests();
-            next = std::min(announce_due(), renew_due());
+            review_entries();
+            next = std::min({announce_due(), renew_due(), yield_due()});
         }
         pollfd fds[] = {{netlink_fd_, POLLIN, 0}, {wake_fd_, POLLIN, 0}};
         poll(fds, 2, next == forever ? -1 : ms_left(next));
@@ -224,7 +297,7 @@ bool AddressWatch::renew(Entry& entry) {
         Instant const before = boot_now();
         std::uint32_t const seconds = lifetime_for(w.lifetime.permit_end() - before, w.lifetime.alone);
         if (seconds == 0) return false;
-        if (!set_lifetime(w.address, w.prefix, w.link.index, seconds)) return false;  // the interface is gone: an event tells
+        if (!set_lifetime(w.address, w.prefix, w.link.index, seconds, w.deprecated)) return false;  // the interface is gone: an event tells
         if (boot_now() - before < slow_renewal) break;
     }
     return true;
@@ -247,6 +320,12 @@ void AddressWatch::read_events() {
 }
 
 void AddressWatch::on_message(int type, void const* body, std::size_t size) {
+    if (type == RTM_NEWADDR && size >= sizeof(ifaddrmsg)) {
+        auto const* a = static_cast<ifaddrmsg const*>(body);
+        for (auto& [id, e] : entries_)
+            if (a->ifa_family == AF_INET6 && static_cast<int>(a->ifa_index) == e.watched.link.index) e.review_source = true;
+        if (a->ifa_family == AF_INET && !is_watched(ipv4_address_of(*a, size))) yield_at_ = std::min(yield_at_, boot_now() + before_yielding);
+    }
     if (type == RTM_DELADDR && size >= sizeof(ifaddrmsg)) {
         auto const* a = static_cast<ifaddrmsg const*>(body);
         for (auto& [id, e] : entries_)

@@ -41,6 +41,7 @@ public:
         // Called like `lost` when the interface goes down or loses its carrier while the address stays on it, and with an empty
         // text when the interface works again.
         std::function<void(std::string const& obstacle)> blocked = {};
+        bool deprecated = false;  // An IPv6 address that is not is deprecated as soon as the node has one of its own beside it.
     };
     std::uint64_t watch(Watched watched);
     void forget(std::uint64_t id);  // after it returned, `lost` isn't running and won't be called, and nothing is renewed
@@ -58,6 +59,9 @@ private:
         Instant renewal;  // `forever` where it has no lifetime
         int announced = 0, to_announce = 0;
         bool lost = false;
+        bool fresh = true;           // The interface may have changed between the driver's look at it and the watch's start.
+        bool review_source = true;  // Another IPv6 address may have appeared on the interface.
+        Instant yielded_at = long_ago;  // yield_to()
     };
     void run();
     void read_events();
@@ -67,6 +71,11 @@ private:
     static void moved(Entry& entry, Mac const& mac);
     void lose(Entry& entry, std::string message, bool restart_here);
     void take_requests();
+    void review_entries();
+    static void deprecate_if_possible(Entry& entry);
+    Instant yield_due();
+    static void yield_to(Entry& entry, AddressOnLink const& secondary);
+    bool is_watched(IpAddress const& address) const;
     Instant announce_due();
     Instant renew_due();
     bool renew(Entry& entry);
@@ -78,6 +87,7 @@ private:
     std::map<std::uint64_t, Entry> entries_;
     std::uint64_t last_ = 0;
     bool ending_ = false;
+    Instant yield_at_ = forever;  // a secondary IPv4 address has appeared
     std::mutex request_mutex_;
     std::map<std::uint64_t, int> requests_;  // announcements asked for
     std::thread thread_;

@@ -6,10 +6,10 @@
 #include "resources/attributes.hpp"
 #include "resources/clock.hpp"
 #include "clusterd/address/neighbours.hpp"
+#include "clusterd/address/subnets.hpp"
 
 #include <fmt/format.h>
 
-#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 #include <algorithm>
@@ -27,14 +27,6 @@ constexpr milliseconds between_asks{3};     // start() may be waiting already
 constexpr Duration answered_within = milliseconds(10);  // of what is asked ahead: no start goes on sooner
 constexpr milliseconds permit_patience{1000};  // for a permit with enough left for a lifetime
 constexpr Duration asked_keeps = std::chrono::seconds(2);  // whom prepare() asked may be another one's answer by then
-
-// Without it, removing the first address of a network removes the others of that network with it.
-void keep_secondaries(std::string const& interface) {
-    int const fd = open(("/proc/sys/net/ipv4/conf/" + interface + "/promote_secondaries").c_str(), O_WRONLY | O_CLOEXEC);
-    if (fd < 0) return;
-    [[maybe_unused]] ssize_t const n = write(fd, "1", 1);  // a read-only /proc (a container): as it was
-    close(fd);
-}
 
 class IpAddressDriver final : public Driver {
 public:
@@ -57,22 +49,22 @@ public:
 
     DriverOutcome probe(Instant) override {
         if (!broken_.empty()) return {ResourceState::failed, broken_, false};
-        auto const stands = net::find_address(wanted_.address);
+        auto const stands = present();
         if (!stands) return unknown(stands.error());
         if (stands->empty()) {
             end_watch();
             return {ResourceState::offline, {}, true};
         }
-        auto const link = net::find_link(interface_);
+        auto const link = find_interface();
         if (!link) return unknown(link.error());
         if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
         // Known to the guard in any case: an emergency stop may have forgotten it, and whoever put it there may be gone.
-        [[maybe_unused]] auto const owned = context_.guard.own_address(name_, text_, interface_);
-        return watch(**link, 0, has_lifetime(stands->front()));
+        [[maybe_unused]] auto const owned = own(**link);
+        return watch(**link, 0, has_lifetime(stands->front()), stands->front().deprecated);
     }
 
     std::string obstacle(Instant) override {
-        auto const link = net::find_link(interface_);
+        auto const link = find_interface();
         return link && broken_.empty() ? unfit(*link) : std::string();
     }
 
@@ -84,9 +76,9 @@ public:
     // moment ago, and that it has it no more is the cluster's to know, not the network's.
     void prepare(Instant) override {
         ahead_.reset();
-        auto const link = broken_.empty() ? net::find_link(interface_) : Result<std::optional<net::Link>>(Error{broken_});
+        auto const link = broken_.empty() ? find_interface() : Result<std::optional<net::Link>>(Error{broken_});
         if (!ask_neighbours_ || !link || !unfit(*link).empty() || !(*link)->resolves) return;
-        auto const stands = net::find_address(wanted_.address);
+        auto const stands = present();
         if (!stands || !stands->empty()) return;
         auto but_from = net::local_macs();
         auto ears = net::Listener::open(**link, wanted_.address.v6);
@@ -104,33 +96,35 @@ public:
 
     DriverOutcome start(Instant deadline) override {
         if (!broken_.empty()) return {ResourceState::failed, broken_, false};
-        auto const link = net::find_link(interface_);
+        auto const link = find_interface();
         if (!link) return failed(link.error());
         if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, why, false};
-        auto const stands = net::find_address(wanted_.address);
+        auto const stands = present();
         if (!stands) return failed(stands.error());
         if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
         if (stands->empty()) {
-            if (ask_neighbours_ && !free_by_what_was_asked_ahead(**link)) {
+            bool const repair = watching_ != 0;  // It was online here until a moment ago, and clients are waiting.
+            if (ask_neighbours_ && !repair && !free_by_what_was_asked_ahead(**link)) {
                 auto const other = net::who_else_has(wanted_.address, **link, patience(start_patience, deadline));
                 if (!other) return failed(other.error());
                 if (*other)
                     return failed(fmt::format("another machine, {}, answers for it on {}; take it off there",
-                                              net::format_mac(**other), interface_));
+                                              net::format_mac(**other), (*link)->name));
             }
         }
         ahead_.reset();
         // Named to the guard also where it stands already: an earlier host may have died in between.
-        if (auto const owned = context_.guard.own_address(name_, text_, interface_); !owned)
+        if (auto const owned = own(**link); !owned)
             return failed("the guard can't remember it: " + owned.error());
+        bool const deprecated = stands->empty() ? has_other_source(**link) : stands->front().deprecated;
         if (stands->empty()) {
-            keep_secondaries(interface_);
+            if (!wanted_.address.v6) net::keep_secondaries((*link)->index);  // for the guard, which may have to remove it
             std::uint32_t const lifetime = first_lifetime(deadline);
             if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("too little is left of the permit to put it online");
-            if (auto const added = net::add_address(wanted_.address, wanted_.length, (*link)->index, lifetime); !added)
+            if (auto const added = net::add_address(wanted_.address, wanted_.length, (*link)->index, lifetime, deprecated); !added)
                 return failed(added.error());
         }
-        return watch(**link, announcements_, stands->empty() || has_lifetime(stands->front()));
+        return watch(**link, announcements_, stands->empty() || has_lifetime(stands->front()), deprecated);
     }
 
     // From wherever it stands: an address of the cluster may not be on this node while it is offline here.
@@ -138,21 +132,21 @@ public:
         if (!broken_.empty()) return {ResourceState::offline, {}, true};  // nothing could ever be started
         end_watch();
         ahead_.reset();
-        auto const stands = net::find_address(wanted_.address);
+        auto const stands = present();
         if (!stands) return unknown(stands.error());
         std::string errors;
         for (net::AddressOnLink const& a : *stands) {
-            keep_secondaries(net::link_name(a.link));
             auto const removed = net::remove_address(wanted_.address, a.prefix, a.link);
             if (!removed) errors += fmt::format("{}{}: {}", errors.empty() ? "" : "; ", net::link_name(a.link), removed.error());
         }
-        auto const left = net::find_address(wanted_.address);
+        auto const left = present();
         if (!left) return unknown(left.error());
         if (!left->empty())
             return failed(fmt::format("still stands on {} ({})", net::link_name(left->front().link),
                                       errors.empty() ? "someone adds it again" : errors));
         // A record too many costs nothing: the sweep finds nothing to remove.
-        [[maybe_unused]] auto const disowned = context_.guard.disown_address(name_, text_, interface_);
+        if (owned_on_.empty()) owned_on_ = interface_.empty() && !stands->empty() ? net::link_name(stands->front().link) : interface_;
+        disown();
         return {ResourceState::offline, {}, true};
     }
 
@@ -160,6 +154,32 @@ private:
     DriverOutcome failed(std::string const& why) const { return {ResourceState::failed, fmt::format("{}: {}", text_, why), true}; }
     DriverOutcome unknown(std::string const& why) const {
         return {ResourceState::unknown, fmt::format("{}: {}", text_, why), true};
+    }
+
+    Result<std::vector<net::AddressOnLink>> present() const { return net::find_floating_address(wanted_.address, interface_); }
+
+    Result<std::optional<net::Link>> find_interface() const {
+        if (!interface_.empty()) return net::find_link(interface_);
+        auto const local = net::list_addresses();
+        if (!local) return Error{local.error()};
+        return net::find_link(net::link_for_floating_address(*local, wanted_.address));
+    }
+
+    bool has_other_source(net::Link const& link) const {
+        if (!wanted_.address.v6) return false;
+        auto const local = net::list_addresses();
+        return local && net::should_be_deprecated(*local, wanted_.address, link.index);
+    }
+
+    // An interface that is found by subnet may be another one at each start.
+    Result<Done> own(net::Link const& link) {
+        if (owned_on_ != link.name) disown();
+        owned_on_ = link.name;
+        return context_.guard.own_address(name_, text_, owned_on_);
+    }
+
+    void disown() {
+        if (!owned_on_.empty()) [[maybe_unused]] auto const disowned = context_.guard.disown_address(name_, text_, std::exchange(owned_on_, {}));
     }
 
     static bool readable(int fd, milliseconds patience) {
@@ -196,7 +216,9 @@ private:
 
     // Why the interface can't carry it; empty: it can.
     std::string unfit(std::optional<net::Link> const& link) const {
-        std::string const why = net::link_obstacle(interface_, link.has_value(), link && link->up, link && link->carrier);
+        if (!link && interface_.empty())
+            return fmt::format("{}: no interface of this node has an address in its subnet; configure one, or set the attribute 'interface'", text_);
+        std::string const why = net::link_obstacle(link ? link->name : interface_, link.has_value(), link && link->up, link && link->carrier);
         return why.empty() ? why : fmt::format("{}: {}", text_, why);
     }
 
@@ -206,13 +228,13 @@ private:
             if (link && a.link == link->index && a.prefix == wanted_.length) continue;
             return fmt::format(
                 "{}: stands on {} as /{}, not on {} as /{}; take it off there, or take this resource offline, which does so", text_,
-                net::link_name(a.link), a.prefix, interface_, wanted_.length);
+                net::link_name(a.link), a.prefix, link ? link->name : interface_.empty() ? "the interface of its subnet" : interface_, wanted_.length);
         }
         return {};
     }
 
     // Watches first and looks then: what is removed in between is seen by one of the two.
-    DriverOutcome watch(net::Link const& link, int announcements, bool with_lifetime) {
+    DriverOutcome watch(net::Link const& link, int announcements, bool with_lifetime, bool deprecated) {
         if (watching_ && announcements == 0 && watch_->watches(watching_)) return {ResourceState::online, {}, true};
         end_watch();
         auto shared = net::AddressWatch::shared();
@@ -224,8 +246,8 @@ private:
         };
         auto blocked = [changed = context_.changed, about](std::string const& why) { changed({ResourceState::online, {}, true, about(why)}); };
         watching_ = watch_->watch({wanted_.address, wanted_.length, link, std::move(lost), announcements, context_.may_announce,
-                                   with_lifetime ? lifetime_ : net::Lifetime{}, std::move(blocked)});
-        auto const stands = net::find_address(wanted_.address);
+                                   with_lifetime ? lifetime_ : net::Lifetime{}, std::move(blocked), deprecated});
+        auto const stands = present();
         if (!stands) return unknown(stands.error());
         if (!stands->empty()) return {ResourceState::online, {}, true};
         end_watch();
@@ -240,7 +262,8 @@ private:
 
     std::string const name_;
     DriverContext const context_;
-    std::string text_, interface_;
+    std::string text_, interface_;  // without an interface, it is found by subnet
+    std::string owned_on_;          // the interface that the guard was told
     int announcements_ = 0;
     bool ask_neighbours_ = true;
     net::Lifetime lifetime_;

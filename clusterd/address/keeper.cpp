@@ -1,6 +1,8 @@
 // See keeper.hpp.
 #include "clusterd/address/keeper.hpp"
 
+#include "clusterd/address/subnets.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -129,7 +131,8 @@ void AddressKeeper::round() {
     }
     looking_ = true;
     std::set<std::string> interfaces;
-    for (auto const& [name, kept] : kept_) interfaces.insert(kept.spec.interface);
+    for (auto const& [name, kept] : kept_)
+        if (!kept.spec.interface.empty()) interfaces.insert(kept.spec.interface);
     thread_.run([this, interfaces, back = thread_.back()] {
         Seen seen;
         for (std::string const& i : interfaces)
@@ -265,7 +268,7 @@ Result<std::vector<std::string>> sweep_addresses(std::vector<AddressKeeper::Addr
     std::vector<std::string> done;
     for (auto const& a : addresses) {
         std::string const text = format_address(a.address.address);
-        auto const stands = net::find_address(a.address.address);
+        auto const stands = net::find_floating_address(a.address.address, a.interface);
         if (!stands) return Error{fmt::format("{} of {} can't be looked for on this node: {}", text, a.resource, stands.error())};
         for (auto const& at : *stands) {
             std::string const interface = net::link_name(at.link);

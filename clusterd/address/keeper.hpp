@@ -28,7 +28,7 @@ public:
     struct Address {
         std::string group, resource;
         IpPrefix address;
-        std::string interface;
+        std::string interface;  // on this node; empty while no interface is in its subnet
         bool ask = true;  // probe-conflict
     };
     struct Callbacks {
@@ -101,7 +101,7 @@ private:
     IoThread thread_;
 };
 
-// Takes off this node every one of these addresses, on whatever interface it stands. For the start, before anything is decided: what is
+// Takes off this node every one of these addresses, on whatever interface it stands (a link-local one only from its own). For the start, before anything is decided: what is
 // found was left by a predecessor. What was done, for the record; an error names the address that can't be removed, and how to.
 Result<std::vector<std::string>> sweep_addresses(std::vector<AddressKeeper::Address> const& addresses);
 

@@ -19,6 +19,7 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <fstream>
 #include <system_error>
 #include <thread>
 
@@ -255,6 +256,13 @@ std::vector<sock_filter> program(bool v6, std::vector<IpAddress> const& addresse
     return code;
 }
 
+// A host drops its default route through a neighbour whose advertisement lacks the router flag (RFC 4861, 7.2.5).
+bool forwards_ipv6(Link const& link) {
+    int forwarding = 0;
+    std::ifstream("/proc/sys/net/ipv6/conf/" + link_name(link.index) + "/forwarding") >> forwarding;
+    return forwarding != 0;
+}
+
 Result<Done> announce_v6(IpAddress const& address, Link const& link) {
     Fd const s(socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6));
     if (s.fd < 0) return failed("can't open a raw ICMPv6 socket (CAP_NET_RAW is needed)");
@@ -267,12 +275,13 @@ Result<Done> announce_v6(IpAddress const& address, Link const& link) {
     setsockopt(s.fd, IPPROTO_ICMPV6, ICMP6_FILTER, &none, sizeof none);
     sockaddr_in6 at{};
     at.sin6_family = AF_INET6;
+    at.sin6_scope_id = static_cast<std::uint32_t>(link.index);  // only a link-local address uses it
     std::memcpy(&at.sin6_addr, address.bytes.data(), 16);
     if (bind(s.fd, reinterpret_cast<sockaddr const*>(&at), sizeof at) != 0)
         return failed("can't announce from " + format_address(address));
     Advertisement p;  // the kernel fills in the checksum
     p.na.nd_na_type = ND_NEIGHBOR_ADVERT;
-    p.na.nd_na_flags_reserved = ND_NA_FLAG_OVERRIDE;
+    p.na.nd_na_flags_reserved = forwards_ipv6(link) ? ND_NA_FLAG_OVERRIDE | ND_NA_FLAG_ROUTER : ND_NA_FLAG_OVERRIDE;
     std::memcpy(&p.na.nd_na_target, address.bytes.data(), 16);
     p.option.nd_opt_type = ND_OPT_TARGET_LINKADDR;
     p.option.nd_opt_len = 1;

@@ -3,12 +3,14 @@
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
 #include <linux/if_addr.h>
 #include <net/if.h>
 #include <netlink/errno.h>
 #include <netlink/netlink.h>
 #include <netlink/route/addr.h>
 #include <netlink/route/link.h>
+#include <unistd.h>
 #include <charconv>
 #include <cstring>
 #include <memory>
@@ -58,11 +60,13 @@ Owned<nl_addr> nl_address(IpAddress const& address) {
     return Owned<nl_addr>(nl_addr_build(address.v6 ? AF_INET6 : AF_INET, address.bytes.data(), address.v6 ? 16 : 4));
 }
 
-bool same(nl_addr const* a, IpAddress const& address) {
+std::optional<IpAddress> ip_address_of(nl_addr* a) {
+    if (!a) return {};
+    IpAddress address{.v6 = nl_addr_get_family(a) == AF_INET6};
     std::size_t const size = address.v6 ? 16 : 4;
-    auto* mutable_a = const_cast<nl_addr*>(a);  // libnl's getters aren't const
-    return a && nl_addr_get_family(mutable_a) == (address.v6 ? AF_INET6 : AF_INET) && nl_addr_get_len(mutable_a) == size &&
-           std::memcmp(nl_addr_get_binary_addr(mutable_a), address.bytes.data(), size) == 0;
+    if ((!address.v6 && nl_addr_get_family(a) != AF_INET) || nl_addr_get_len(a) != size) return {};
+    std::memcpy(address.bytes.data(), nl_addr_get_binary_addr(a), size);
+    return address;
 }
 
 Mac mac_of(rtnl_link* link, bool& has) {
@@ -122,6 +126,12 @@ Result<std::optional<Link>> find_link(std::string const& name) {
     return std::optional<Link>{link};
 }
 
+Result<std::optional<Link>> find_link(int index) {
+    char name[IF_NAMESIZE] = {};
+    if (index <= 0 || !if_indextoname(static_cast<unsigned>(index), name)) return std::optional<Link>{};
+    return find_link(std::string(name));
+}
+
 Result<std::vector<Mac>> local_macs() {
     auto links = dump("can't list the interfaces", [](nl_sock* s, nl_cache** c) { return rtnl_link_alloc_cache(s, AF_UNSPEC, c); });
     if (!links) return Error{links.error()};
@@ -139,29 +149,45 @@ std::string link_name(int index) {
     return if_indextoname(static_cast<unsigned>(index), name) ? std::string(name) : "interface " + std::to_string(index);
 }
 
-Result<std::vector<AddressOnLink>> find_address(IpAddress const& address) {
+Result<std::vector<AddressOnLink>> list_addresses() {
     auto all = dump("can't list the addresses", [](nl_sock* s, nl_cache** c) { return rtnl_addr_alloc_cache(s, c); });
     if (!all) return Error{all.error()};
     std::vector<AddressOnLink> found;
     for (nl_object* o = nl_cache_get_first(all->get()); o; o = nl_cache_get_next(o)) {
         auto* a = reinterpret_cast<rtnl_addr*>(o);
-        if (same(rtnl_addr_get_local(a), address))
-            found.push_back({rtnl_addr_get_ifindex(a), rtnl_addr_get_prefixlen(a), (rtnl_addr_get_flags(a) & IFA_F_PERMANENT) != 0});
+        unsigned const flags = rtnl_addr_get_flags(a);
+        if (auto const address = ip_address_of(rtnl_addr_get_local(a)))
+            found.push_back({rtnl_addr_get_ifindex(a), rtnl_addr_get_prefixlen(a), (flags & IFA_F_PERMANENT) != 0,
+                             (flags & (address->v6 ? IFA_F_DEPRECATED : IFA_F_SECONDARY)) != 0, *address});
     }
     return found;
 }
 
+Result<std::vector<AddressOnLink>> find_address(IpAddress const& address) {
+    auto found = list_addresses();
+    if (found) std::erase_if(*found, [&](AddressOnLink const& a) { return a.address != address; });
+    return found;
+}
+
+void keep_secondaries(int link) {
+    int const fd = open(("/proc/sys/net/ipv4/conf/" + link_name(link) + "/promote_secondaries").c_str(), O_WRONLY | O_CLOEXEC);
+    if (fd < 0) return;
+    [[maybe_unused]] ssize_t const n = write(fd, "1", 1);  // a read-only /proc (a container): as it was
+    close(fd);
+}
+
 namespace {
 
-Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, int how) {
+Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated, int how) {
     auto a = object(address, prefix, link);
     if (!a) return Error{a.error()};
     unsigned flags = address.v6 ? IFA_F_NODAD : 0;
     if (prefix == (address.v6 ? 128 : 32)) flags |= IFA_F_NOPREFIXROUTE;  // there is no network to route to
     rtnl_addr_set_flags(a->get(), flags);
-    if (lifetime > 0) {
-        rtnl_addr_set_valid_lifetime(a->get(), lifetime);
-        rtnl_addr_set_preferred_lifetime(a->get(), lifetime);
+    deprecated = deprecated && address.v6;
+    if (lifetime > 0 || deprecated) {
+        rtnl_addr_set_valid_lifetime(a->get(), lifetime > 0 ? lifetime : UINT32_MAX);
+        rtnl_addr_set_preferred_lifetime(a->get(), deprecated ? 0 : lifetime);
     }
     auto socket = connect();
     if (!socket) return Error{socket.error()};
@@ -170,15 +196,15 @@ Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t li
 
 }  // namespace
 
-Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime) {
-    auto const e = put(address, prefix, link, lifetime, NLM_F_CREATE | NLM_F_EXCL);
+Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated) {
+    auto const e = put(address, prefix, link, lifetime, deprecated, NLM_F_CREATE | NLM_F_EXCL);
     if (!e) return Error{e.error()};
     if (*e < 0 && *e != -NLE_EXIST) return failed("the kernel refused to add it", *e);
     return Done{};
 }
 
-Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime) {
-    auto const e = put(address, prefix, link, lifetime, NLM_F_REPLACE);
+Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated) {
+    auto const e = put(address, prefix, link, lifetime, deprecated, NLM_F_REPLACE);
     if (!e) return Error{e.error()};
     if (*e < 0) return failed("the kernel refused to renew its lifetime", *e);
     return Done{};
@@ -189,6 +215,7 @@ Result<Done> remove_address(IpAddress const& address, int prefix, int link) {
     if (!a) return Error{a.error()};
     auto socket = connect();
     if (!socket) return Error{socket.error()};
+    if (!address.v6) keep_secondaries(link);
     int const e = rtnl_addr_delete(socket->get(), a->get(), 0);
     if (e < 0 && e != -NLE_NOADDR && e != -NLE_OBJ_NOTFOUND && e != -NLE_NODEV) return failed("the kernel refused to remove it", e);
     return Done{};

@@ -33,19 +33,28 @@ struct AddressOnLink {
     int link = 0;
     int prefix = 0;
     bool lasts = true;  // has no lifetime
+    bool deprecated = false;  // the kernel avoids it as a source address; for IPv4: it is a secondary one
+    IpAddress address = {};
+    bool operator==(AddressOnLink const&) const = default;
 };
 
 Result<std::optional<Link>> find_link(std::string const& name);
+Result<std::optional<Link>> find_link(int index);
 Result<std::vector<Mac>> local_macs();
 std::string link_name(int index);  // "interface 7" where it has none any more
 
+Result<std::vector<AddressOnLink>> list_addresses();
 // Where `address` stands on this node; empty: nowhere.
 Result<std::vector<AddressOnLink>> find_address(IpAddress const& address);
 // IPv6 without duplicate address detection (the driver has probed), so that it is usable at once. `lifetime` in seconds: then the
-// kernel takes it off by itself, up to 1250 ms late (resources/lifetime.hpp); 0: it stays.
-Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime = 0);
+// kernel takes it off by itself, up to 1250 ms late (resources/lifetime.hpp); 0: it stays. `deprecated` is for IPv6 only.
+Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime = 0, bool deprecated = false);
 // Counted anew from now. The kernel *adds* an address that isn't there: only while nobody may be taking it off.
-Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime);
+Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated = false);
+// The other addresses of its subnet stay.
 Result<Done> remove_address(IpAddress const& address, int prefix, int link);  // gone already is done
+
+// Without this setting, removing the first IPv4 address of a subnet also removes the others.
+void keep_secondaries(int link);
 
 }  // namespace clusterd::net

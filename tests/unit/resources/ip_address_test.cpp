@@ -105,7 +105,7 @@ protected:
         return last;
     }
     static std::size_t stands(std::string const& address) {
-        auto const found = net::find_address(*parse_address(address));
+        auto const found = net::find_address(*parse_gateway(address));
         return found ? found->size() : 99;
     }
     std::string mac_of_b() {
@@ -274,21 +274,60 @@ TEST_P(IpAddressBoth, RemovedByHandIsKnownAtOnce) {
     EXPECT_TRUE(heard_.wait());
 }
 
-TEST_P(IpAddressBoth, LostCarrierIsKnownAtOnceAndARestartCantHelp) {
+TEST_P(IpAddressBoth, ALostCarrierIsAnObstacleAndNoFailure) {
     auto d = make(with_prefix());
     ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_b("link set eth0 down"));
-    auto const told = heard_.wait();
+    auto told = heard_.wait();
     ASSERT_TRUE(told);
-    EXPECT_EQ(told->state, ResourceState::failed);
-    EXPECT_FALSE(told->restart_here);
-    EXPECT_NE(told->message.find("carrier"), std::string::npos) << told->message;
-    DriverOutcome const probed = d->probe(in_time());
-    EXPECT_EQ(probed.state, ResourceState::failed) << probed.message;
+    EXPECT_EQ(told->state, ResourceState::online);
+    EXPECT_NE(told->obstacle.find("has no carrier"), std::string::npos) << told->obstacle;
+    EXPECT_EQ(d->obstacle(in_time()), told->obstacle);
+    EXPECT_EQ(d->probe(in_time()).state, ResourceState::online);
+    EXPECT_EQ(stands(address()), 1u);
+    ASSERT_TRUE(ip_b("link set eth0 up"));
+    told = heard_.wait();
+    ASSERT_TRUE(told);
+    EXPECT_EQ(told->state, ResourceState::online);
+    EXPECT_EQ(told->obstacle, "");
+    EXPECT_EQ(d->obstacle(in_time()), "");
+}
+
+TEST_P(IpAddressBoth, NeighboursAreToldWhenTheCarrierReturns) {
+    auto const announced = [&](std::string const& p, int protocol) { return is_na(p, protocol, address()) || is_arp(p, protocol, 2, address()); };
+    ASSERT_TRUE(ip_a("address add " + with_prefix() + " dev eth0" + (address().find(':') == std::string::npos ? "" : " nodad")));
+    auto d = make(with_prefix());
+    ASSERT_EQ(d->probe(in_time()).state, ResourceState::online);  // announces nothing
+    Sniffer sniffer(b_, a_);
+    ASSERT_TRUE(ip_b("link set eth0 down"));
+    ASSERT_TRUE(heard_.wait());
+    ASSERT_TRUE(ip_b("link set eth0 up"));
+    EXPECT_EQ(sniffer.count(1, 10'000, announced), 1);
+}
+
+TEST_P(IpAddressBoth, ARepairDoesNotWaitForAConflictProbe) {
+    auto d = make(with_prefix());
+    ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+    ASSERT_TRUE(ip_a("address del " + with_prefix() + " dev eth0"));
+    ASSERT_TRUE(heard_.wait());
+    Sniffer sniffer(b_, a_);
+    ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+    EXPECT_EQ(sniffer.count(1, 100, question()), 0);
+}
+
+TEST_P(IpAddressBoth, WithoutAnInterfaceItIsFoundBySubnet) {
+    auto d = make(with_prefix(), {}, "");
+    ASSERT_TRUE(ip_a("link add other type bridge") && ip_a("address add fd78::1/64 dev other nodad"));
+    EXPECT_NE(d->obstacle(in_time()).find("no interface of this node has an address in its subnet"), std::string::npos);
+    ASSERT_TRUE(ip_a("address add 10.0.0.1/8 dev other"));  // a shorter prefix loses
+    ASSERT_TRUE(ip_a("address add 10.77.0.1/24 dev eth0") && ip_a("address add fd77::1/64 dev eth0 nodad"));
+    EXPECT_EQ(d->obstacle(in_time()), "");
+    ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+    EXPECT_EQ(guard_.owned, std::set<std::string>{"web-ip " + with_prefix() + " eth0"});
+    ASSERT_TRUE(ip_a("address del 10.0.0.1/8 dev other") && ip_a("address del 10.77.0.1/24 dev eth0") && ip_a("address del fd77::1/64 dev eth0"));
+    EXPECT_EQ(d->probe(in_time()).state, ResourceState::online) << "it keeps its interface without the node's own address";
     EXPECT_EQ(d->stop(in_time()).state, ResourceState::offline);
-    DriverOutcome const again = d->start(in_time());
-    EXPECT_EQ(again.state, ResourceState::failed);
-    EXPECT_FALSE(again.restart_here);
+    EXPECT_TRUE(guard_.owned.empty());
 }
 
 TEST_P(IpAddressBoth, TheKernelTakesItOffByThePermitsEndWhenNobodyRenewsIt) {
@@ -405,24 +444,88 @@ TEST(Lifetime, FitsIntoThePermitOrIsNone) {
     EXPECT_EQ(net::lifetime_for(11'250ms, true), 10u);
 }
 
-TEST_F(IpAddress_, AnInterfaceThatIsSetDownOrRemovedFailsIt) {
+TEST_F(IpAddress_, AnInterfaceThatIsSetDownOrRemovedIsAnObstacle) {
     auto d = make("10.77.0.100/24");
     ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_a("link set eth0 down"));
     auto told = heard_.wait();
     ASSERT_TRUE(told);
-    EXPECT_FALSE(told->restart_here);
+    EXPECT_EQ(told->state, ResourceState::online) << "an IPv4 address stays on its interface";
+    EXPECT_NE(told->obstacle.find("eth0 is down"), std::string::npos) << told->obstacle;
     ASSERT_TRUE(ip_a("link set eth0 up"));
+    while (told && !told->obstacle.empty()) told = heard_.wait();
     ASSERT_EQ(d->stop(in_time()).state, ResourceState::offline);
     for (int i = 0; i < 200 && !(*net::find_link("eth0"))->carrier; ++i) usleep(10'000);
     ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_a("link del eth0"));
-    told = heard_.wait();
+    do told = heard_.wait();
+    while (told && told->state == ResourceState::online);  // it goes down first
     ASSERT_TRUE(told);
     EXPECT_EQ(told->state, ResourceState::failed);
     EXPECT_FALSE(told->restart_here);
+    EXPECT_NE(told->obstacle, "");
     EXPECT_EQ(d->probe(in_time()).state, ResourceState::offline) << "where the interface is gone, so is the address";
     EXPECT_EQ(d->stop(in_time()).state, ResourceState::offline);
+}
+
+TEST_F(IpAddress_, AnIpv6AddressIsTheSourceOnlyUntilTheNodeHasItsOwn) {
+    auto const source_is = [this](std::string const& source) { return sh("ip -n " + a_ + " -6 route get fd77::1ff | grep -q 'src " + source + " '"); };
+    for (bool const with_lifetime : {false, true}) {
+        grant(60s);
+        auto d = with_lifetime ? make_with_lifetime("fd77::100/64", true) : make("fd77::100/64");
+        ASSERT_TRUE(ip_a("address add fd78::1/64 dev lo"));  // the kernel would prefer it to a deprecated one
+        ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+        EXPECT_TRUE(source_is("fd77::100"));
+        ASSERT_TRUE(ip_a("address add fd77::1/64 dev eth0 nodad"));
+        for (Instant const until = in_time(); !source_is("fd77::1") && boot_now() < until;) usleep(5'000);
+        EXPECT_TRUE(source_is("fd77::1"));
+        ASSERT_EQ(d->stop(in_time()).state, ResourceState::offline);
+        ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+        EXPECT_TRUE(source_is("fd77::1"));
+        EXPECT_EQ(has_lifetime("fd77::100"), with_lifetime);
+        ASSERT_EQ(d->stop(in_time()).state, ResourceState::offline);
+        ASSERT_TRUE(ip_a("address del fd77::1/64 dev eth0") && ip_a("address del fd78::1/64 dev lo"));
+    }
+}
+
+TEST_F(IpAddress_, AnIpv4AddressIsTheSourceOnlyUntilTheNodeHasItsOwn) {
+    auto const source_is = [this](std::string const& source) { return sh("ip -n " + a_ + " route get 10.77.0.9 | grep -q 'src " + source + " '"); };
+    auto first = make("10.77.0.100/24"), second = make("10.77.0.101/24");
+    ASSERT_EQ(first->start(in_time()).state, ResourceState::online);
+    ASSERT_EQ(second->start(in_time()).state, ResourceState::online);
+    ASSERT_TRUE(ip_a("route add default via 10.77.0.254") && ip_a("address add 10.77.0.1/24 dev eth0"));
+    for (Instant const until = in_time(); !source_is("10.77.0.1") && boot_now() < until;) usleep(5'000);
+    EXPECT_TRUE(source_is("10.77.0.1"));
+    EXPECT_EQ(first->probe(in_time()).state, ResourceState::online);
+    EXPECT_EQ(second->probe(in_time()).state, ResourceState::online);
+    EXPECT_TRUE(sh("ip -n " + a_ + " route show default | grep -q via"));
+    EXPECT_TRUE(heard_.nothing());
+}
+
+TEST_F(IpAddress_, ALinkLocalAddressBelongsToItsInterfaceOnly) {
+    ASSERT_TRUE(ip_a("link add docker0 type bridge") && ip_a("address add fe80::1/64 dev docker0 nodad"));
+    auto d = make("fe80::1/64");
+    EXPECT_EQ(d->probe(in_time()).state, ResourceState::offline);
+    ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+    EXPECT_EQ(stands("fe80::1"), 2u);
+    EXPECT_EQ(d->stop(in_time()).state, ResourceState::offline);
+    EXPECT_EQ(stands("fe80::1"), 1u);
+}
+
+TEST_F(IpAddress_, AnnouncementsCarryTheRouterFlagIfTheNodeForwards) {
+    for (bool const forwards : {false, true}) {
+        ASSERT_TRUE(sh("ip netns exec " + a_ + " sysctl -qw net.ipv6.conf.all.forwarding=" + (forwards ? "1" : "0")));
+        Sniffer sniffer(b_, a_);
+        auto d = make("fe80::1/64");
+        ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+        bool router = !forwards;
+        EXPECT_EQ(sniffer.count(1, 10'000, [&](std::string const& p, int protocol) {
+            if (is_na(p, protocol, "fe80::1")) router = (p[44] & 0x80) != 0;
+            return is_na(p, protocol, "fe80::1");
+        }), 1);
+        EXPECT_EQ(router, forwards);
+        ASSERT_EQ(d->stop(in_time()).state, ResourceState::offline);
+    }
 }
 
 TEST_F(IpAddress_, AMissingInterfaceIsNamedAndARestartCantHelp) {
