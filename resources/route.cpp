@@ -3,15 +3,21 @@
 
 #include "clusterd/address/netlink.hpp"
 #include "clusterd/address/routes.hpp"
+#include "clusterd/address/subnets.hpp"
+#include "resources/address_watch.hpp"
 #include "resources/attributes.hpp"
 #include "resources/route_watch.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd {
 namespace {
+
+// The kernel gives the route of a local IPv6 subnet the metric 256, and network managers give it 100 or more.
+constexpr std::uint32_t usual_ipv6_metric = 1024, metric_before_ipv6_subnets = 1;
 
 class RouteDriver final : public Driver {
 public:
@@ -27,6 +33,8 @@ public:
         if (auto const source = parse_address(attributes.text("source"))) wanted_.source = *source;
         wanted_.metric = static_cast<std::uint32_t>(parse_integer_or(attributes.text("metric"), wanted_.to.address.v6 ? 1024 : 0));
         if (wanted_.to.address.v6 && wanted_.metric == 0) wanted_.metric = 1024;  // as the kernel reads it
+        sets_ipv6_source_ = wanted_.to.address.v6 && wanted_.source && !wanted_.gateway && attributes.text("metric").empty();
+        if (sets_ipv6_source_) wanted_.metric = metric_before_ipv6_subnets;
         wanted_.table = static_cast<std::uint32_t>(parse_integer_or(attributes.text("table"), 254));
     }
     ~RouteDriver() override { watch_.end(); }
@@ -34,31 +42,44 @@ public:
     DriverOutcome probe(Instant) override {
         watch_.end();
         DriverOutcome const outcome = look();
-        return outcome.state == ResourceState::online ? watch() : outcome;
+        return outcome.state == ResourceState::online ? watch(obstacle(forever)) : outcome;
     }
 
-    DriverOutcome start(Instant) override {
+    // If no interface is named and none is found, the subnet may come with an address of the group, so that is no obstacle.
+    std::string obstacle(Instant) override {
+        if (!broken_.empty()) return {};
+        auto const link = find_interface();
+        if (!link || (!*link && interface_.empty())) return {};
+        std::string const why = net::link_obstacle(*link ? (*link)->name : interface_, link->has_value(), *link && (*link)->up, *link && (*link)->carrier);
+        return why.empty() ? why : say(why);
+    }
+
+    // Also repairs in place: a route of the cluster's that was changed is replaced.
+    DriverOutcome start(Instant deadline) override {
         watch_.end();
         if (!broken_.empty()) return {ResourceState::failed, broken_, false};
-        DriverOutcome const before = look();
-        if (before.state == ResourceState::online) return watch();
+        if (std::string const why = obstacle(deadline); !why.empty()) return {ResourceState::failed, why, false};
+        DriverOutcome before = look();
+        if (before.state == ResourceState::online) return watch({});
+        if (before.state == ResourceState::failed) before = stop(deadline);
         if (before.state != ResourceState::offline) return {ResourceState::failed, before.message, before.restart_here};
         net::Route route = wanted_;
-        if (!interface_.empty()) {
-            auto const link = net::find_link(interface_);
+        if (!interface_.empty() || !wanted_.gateway) {
+            auto const link = find_interface();
             if (!link) return {ResourceState::failed, say(link.error()), true};
-            if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, say(why), false};
+            if (!*link) return {ResourceState::failed, say("no interface of this node has its subnet or its source address; let it depend on the ip-address"), true};
             route.link = (*link)->index;
         }
         if (auto const added = net::add_route(route); !added) return {ResourceState::failed, say(added.error()), true};
         DriverOutcome const after = look();
         if (after.state != ResourceState::online) return {ResourceState::failed, after.state == ResourceState::offline ? say("it was gone at once after it had been added") : after.message, true};
-        return watch();
+        return watch({});
     }
 
     // All of the cluster's to that network with that metric: also one that was changed.
     DriverOutcome stop(Instant) override {
         watch_.end();
+        last_link_ = 0;
         if (!broken_.empty()) return {ResourceState::offline, {}, true};  // nothing could ever be started
         std::string errors;
         for (int attempt = 0; attempt < 3; ++attempt) {
@@ -80,15 +101,26 @@ private:
 
     Result<std::vector<net::Route>> standing() const {
         auto found = net::find_routes(wanted_.to, wanted_.table);
-        if (found) std::erase_if(*found, [this](net::Route const& r) { return r.metric != wanted_.metric; });
+        // Version 0.1.0 added such a route with the usual metric.
+        if (found) std::erase_if(*found, [this](net::Route const& r) { return r.metric != wanted_.metric && !(sets_ipv6_source_ && r.metric == usual_ipv6_metric); });
         return found;
     }
 
-    static std::string unfit(std::optional<net::Link> const& link) {
-        if (!link) return "its interface isn't there on this node";
-        if (!link->up) return fmt::format("interface {} is down; set it up", link->name);
-        if (!link->carrier) return fmt::format("interface {} has no carrier; look at cable and switch", link->name);
-        return {};
+    // The named interface. Otherwise the one that the route last used, or the one in the subnet of its gateway, destination or source.
+    Result<std::optional<net::Link>> find_interface() const {
+        if (!interface_.empty()) return net::find_link(interface_);
+        if (auto last = net::find_link(last_link_); !last || *last) return last;
+        auto const local = net::list_addresses();
+        if (!local) return Error{local.error()};
+        int link = net::link_by_subnet(*local, wanted_.gateway.value_or(wanted_.to.address));
+        if (link == 0 && !wanted_.gateway && wanted_.source) link = net::link_for_floating_address(*local, *wanted_.source);
+        return net::find_link(link);
+    }
+
+    bool is_on_named_interface(net::Route const& route) const {
+        if (interface_.empty()) return true;
+        auto const link = net::find_link(interface_);
+        return !link || (*link && (*link)->index == route.link);
     }
 
     DriverOutcome look() const {
@@ -97,22 +129,14 @@ private:
         if (!stand) return {ResourceState::unknown, say(stand.error()), true};
         if (stand->empty()) return {ResourceState::offline, {}, true};
         net::Route const& route = stand->front();
-        std::string const device = net::link_name(route.link);
-        if (route.gateway != wanted_.gateway || route.source != wanted_.source || (!interface_.empty() && device != interface_))
+        if (route.gateway != wanted_.gateway || route.source != wanted_.source || !is_on_named_interface(route))
             return {ResourceState::failed, say(fmt::format("stands as {}; take this resource offline, which takes it off", net::format_route(route))), true};
-        auto const link = net::find_link(device);
-        if (!link) return {ResourceState::unknown, say(link.error()), true};
-        if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, say(why), false};
         return {ResourceState::online, {}, true};
     }
 
     // Why it isn't there any more.
-    DriverOutcome lost() const {
-        if (!interface_.empty()) {
-            auto const link = net::find_link(interface_);
-            if (link)
-                if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, say(why), false};
-        }
+    DriverOutcome lost(std::string const& blocked_by) const {
+        if (!blocked_by.empty()) return {ResourceState::failed, blocked_by, false, blocked_by};
         if (wanted_.source) {
             auto const stands = net::find_address(*wanted_.source);
             if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("it went with its source address {}", format_address(*wanted_.source))), true};
@@ -121,11 +145,18 @@ private:
     }
 
     // Listens first and looks then: what is removed in between is seen by one of the two.
-    DriverOutcome watch() {
-        auto const begun = watch_.begin(wanted_.to.address.v6, [this] {
+    // A route stays while its interface has no carrier. `reported` is the obstacle that the cluster knows of.
+    DriverOutcome watch(std::string reported) {
+        if (auto const stand = standing(); stand && !stand->empty()) last_link_ = stand->front().link;
+        auto const begun = watch_.begin(wanted_.to.address.v6, [this, reported]() mutable {
             DriverOutcome outcome = look();
-            if (outcome.state == ResourceState::online || outcome.state == ResourceState::unknown) return true;  // unknown: the next event tells
-            if (outcome.state == ResourceState::offline) outcome = lost();
+            if (outcome.state == ResourceState::unknown) return true;  // the next event tells
+            std::string const blocked_by = obstacle(forever);
+            if (outcome.state == ResourceState::online) {
+                if (std::exchange(reported, blocked_by) != blocked_by) context_.changed({ResourceState::online, {}, true, blocked_by});
+                return true;
+            }
+            if (outcome.state == ResourceState::offline) outcome = lost(blocked_by);
             context_.changed(std::move(outcome));
             return false;
         });
@@ -137,6 +168,8 @@ private:
     DriverContext const context_;
     std::string text_, interface_, broken_;
     net::Route wanted_;
+    bool sets_ipv6_source_ = false;
+    int last_link_ = 0;  // changed only while nothing is watched
     RouteWatch watch_;
 };
 

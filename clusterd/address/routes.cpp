@@ -11,6 +11,7 @@
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
 #include <sys/socket.h>
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <memory>
@@ -61,6 +62,7 @@ std::optional<IpAddress> address_in(nlattr* attribute, bool v6) {
 struct Found {
     IpPrefix to;
     std::uint32_t table;
+    unsigned char protocol;
     std::vector<Route> routes;
 };
 
@@ -74,7 +76,7 @@ int collect(nl_msg* message, void* to) {
     Route route{.table = attributes[RTA_TABLE] ? nla_get_u32(attributes[RTA_TABLE]) : r->rtm_table};
     route.to.address = address_in(attributes[RTA_DST], v6).value_or(IpAddress{.v6 = v6});
     route.to.length = r->rtm_dst_len;
-    if (r->rtm_protocol != route_protocol || (r->rtm_flags & RTM_F_CLONED) != 0 || route.table != found.table || route.to.length != found.to.length ||
+    if (r->rtm_protocol != found.protocol || (r->rtm_flags & RTM_F_CLONED) != 0 || route.table != found.table || route.to.length != found.to.length ||
         route.to.address != found.to.address)
         return NL_OK;
     route.gateway = address_in(attributes[RTA_GATEWAY], v6);
@@ -85,12 +87,12 @@ int collect(nl_msg* message, void* to) {
     return NL_OK;
 }
 
-Result<Owned<nl_msg>> request(int type, int flags, IpPrefix const& to, std::uint32_t table) {
+Result<Owned<nl_msg>> request(int type, int flags, IpPrefix const& to, std::uint32_t table, unsigned char protocol = route_protocol) {
     Owned<nl_msg> message(nlmsg_alloc_simple(type, flags));
     rtmsg r{};
     r.rtm_family = to.address.v6 ? AF_INET6 : AF_INET;
     r.rtm_table = table < 256 ? static_cast<unsigned char>(table) : static_cast<unsigned char>(RT_TABLE_UNSPEC);
-    r.rtm_protocol = route_protocol;
+    r.rtm_protocol = protocol;
     if (!message || nlmsg_append(message.get(), &r, sizeof r, NLMSG_ALIGNTO) < 0 || nla_put_u32(message.get(), RTA_TABLE, table) < 0)
         return Error{"no memory for a netlink message"};
     return message;
@@ -114,13 +116,11 @@ Result<Owned<nl_msg>> request_about(int type, int flags, Route const& route) {
     return message;
 }
 
-}  // namespace
-
-Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table) {
+Result<std::vector<Route>> routes_of_protocol(IpPrefix const& to, std::uint32_t table, unsigned char protocol) {
     for (int attempt = 0;; ++attempt) {
-        auto const message = request(RTM_GETROUTE, NLM_F_DUMP, to, table);
+        auto const message = request(RTM_GETROUTE, NLM_F_DUMP, to, table, protocol);
         if (!message) return Error{message.error()};
-        Found found{to, table, {}};
+        Found found{to, table, protocol, {}};
         auto const e = talk(message->get(), collect, &found);
         if (!e) return Error{e.error()};
         if (*e == 0) return std::move(found.routes);
@@ -129,8 +129,18 @@ Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table) 
     }
 }
 
+bool overrides_subnet_route(Route const& route) {
+    if (route.to.address.v6 || route.gateway || !route.source) return false;
+    auto const kernels = routes_of_protocol(route.to, route.table, RTPROT_KERNEL);
+    return kernels && std::any_of(kernels->begin(), kernels->end(), [&](Route const& r) { return r.link == route.link && r.metric == route.metric; });
+}
+
+}  // namespace
+
+Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table) { return routes_of_protocol(to, table, route_protocol); }
+
 Result<Done> add_route(Route const& route) {
-    auto const message = request_about(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, route);
+    auto const message = request_about(RTM_NEWROUTE, overrides_subnet_route(route) ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_EXCL, route);
     if (!message) return Error{message.error()};
     auto const e = talk(message->get(), nullptr, nullptr);
     if (!e) return Error{e.error()};

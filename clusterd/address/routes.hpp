@@ -26,7 +26,9 @@ struct Route {
 
 // Ours to that network in that table.
 Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table);
-Result<Done> add_route(Route const& route);     // an error where any route to that network with that metric stands in the table
+// An error if the table has a route to that network with that metric. The exception is an IPv4 route that only sets the source
+// address for a local subnet: it is inserted before the kernel's own route, which stays.
+Result<Done> add_route(Route const& route);
 Result<Done> remove_route(Route const& route);  // gone already is done
 std::string format_route(Route const& route);   // "10.1.0.0/16 via 10.0.0.254 dev eth0"
 

@@ -158,19 +158,61 @@ TEST_F(Routes, GoesWithItsInterface) {
     DriverOutcome const outcome = told();
     EXPECT_EQ(outcome.state, ResourceState::failed);
     EXPECT_FALSE(outcome.restart_here);
-    EXPECT_THAT(outcome.message, HasSubstr("interface eth0 is down; set it up"));
+    EXPECT_THAT(outcome.message, HasSubstr("interface eth0 is down"));
+    EXPECT_EQ(outcome.obstacle, outcome.message);
+    EXPECT_EQ(route->obstacle(in_time()), outcome.obstacle);
     DriverOutcome const started = route->start(in_time());
     EXPECT_EQ(started.state, ResourceState::failed);
     EXPECT_FALSE(started.restart_here);
     EXPECT_EQ(route->stop(in_time()).state, ResourceState::offline);
 }
 
-TEST_F(Routes, ALostCarrierIsNoticed) {
+TEST_F(Routes, ALostCarrierIsAnObstacleAndNoFailure) {
     auto const route = usual();
     ASSERT_EQ(route->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_b("link set eth0 down"));
-    EXPECT_THAT(told().message, HasSubstr("interface eth0 has no carrier"));
+    DriverOutcome const blocked = told();
+    EXPECT_EQ(blocked.state, ResourceState::online);
+    EXPECT_THAT(blocked.obstacle, HasSubstr("interface eth0 has no carrier"));
+    EXPECT_EQ(route->probe(in_time()).state, ResourceState::online);
+    ASSERT_TRUE(ip_b("link set eth0 up"));
+    DriverOutcome const freed = told();
+    EXPECT_EQ(freed.state, ResourceState::online);
+    EXPECT_EQ(freed.obstacle, "");
     EXPECT_EQ(route->stop(in_time()).state, ResourceState::offline);
+}
+
+TEST_F(Routes, AMissingOrDownInterfaceIsAnObstacle) {
+    EXPECT_EQ(usual()->obstacle(in_time()), "");
+    EXPECT_THAT(usual({{"interface", "eth7"}})->obstacle(in_time()), HasSubstr("interface eth7 does not exist"));
+    EXPECT_EQ(usual({{"interface", ""}, {"gateway", "10.55.0.1"}})->obstacle(in_time()), "") << "a floating address may bring that subnet";
+    ASSERT_TRUE(ip_a("link set eth0 down"));
+    EXPECT_THAT(usual({{"interface", ""}})->obstacle(in_time()), HasSubstr("interface eth0 is down"));
+}
+
+TEST_F(Routes, StartRepairsItInPlaceAndWatchesAgain) {
+    auto const route = usual();
+    ASSERT_EQ(route->start(in_time()).state, ResourceState::online);
+    for (char const* damage : {"route del 10.99.0.0/16", "route replace 10.99.0.0/16 via 10.88.0.9 proto 79", "route del 10.99.0.0/16"}) {
+        ASSERT_TRUE(ip_a(damage));
+        EXPECT_EQ(told().state, ResourceState::failed) << damage;
+        ASSERT_EQ(route->start(in_time()).state, ResourceState::online) << damage;
+        EXPECT_THAT(routes("proto 79"), HasSubstr("10.99.0.0/16 via 10.88.0.2 dev eth0"));
+    }
+}
+
+TEST_F(Routes, SetsTheSourceForTheLocalSubnetAndLeavesTheKernelsRoute) {
+    ASSERT_TRUE(ip_a("address add fd88::100/64 dev eth0 nodad preferred_lft 0"));
+    for (auto const& [subnet, source, own, neighbour] : {std::array<std::string, 4>{"10.88.0.0/24", "10.88.0.100", "10.88.0.1", "10.88.0.2"},
+                                                         std::array<std::string, 4>{"fd88::/64", "fd88::100", "fd88::1", "fd88::2"}})
+        for (char const* interface : {"eth0", ""}) {
+            auto const route = make({{"destination", subnet}, {"source", source}, {"interface", interface}});
+            DriverOutcome const started = route->start(in_time());
+            ASSERT_EQ(started.state, ResourceState::online) << started.message;
+            EXPECT_THAT(output_of("ip -n " + a_ + " route get " + neighbour), HasSubstr("src " + source + " "));
+            ASSERT_EQ(route->stop(in_time()).state, ResourceState::offline);
+            EXPECT_THAT(output_of("ip -n " + a_ + " route get " + neighbour), HasSubstr("src " + own + " "));
+        }
 }
 
 TEST_F(Routes, GoesWithItsSourceAddress) {
@@ -186,7 +228,7 @@ TEST_F(Routes, WhatTheKernelRefusesIsToldInWords) {
     EXPECT_THAT(usual({{"gateway", "10.55.0.1"}, {"interface", ""}})->start(in_time()).message, HasSubstr("its gateway can't be reached from this node"));
     EXPECT_THAT(usual({{"source", "10.88.0.77"}})->start(in_time()).message, HasSubstr("10.88.0.77 is no address of this node"));
     DriverOutcome const nowhere = usual({{"interface", "eth7"}})->start(in_time());
-    EXPECT_THAT(nowhere.message, HasSubstr("its interface isn't there on this node"));
+    EXPECT_THAT(nowhere.message, HasSubstr("interface eth7 does not exist on this node"));
     EXPECT_FALSE(nowhere.restart_here);
     EXPECT_EQ(routes("proto 79"), "");
 }
