@@ -12,6 +12,7 @@
 #include <fmt/core.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
+#include <map>
 #include <net/if.h>
 #include <set>
 #include <thread>
@@ -39,6 +40,15 @@ constexpr int tries_in_time = 5;
 std::vector<std::string> those_that_exist(std::vector<std::string> all) {
     std::erase_if(all, [](std::string const& interface) { return if_nametoindex(interface.c_str()) == 0; });
     return all;
+}
+
+bool fits_into_a_ruleset(std::string const& interface) {
+    return !interface.empty() && interface.size() <= 15 && interface.find_first_of("\"\\\n {};*") == std::string::npos;
+}
+
+std::string zone_of(std::string const& address) {
+    std::size_t const percent = address.find('%');
+    return percent == std::string::npos ? std::string() : address.substr(percent + 1);
 }
 
 // Tells the kernel by `send(open, timeout_ms)` how long addresses may be heard, and returns the end it was told; long_ago: they are closed. Where we were
@@ -88,6 +98,8 @@ struct Gate::Impl {
     bool egress = false;
 
     std::set<Address> cluster, allowed;
+    std::set<std::pair<std::string, std::string>> link_local;  // address and interface
+    std::map<Address, std::set<std::string>> allowed_zones;    // an address stays open while it is served on any interface
     Instant end = long_ago;         // of the permit
     Instant pushed_end = long_ago;  // what the kernel was told; long_ago: that nothing is allowed
     Instant pushed_at = long_ago;
@@ -118,7 +130,7 @@ struct Gate::Impl {
     bool usable() const { return state == State::active || state == State::restoring; }
 
     gate::RulesetInput ruleset_input() const {
-        gate::RulesetInput input{options.table, {}, {}, hooked};
+        gate::RulesetInput input{options.table, {}, {}, hooked, link_local};
         for (auto const& address : cluster) (address.v6 ? input.v6 : input.v4).push_back(to_text(address));
         return input;
     }
@@ -235,7 +247,7 @@ struct Gate::Impl {
     bool stands(int inet_rules = gate::main_inet_rules) {
         auto const count4 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6; }));
         auto const count6 = static_cast<int>(cluster.size()) - count4;
-        if (control.rules(NFPROTO_INET, options.table) != inet_rules) return false;
+        if (control.rules(NFPROTO_INET, options.table) != inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules)) return false;
         if (control.rules(NFPROTO_ARP, options.table) != gate::main_arp_rules) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster4") != count4) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster6") != count6) return false;
@@ -380,7 +392,7 @@ struct Gate::Impl {
             options.table.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != std::string::npos)
             return unavailable(fmt::format("table name \"{}\" may have letters, digits and _ only", options.table));
         for (auto const& interface : options.interfaces)
-            if (interface.empty() || interface.size() > 15 || interface.find_first_of("\"\\\n {};*") != std::string::npos)
+            if (!fits_into_a_ruleset(interface))
                 return unavailable(fmt::format("\"{}\" is not an interface's name", interface));
         // The listener first: what happens to the tables from their first moment on is seen.
         if (auto opened = events.open(true); !opened) return unavailable(opened.error());
@@ -421,7 +433,7 @@ struct Gate::Impl {
     void add_interfaces(std::vector<std::string> const& interfaces) {
         auto const before = options.interfaces.size();
         for (auto const& interface : interfaces)
-            if (std::find(options.interfaces.begin(), options.interfaces.end(), interface) == options.interfaces.end()) options.interfaces.push_back(interface);
+            if (fits_into_a_ruleset(interface) && std::find(options.interfaces.begin(), options.interfaces.end(), interface) == options.interfaces.end()) options.interfaces.push_back(interface);
         if (options.interfaces.size() == before || !usable()) return;
         egress = true;
         if (state == State::restoring) return;  // what runs, or will, ends with a look at all that is wanted
@@ -432,10 +444,12 @@ struct Gate::Impl {
 
     Result<Done> set_addresses(std::vector<std::string> const& addresses) {
         std::set<Address> wanted;
+        decltype(link_local) zones;
         for (auto const& text : addresses) {
             auto const address = gate::parse_address(text);
             if (!address) return Error{fmt::format("\"{}\" is not an IPv4 or IPv6 address", text)};
             wanted.insert(*address);
+            if (fits_into_a_ruleset(zone_of(text))) zones.emplace(to_text(*address), zone_of(text));
         }
         std::vector<ElementChange> changes;
         for (auto const& address : wanted)
@@ -443,11 +457,16 @@ struct Gate::Impl {
         for (auto const& address : cluster) {
             if (wanted.contains(address)) continue;
             add_change(changes, "cluster", address, false, 0);
+            allowed_zones.erase(address);
             if (allowed.erase(address)) add_change(changes, "allowed", address, false, 0);
         }
         cluster = std::move(wanted);
         outdated = outdated || run.running();  // its late commit would put the ones before in their place
         if (usable() && !changes.empty()) send(changes);
+        if (std::exchange(link_local, zones) != zones && state == State::active) {
+            state = State::restoring;
+            start_run(Part::sets);
+        }
         return Done{};
     }
 
@@ -465,9 +484,14 @@ struct Gate::Impl {
         if (present) {
             if (!cluster.contains(*address)) return Error{fmt::format("{} is not one of the cluster's addresses", text)};
             allowed.insert(*address);
+            allowed_zones[*address].insert(zone_of(text));
             push();
             hook_what_has_come();
-        } else if (allowed.erase(*address) && usable()) {
+            return Done{};
+        }
+        // A zone that is no longer configured does not keep the address open.
+        std::erase_if(allowed_zones[*address], [&](std::string const& zone) { return zone == zone_of(text) || !link_local.contains({to_text(*address), zone}); });
+        if (allowed_zones[*address].empty() && allowed.erase(*address) && usable()) {
             std::vector<ElementChange> changes;
             add_change(changes, "allowed", *address, false, 0);
             send(changes);
@@ -479,6 +503,7 @@ struct Gate::Impl {
         std::vector<ElementChange> changes;
         for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed) add_change(changes, "allowed", address, false, 0);
         allowed.clear();
+        allowed_zones.clear();
         if (usable() && !changes.empty()) send(changes);
     }
 };

@@ -58,6 +58,7 @@ public:
     void add_interfaces(std::vector<std::string> const& interfaces);
 
     // All addresses of the cluster, whoever owns them; IPv4 or IPv6, a prefix length is ignored. Before open() or after.
+    // A link-local address names its interface, here and below: fe80::1%eth0.
     Result<Done> set_addresses(std::vector<std::string> const& addresses);
 
     // This node serves `address` from now on, while a permit holds; and no more.

@@ -73,7 +73,7 @@ std::string text_of(nlattr const* attribute) {
 }  // namespace
 
 std::optional<Address> parse_address(std::string const& text) {
-    std::string const bare = text.substr(0, text.find('/'));
+    std::string const bare = text.substr(0, text.find_first_of("/%"));
     Address address;
     if (inet_pton(AF_INET, bare.c_str(), address.bytes.data()) == 1) return address;
     address.v6 = true;

@@ -62,6 +62,24 @@ add rule inet {0} after_snat ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
     return fmt::format(rules, table, "c1d0:c1d0");
 }
 
+// A link-local address is the cluster's only on its configured interface. Docker, for one, puts fe80::1 on its own bridge.
+std::string link_local_rules(RulesetInput const& in) {
+    if (in.link_local.empty()) return {};
+    std::vector<std::string> ours;
+    for (auto const& [address, interface] : in.link_local) ours.push_back(fmt::format("{} . \"{}\"", address, interface));
+    return fmt::format("insert rule inet {0} input ip6 daddr fe80::/10 ip6 daddr . iifname != {{ {1} }} accept\n"
+                       "insert rule inet {0} output ip6 saddr fe80::/10 ip6 saddr . oifname != {{ {1} }} accept\n",
+                       in.table, fmt::join(ours, ", "));
+}
+
+// The same for an egress rule: a match that excludes the link-local addresses of the other interfaces.
+std::string except_link_local_of_others(RulesetInput const& in, std::string const& interface) {
+    std::set<std::string> others;
+    for (auto const& entry : in.link_local)
+        if (!in.link_local.contains({entry.first, interface})) others.insert(entry.first);
+    return others.empty() ? std::string() : fmt::format(" ip6 saddr != {{ {} }}", fmt::join(others, ", "));
+}
+
 int memory_file(char const* name, std::string const& content) {
     int const fd = memfd_create(name, MFD_CLOEXEC);
     if (fd < 0) return -1;
@@ -102,7 +120,7 @@ add chain arp {0} output {{ type filter hook output priority -300; policy accept
 add rule arp {0} output arp saddr ip @cluster4 arp saddr ip != @allowed4 drop
 )";
     std::string out = fmt::format("add table inet {0}\nflush table inet {0}\nadd table arp {0}\nflush table arp {0}\n", in.table);
-    return out + sets("inet", in, true) + sets("arp", in, false) + fmt::format(rules, in.table) + nat_rules(in.table);
+    return out + sets("inet", in, true) + sets("arp", in, false) + fmt::format(rules, in.table) + nat_rules(in.table) + link_local_rules(in);
 }
 
 std::string sets_ruleset(RulesetInput const& in, bool egress) {
@@ -119,8 +137,8 @@ std::string egress_ruleset(RulesetInput const& in, bool anew) {
         std::string const chain = fmt::format("egress{}", number++);
         out += fmt::format("add chain netdev {0} {1} {{ type filter hook egress device \"{2}\" priority -300; policy accept; }}\n"
                            "add rule netdev {0} {1} arp saddr ip @cluster4 arp saddr ip != @allowed4 drop\n"
-                           "add rule netdev {0} {1} ip6 saddr @cluster6 ip6 saddr != @allowed6 drop\n",
-                           in.table, chain, interface);
+                           "add rule netdev {0} {1} ip6 saddr @cluster6 ip6 saddr != @allowed6{3} drop\n",
+                           in.table, chain, interface, except_link_local_of_others(in, interface));
     }
     return out;
 }

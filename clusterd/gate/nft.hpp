@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <sys/types.h>
 #include <vector>
@@ -16,6 +17,7 @@ struct RulesetInput {
     std::string table;
     std::vector<std::string> v4, v6;      // all cluster addresses
     std::vector<std::string> interfaces;  // egress_ruleset only
+    std::set<std::pair<std::string, std::string>> link_local = {};  // address and interface; on other interfaces they are not ours
 };
 // Sets up, or puts right, the tables in one transaction. Allowed elements that stand keep their timeouts, and none are added: a
 // ruleset that reaches the kernel late (we were frozen) must not open anything.
@@ -27,6 +29,7 @@ std::string egress_ruleset(RulesetInput const& input, bool anew);
 std::string sets_ruleset(RulesetInput const& input, bool egress);
 std::string removal(std::string const& table, std::initializer_list<char const*> families);
 inline constexpr int main_inet_rules = 21, main_arp_rules = 1, egress_rules_per_interface = 2;
+inline constexpr int link_local_inet_rules = 2;   // in addition, if there are link-local addresses
 inline constexpr int inet_rules_without_nat = 6;  // in the table that version 0.1.0 installs
 
 // Started, then waited for (by its pidfd) or killed. Its output is kept for the message.

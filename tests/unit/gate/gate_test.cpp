@@ -324,6 +324,26 @@ TEST_F(GateTest, AnnouncementsPastTheArpChainAreStoppedWhereTheKernelHasEgressHo
     EXPECT_FALSE(heard());
 }
 
+TEST_F(GateTest, ALinkLocalAddressIsGatedOnlyOnItsOwnInterfaces) {
+    std::string const reached = "ping -n -c 1 -w 10 fe80::1%clg-c >/dev/null", silent = "! ping -n -c 1 -W 0.3 fe80::1%clg-c >/dev/null";
+    world->node("ip address add fe80::1/64 dev clg-n nodad");
+    world->client("ip address add fe80::9/64 dev clg-c nodad");
+    options.interfaces = {"clg-n"};
+    Gate gate(loop, options);
+    ASSERT_TRUE(gate.set_addresses({"fe80::1%other"}));
+    ASSERT_TRUE(gate.open());
+    world->client(reached);
+    ASSERT_TRUE(gate.set_addresses({"fe80::1%other", "fe80::1%clg-n"}));
+    ASSERT_TRUE(granted_until(gate, [&] { return gate.state() == Gate::State::active; }));
+    world->client(silent);
+    ASSERT_TRUE(gate.allow("fe80::1%other") && gate.allow("fe80::1%clg-n") && gate.disallow("fe80::1%other"));
+    gate.permit(boot_now() + 60s);
+    world->client(reached);
+    ASSERT_TRUE(gate.disallow("fe80::1%clg-n"));
+    world->client(silent);
+    EXPECT_EQ(gate.times_restored(), 0u);
+}
+
 TEST_F(GateTest, TheTablesGoOnlyIfAsked) {
     { auto gate = opened(); }
     world->node("nft list table inet clusterd >/dev/null");
