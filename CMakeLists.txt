@@ -60,7 +60,7 @@ room(config config core PkgConfig::TINYXML2 fmt::fmt)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
 
 if(NOT CLUSTERD_CORE_ONLY)
-  room(link clusterd/link wire PkgConfig::SODIUM)
+  room(link clusterd/link wire address PkgConfig::SODIUM)
   room(talk clusterd/talk config fmt::fmt resolv ${CMAKE_DL_LIBS})   # libcurl is loaded where something is asked by HTTP
   room(quorum clusterd/quorum wire talk PkgConfig::SODIUM Threads::Threads)
   room(store clusterd/store wire Threads::Threads)
