@@ -49,6 +49,13 @@ void Pinger::restart() {
     }
 }
 
+void Pinger::assume(bool answering) {
+    for (Target& t : targets_) {
+        t.waiting = false;
+        t.missed = answering ? 0 : misses_;
+    }
+}
+
 bool Pinger::open(int family) {
     Socket& s = socket_of(family);
     if (s.fd) return true;

@@ -23,6 +23,7 @@ public:
     // Opens sockets if need be and pings every target once; the pings of before that weren't answered count as missed.
     void ping();
     void restart();  // the interface is another one now: new sockets
+    void assume(bool answering);  // forgets the pings so far: the targets count as answering, or as silent until they answer
 
     bool able() const { return able_; }  // false: no kind of ICMP socket is allowed here
     std::string const& why_unable() const { return why_; }

@@ -15,7 +15,7 @@ using test::Cables;
 using test::TestLoop;
 
 struct Watched {
-    Watched(TestLoop& loop, std::vector<NetworkSpec> specs)
+    Watched(TestLoop& loop, std::vector<NetworkSpec> specs, std::vector<Networks::NextHops> const& hops = {})
         : well(specs.size(), -1),
           message(specs.size()),
           networks(loop, specs,
@@ -25,7 +25,7 @@ struct Watched {
                         ++calls;
                     },
                     [this](Severity, std::string text) { notes.push_back(std::move(text)); }},
-                   50ms, 3) {}
+                   50ms, 3, hops) {}
     std::vector<int> well;  // -1: not told yet
     std::vector<std::string> message, notes;
     int calls = 0;
@@ -87,7 +87,7 @@ protected:
             return loop.now().mono - since > 500ms;
         });
     }
-    void watch(std::vector<NetworkSpec> specs) { watched = std::make_unique<Watched>(loop, std::move(specs)); }
+    void watch(std::vector<NetworkSpec> specs, std::vector<Networks::NextHops> const& hops = {}) { watched = std::make_unique<Watched>(loop, std::move(specs), hops); }
     Cables cables;
     TestLoop loop;
     std::unique_ptr<Watched> watched;
@@ -143,6 +143,36 @@ TEST_P(NetworksOnCables, AnInterfaceThatWasMadeAnewIsPingedAgain) {
     ASSERT_TRUE(is(0, false));
     ASSERT_TRUE(cables.plug("v0", 7));
     EXPECT_TRUE(settled({1}));  // for longer than three pings: they are answered, if only once the neighbour is found
+}
+
+TEST_P(NetworksOnCables, WithoutAnAddressTheNextHopIsProbed) {
+    ASSERT_TRUE(cables.run("ip addr del 10.7.0.1/24 dev v0 && ip addr del fd00:7::1/64 dev v0"));
+    watch({network("v0", {"10.7.0.2"}), network("v0", {"fd00:7::2"}), network("v0", {"10.99.0.1"}), network("v0", {"10.99.0.1"})},
+          {{{"10.7.0.2", "10.7.0.2"}}, {{"fd00:7::2", "fd00:7::2"}}, {{"10.99.0.1", "10.7.0.2"}}, {}});
+    ASSERT_TRUE(settled({1, 1, 1, 1}));
+    ASSERT_TRUE(cables.at_peer("ip addr del 10.7.0.2/24 dev v0 && ip addr del fd00:7::2/64 dev v0"));
+    ASSERT_TRUE(settled({0, 0, 0, 1})) << "without a known next hop, only the carrier counts";
+    EXPECT_EQ(watched->message[0], "network net-v0: no next hop responds to ARP or neighbour probes on v0 (10.7.0.2)");
+    ASSERT_TRUE(cables.at_peer("ip addr add 10.7.0.2/24 dev v0"));
+    EXPECT_TRUE(settled({1, 0, 1, 1}));
+}
+
+TEST_P(NetworksOnCables, AFaultBehindTheNextHopIsRememberedWhenTheAddressMovesAway) {
+    watch({network("v0")});
+    ASSERT_TRUE(is(0, true));
+    ASSERT_TRUE(cables.run("ip route add default via 10.7.0.2"));
+    watch({network("v0", {"10.99.0.1"})}, {{{"10.99.0.1", "10.7.0.2"}}});
+    ASSERT_TRUE(is(0, false));
+    ASSERT_TRUE(cables.run("ip addr del 10.7.0.1/24 dev v0"));
+    EXPECT_TRUE(settled({0})) << "the group would move back";
+}
+
+TEST_P(NetworksOnCables, WithoutAnInterfaceItIsFoundByTheSubnetOfATarget) {
+    watch({{"lan", "", {"10.7.0.2"}}});
+    ASSERT_TRUE(settled({1}));
+    ASSERT_TRUE(cables.at_peer("ip link set v0 down"));
+    ASSERT_TRUE(is(0, false));
+    EXPECT_NE(watched->message[0].find("v0"), std::string::npos) << watched->message[0];
 }
 
 TEST_P(NetworksOnCables, ATargetMustAnswerOverThatVeryInterface) {
