@@ -2,6 +2,7 @@
 #include "clusterd/hosts/hosts.hpp"
 
 #include "clusterd/hosts/connection.hpp"
+#include "config/interfaces.hpp"
 #include "config/reservation_key.hpp"
 #include "config/values.hpp"
 
@@ -39,6 +40,22 @@ std::string checks_host(ResourceSpec const& r) {
 // Its stop is asked of somebody who goes on whatever becomes of the host, and leaves no program of its own behind: it may be asked for twice.
 bool may_be_stopped_again(ResourceSpec const& r) { return r.type == "service" || r.type == "dummy" || (r.type == "process" && !r.attributes.contains("stop-command")); }
 
+// For each process that is ready once a port answers: the addresses of its group, on which the server may listen.
+std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
+    std::map<std::string, std::string> by_process;
+    for (GroupSpec const& g : spec.groups) {
+        std::string addresses;
+        for (ResourceSpec const& r : g.resources)
+            if (auto const it = r.attributes.find("address"); r.type == "ip-address" && it != r.attributes.end())
+                addresses += (addresses.empty() ? "" : " ") + it->second.substr(0, it->second.find('/'));
+        if (addresses.empty()) continue;
+        for (ResourceSpec const& r : g.resources)
+            if (auto const it = r.attributes.find("ready"); r.type == "process" && it != r.attributes.end())
+                if (auto const ready = parse_ready(it->second); ready && ready->port != 0) by_process[r.name] = addresses;
+    }
+    return by_process;
+}
+
 event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
     return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle};
 }
@@ -71,7 +88,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     NodeIndex self = NodeIndex::a;
     Incarnation incarnation = 0;
     ReservationKey reservation_key = 0;
-    std::string peer;
+    std::string node, peer;
+    std::map<std::string, std::string> ready_addresses;  // addresses_for_ready()
     host::PeerMacs peer_macs;
 
     static bool reserves(ResourceSpec const& r) {
@@ -80,7 +98,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     // An ip-address driver is told how long permits last where its address is to have a lifetime (resources/ip_address.hpp), that of a reserved disk in
-    // whose name (resources/disk.cpp).
+    // whose name (resources/disk.cpp). Drivers and checks get the interface of this node only.
     host::Configure told(ResourceSpec r) const {
         if (reserves(r)) {
             r.attributes["key"] = fmt::format("{:016x}", reservation_key);
@@ -90,6 +108,10 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             r.attributes["permit"] = format_duration(permit_length);
             if (!gate) r.attributes["gate"] = "no";
         }
+        if (auto const it = ready_addresses.find(r.name); it != ready_addresses.end()) r.attributes["group-addresses"] = it->second;
+        if (r.attributes.contains("interface")) r.attributes["interface"] = interface_on(r.attributes.at("interface"), node);
+        for (HealthSpec& check : r.health)
+            if (auto const it = check.attributes.find("interface"); it != check.attributes.end()) it->second = interface_on(it->second, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (agents/host/checks.cpp)
             if (check.type == "redis" || check.type == "postgres") check.attributes["start-period"] = format_duration(check.start_period);
         return {std::move(r)};
@@ -226,14 +248,14 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         if (it != connections.end()) it->second->send(host::Forget{resource});
     }
 
-    void change(Resource& old, ResourceSpec const& now) {
+    void change(Resource& old, ResourceSpec const& now, bool other_addresses) {
         ResourceSpec const& before = *std::exchange(old.spec, &now);
         for (auto const& [was, is] :
              {std::pair(drivers_host(before), drivers_host(now)), std::pair(checks_host(before), checks_host(now))})
             if (was != is) forget(now.name, was);
         auto& drivers = connection(drivers_host(now));
         drivers.send(told(now));
-        if (before.type != now.type || before.attributes != now.attributes || before.isolate != now.isolate)
+        if (other_addresses || before.type != now.type || before.attributes != now.attributes || before.isolate != now.isolate)
             probe_again(drivers, now.name, old);
         if (now.health.empty()) old.checked = false;  // the core forgets it likewise
         if (before.health.empty() && now.health.empty()) return;
@@ -247,7 +269,15 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         auto const before = std::exchange(configuration, next);  // until all is compared with it
         bool const other_permit = std::exchange(permit_length, spec.timing.permit) != spec.timing.permit;
         reservation_key = clusterd::reservation_key(spec, self, incarnation);  // of what can't change while the cluster runs
+        node = spec.nodes[at(self)].name;
         peer = spec.nodes[at(other(self))].name;
+        auto const addresses_before = std::exchange(ready_addresses, addresses_for_ready(spec));
+        auto const other_addresses = [&](std::string const& name) {
+            auto const was = addresses_before.find(name);
+            auto const is = ready_addresses.find(name);
+            if (was == addresses_before.end() || is == ready_addresses.end()) return was != addresses_before.end() || is != ready_addresses.end();
+            return was->second != is->second;
+        };
         std::unordered_map<std::string_view, ResourceSpec const*> wanted(resources.size());
         std::set<std::string> needed;
         for (GroupSpec const& g : spec.groups) {
@@ -263,7 +293,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         }
         for (auto it = resources.begin(); it != resources.end();) {
             if (auto const same = wanted.find(it->first); same != wanted.end()) {
-                if (*it->second.spec == *same->second) it->second.spec = same->second, wanted.erase(same);
+                if (*it->second.spec == *same->second && !other_addresses(it->first)) it->second.spec = same->second, wanted.erase(same);
                 ++it;
                 continue;
             }
@@ -277,7 +307,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (it == resources.end())
                 introduce(*r);
             else
-                change(it->second, *r);
+                change(it->second, *r, other_addresses(r->name));
         }
         by_permit.clear();
         for (auto const& [name, r] : resources)

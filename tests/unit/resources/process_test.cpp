@@ -66,6 +66,21 @@ TEST_F(Process, TellsItsExitAtOnceAndInWords) {
     EXPECT_EQ(driver.probe(in(10s)).state, ResourceState::offline);
 }
 
+// This guard has no cgroups. Following a daemon by its cgroup is tested in the lab (scenarios/networks.py).
+TEST_F(Process, ADaemonThatCannotBeFollowedIsToldToStayInTheForeground) {
+    auto const outcome = make({{"command", "sh -c 'sleep 1000 &'"}, {"ready", "file:" + world.dir + "/never"}}).start(in(10s));
+    EXPECT_EQ(outcome.state, ResourceState::failed);
+    EXPECT_THAT(outcome.message, HasSubstr("It must stay in the foreground"));
+    EXPECT_FALSE(outcome.restart_here);
+}
+
+TEST_F(Process, ACommandThatLeavesNothingRunningGetsAdvice) {
+    auto const started = make({{"command", "true"}}).start(in(10s));
+    auto const outcome = started.state == ResourceState::online ? world.wait_told() : started;
+    EXPECT_EQ(outcome.state, ResourceState::failed);
+    EXPECT_THAT(outcome.message, HasSubstr("exited with status 0 and left nothing running"));
+}
+
 TEST_F(Process, NamesTheSignalThatKilledIt) {
     auto& driver = make({{"command", "sleep 1000"}});
     ASSERT_EQ(driver.start(in(10s)).state, ResourceState::online);
