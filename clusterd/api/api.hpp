@@ -12,6 +12,7 @@
 #include "clusterd/shell/loop_asio.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key_news.hpp"
+#include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/plan.hpp"
 #include "clusterd/wire/quorum_look.hpp"
 #include "clusterd/wire/readiness.hpp"
@@ -34,6 +35,7 @@ struct ApiBackend {
     virtual std::vector<EventRecord> events(std::string const& after_id, std::size_t limit) = 0;
     virtual std::vector<FailoverRecord> failovers() = 0;  // oldest first
     virtual TimingInfo timing() = 0;
+    virtual std::vector<NodeAddress> node_addresses() { return {}; }
     // What would come of it; `fail` takes a node, too. nullopt: it is being found out, and event_recorded() tells when to ask again.
     virtual std::optional<PlanAnswer> plan(Command const& command) = 0;
     // For Prometheus. null: it is being written, and event_recorded() tells when to ask again.

@@ -72,6 +72,7 @@ std::span<Route const> Routes::all() {
         {get, "/v1/failovers", Access::look, &Routes::failovers},
         {get, "/v1/failovers/{id}", Access::look, &Routes::failover},
         {get, "/v1/timing", Access::look, &Routes::timing},
+        {get, "/v1/addresses", Access::look, &Routes::addresses},
         {get, "/v1/config", Access::look, &Routes::config},
         {get, "/v1/config/revisions", Access::look, &Routes::revisions},
         {get, "/v1/config/revisions/{id}", Access::look, &Routes::revision},
@@ -119,6 +120,7 @@ std::optional<Answer> Routes::answer(Request const& r, Caller const& caller, Ins
 std::optional<Answer> Routes::status(Call const&) { return Answer{200, status_json(backend_.status())}; }
 std::optional<Answer> Routes::failovers(Call const&) { return Answer{200, failovers_json(backend_.failovers())}; }
 std::optional<Answer> Routes::timing(Call const&) { return Answer{200, timing_json(backend_.timing())}; }
+std::optional<Answer> Routes::addresses(Call const&) { return Answer{200, node_addresses_json(backend_.node_addresses())}; }
 std::optional<Answer> Routes::revisions(Call const&) { return backend_.revisions_read() ? Answer{200, revisions_json(backend_.revisions())} : revisions_unread(); }
 std::optional<Answer> Routes::readiness(Call const&) { return Answer{200, readinesses_json(backend_.readiness())}; }
 std::optional<Answer> Routes::key(Call const&) { return Answer{200, key_info_json(backend_.key())}; }

@@ -8,6 +8,7 @@
 //   GET    /v1/config/revisions                       {revisions[]} that counted on this node, without their XML;   /N: the XML (text)
 //   POST   /v1/commands {verb,target,to,drain,failback,user,reason}   {id};   apply: {verb,config,base,confirm_ms,user}, the XML and the hash of what it was compared with;
 //                                                     maintenance: {verb,target,on,for_ms,user}, without a target all groups, 0 ms without an end
+//   GET    /v1/addresses                              {addresses}: the nodes' own addresses
 //   GET    /v1/readiness                              {own,peer}: what keeps each node from taking over;   POST: both look again
 //   POST   /v1/plan?wait_ms= {verb,target,to,drain}   what would come of it: move, pause, resume, online, offline, fail RESOURCE or NODE
 //   GET    /v1/commands/ID?after=N&wait_ms=           {id,outcome,updates[{n,outcome,message}]}; waits for the first new one
@@ -75,6 +76,7 @@ private:
     std::optional<Answer> failovers(Call const& call);
     std::optional<Answer> failover(Call const& call);
     std::optional<Answer> timing(Call const& call);
+    std::optional<Answer> addresses(Call const& call);
     std::optional<Answer> config(Call const& call);
     std::optional<Answer> revisions(Call const& call);
     std::optional<Answer> revision(Call const& call);

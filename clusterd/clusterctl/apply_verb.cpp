@@ -7,6 +7,7 @@
 #include "clusterd/clusterctl/daemon.hpp"
 #include "clusterd/clusterctl/give.hpp"
 #include "clusterd/clusterctl/new_quorum_disk.hpp"
+#include "clusterd/clusterctl/own_addresses.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/status.hpp"
@@ -101,6 +102,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
         throw Stop{exit_refused, fmt::format("refused: it can't be changed while the cluster runs: {}", fmt::join(change.fixed, ", "))};
     else if (change.other_quorum) check_new_quorum_disk(options, file.spec);
     if (!options.json) std::printf("What %s changes in cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
+    warn_about_own_addresses(options, file.spec);
     if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed()) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
     Command command;
     command.verb = Verb::apply;
@@ -191,6 +193,7 @@ int plan_apply(Options const& options, std::string const& path) {
     }
     std::printf("%s\n", options.json ? change_json(counts, file).c_str()
                                      : fmt::format("What {} would change in cluster {}:\n\n{}", path, counts.spec.cluster, change_text(counts, file, stdout_paint())).c_str());
+    warn_about_own_addresses(options, file.spec);
     return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
 }
 

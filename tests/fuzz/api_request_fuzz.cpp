@@ -3,6 +3,7 @@
 // libFuzzer's entry point. The first byte picks the reader; for targets the second the method.
 #include "clusterd/api/request.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"
 #include "clusterd/wire/status.hpp"
 
@@ -43,6 +44,7 @@ void read_rest(std::string_view text) {
     (void)parse_accepted(text);
     if (auto const t = parse_timing(text)) (void)timing_json(*t);
     (void)parse_force(text);
+    if (auto const a = parse_node_addresses(text)) (void)node_addresses_json(*a);  // from the daemon, and from the peer
     (void)parse_quorum_vote(text);
     if (auto const p = parse_quorum_place(text); p && *parse_quorum_place(quorum_place_json(*p)) != *p) std::abort();  // from clusterctl, and from the peer
     if (auto const s = parse_quorum_seen(text)) (void)quorum_seen_json(*s);
