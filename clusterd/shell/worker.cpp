@@ -87,6 +87,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
         AddressKeeper::Callbacks{.announce = [this](std::string const& resource, int times) { hosts_->announce(resource, times); },
                                  .record = [this](effect::RecordEvent const& e) { record(e); },
                                  .own_macs_changed = [this] { send_own_macs(); }});
+    watch_interfaces();
     clients_ = std::make_unique<ClientWatch>(loop_, name_, [this](ClientAnswer const& answer) {
         history_->answered(answer);
         for (auto const& f : history_->failovers())
@@ -99,7 +100,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                                       [this](Severity s, std::string m) { note(EventKind::link_problem, s, m); }});
     replica_ = std::make_unique<Replica>(
         loop_, spec, self_, start.node.incarnation, start.keys.key,
-        Replica::Callbacks{.up = [this](Incarnation) { peer_reads_additions_ = false; replica_->send_aux(reads_second_format); replica_->send_aux(lets_go_word); send_own_macs(); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
+        Replica::Callbacks{.up = [this](Incarnation) { peer_reads_additions_ = false; replica_->send_aux(reads_second_format); replica_->send_aux(lets_go_word); send_own_macs(); send_own_addresses(true); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
                            .down = [this](std::string const&) { if (key_change_) key_change_->peer_down(); happen(event::SyncDown{}); },
                            .message = [this](SyncMessage m) { happen(event::SyncReceived{std::move(m)}); },
                            .aux =
@@ -108,7 +109,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                    if (line == lets_go_word) return happen(event::PeerLetsGo{});
                                    for (std::size_t i = 0; i < peer_words.size(); ++i)
                                        if (line == peer_words[i]) return happen(event::PeerSays{static_cast<Word>(i)});
-                                   if (take_macs(line) || (standby_ && standby_->take(line)) || (key_change_ && key_change_->take(line)) || (next_disk_ && next_disk_->take(line))) return;
+                                   if (take_macs(line) || take_peer_addresses(line) || (standby_ && standby_->take(line)) || (key_change_ && key_change_->take(line)) || (next_disk_ && next_disk_->take(line))) return;
                                    if (auto const answer = parse_client_answer(line)) return history_->answered(*answer);
                                    if (auto const answers = revisions_ ? revisions_->take(line) : std::nullopt) {
                                        for (auto const& a : *answers) replica_->send_aux(a);
@@ -164,6 +165,7 @@ Result<Done> Worker::open() {
 
 void Worker::start() {
     read_revisions();
+    strays_->start();
     guard_->ready();
     serve_metrics();
     happen(event::Tick{});
@@ -211,6 +213,7 @@ void Worker::handle(Event const& event) {
     for (auto const& e : effects) breathe(), std::visit([this](auto const& effect) { do_effect(effect); }, e);
     if (shared_) shared_->stops_until_s.store(pending_stops_.last_deadline());
     managed_units_->follow(node_->config(), node_->decision(), permit_told_ > now.mono);
+    if (std::pair const under{node_->decision(), permit_told_ > now.mono}; std::exchange(strays_reviewed_under_, under) != under) strays_->review();
     if (DecisionPtr const d = node_->decision(); quorum_ && d && d->cluster != expected_cluster_) {
         expected_cluster_ = d->cluster;
         quorum_->set_expected_uuid(expected_cluster_);
@@ -283,6 +286,7 @@ void Worker::on_resource(event::ResourceChanged const& e) {
     else if (e.action == 0) clients_->gone(e.resource);
     std::string const* address = address_of(e.resource);
     if (!address) return;
+    strays_->reported(e.resource, e.state);
     bool const serves = e.state == ResourceState::online && !stop_awaited_;  // an answer that was on its way opens nothing that an emergency stop has shut
     keeper_->online(e.resource, serves);
     auto const done = serves ? gate_->allow(*address) : gate_->disallow(*address);
@@ -408,9 +412,13 @@ void Worker::do_effect(effect::ResourceAction const& e) {
     }
     pending_stops_.begun(e, loop_.now().mono);
     if (e.kind == ActionKind::stop || e.kind == ActionKind::kill) clients_->gone(e.resource);
-    if (std::string const* address = address_of(e.resource); address && e.kind == ActionKind::start) (void)gate_->allow(*address);
     if (e.kind == ActionKind::stop || e.kind == ActionKind::kill) keeper_->online(e.resource, false);
-    if (!fences_->holds_back(e)) hosts_->perform(e);
+    if (fences_->holds_back(e)) return;
+    if (!address_of(e.resource)) return hosts_->perform(e);
+    strays_->before_action(e.resource, e.kind, [this, e] {
+        if (std::string const* address = address_of(e.resource); address && e.kind == ActionKind::start) (void)gate_->allow(*address);
+        hosts_->perform(e);
+    });
 }
 void Worker::do_effect(effect::Checks const& e) { hosts_->perform(e); }
 void Worker::do_effect(effect::EmergencyStop const&) { emergency(); }

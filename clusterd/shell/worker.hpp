@@ -20,6 +20,7 @@
 #include "clusterd/shell/client_watch.hpp"
 #include "clusterd/shell/clock_rate.hpp"
 #include "clusterd/shell/fences.hpp"
+#include "clusterd/shell/local_network.hpp"
 #include "clusterd/shell/managed_units.hpp"
 #include "clusterd/shell/pending_stops.hpp"
 #include "clusterd/shell/history.hpp"
@@ -27,6 +28,7 @@
 #include "clusterd/shell/metrics_page.hpp"
 #include "clusterd/shell/revisions.hpp"
 #include "clusterd/shell/standby.hpp"
+#include "clusterd/shell/stray_addresses.hpp"
 #include "clusterd/shell/loop_asio.hpp"
 #include "clusterd/shell/next_disk.hpp"
 #include "clusterd/shell/options.hpp"
@@ -94,7 +96,12 @@ private:
     void heard(Heartbeat const& heartbeat, int link);
     Result<Done> open_gate();
     Result<Done> sweep();
-    std::vector<AddressKeeper::Address> cluster_addresses() const;
+    void watch_interfaces();  // this and the next five: worker_addresses.cpp
+    void configure_addresses(bool inherited);
+    void interfaces_changed();
+    bool belongs_here(AddressKeeper::Address const& address) const;
+    void send_own_addresses(bool even_if_unchanged);
+    bool take_peer_addresses(std::string const& line);
     void send_own_macs();
     bool take_macs(std::string const& line);
     void nothing_is_online();
@@ -130,6 +137,7 @@ private:
     std::vector<EventRecord> events(std::string const& after_id, std::size_t limit) override;
     std::vector<FailoverRecord> failovers() override;
     TimingInfo timing() override;
+    std::vector<NodeAddress> node_addresses() override;
     Readinesses readiness() override { return standby_->both(); }
     void look_at_readiness() override { standby_->look_on_both(); }
     bool revisions_read() override { return revisions_ != nullptr; }
@@ -181,6 +189,8 @@ private:
     PendingStops pending_stops_;
     std::unique_ptr<Gate> gate_;
     std::unique_ptr<AddressKeeper> keeper_;
+    std::unique_ptr<Interfaces> interfaces_;
+    std::unique_ptr<StrayAddresses> strays_;
     std::unique_ptr<ClientWatch> clients_;
     ClockRate clock_rate_;  // the peer's
     std::unique_ptr<Links> links_;
@@ -204,7 +214,11 @@ private:
     Instant permit_told_ = long_ago;
     Instant late_window_;         // scheduling delay: the worst of the last second
     Duration late_worst_{0};
-    std::map<std::string, std::string> addresses_;  // ip-address resource -> its address, no prefix
+    std::map<std::string, std::string> addresses_;  // ip-address resource -> its address as the gate takes it
+    std::vector<AddressKeeper::Address> floating_;
+    std::vector<NodeAddress> own_addresses_, peer_addresses_;
+    std::pair<DecisionPtr, bool> strays_reviewed_under_;  // the decision, and whether there was a permit
+    LocalNetworks watched_networks_;
     std::vector<std::string> warnings_;
     std::optional<WatchdogSpec> watchdog_;  // as the guard was told
     int watchdog_seconds_ = 0;  // armed; 0: it isn't

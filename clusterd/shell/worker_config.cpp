@@ -20,14 +20,6 @@ namespace {
 constexpr int started_with_another_file = 3;  // an exit status of no other meaning to the guard: the next worker follows at once
 constexpr Duration least_permit_without_gate = std::chrono::seconds(3);  // an address's lifetime counts in seconds, and ends late (resources/lifetime.hpp)
 
-std::vector<std::string> interfaces_of_addresses(Spec const& spec) {
-    std::set<std::string> all;
-    for (auto const& g : spec.groups)
-        for (auto const& r : g.resources)
-            if (auto const it = r.attributes.find("interface"); r.type == "ip-address" && it != r.attributes.end()) all.insert(it->second);
-    return {all.begin(), all.end()};
-}
-
 }  // namespace
 
 // A node whose own file was old, and that had nothing stored, began with what can't change while it runs: the timing that its permit rests on, for one. It has
@@ -50,13 +42,7 @@ void Worker::configured() {
     hosts_->configure(std::shared_ptr<Spec const>(shown_config_, &spec));
     fences_->configure(spec);
     clients_->configure(spec);
-    addresses_.clear();
-    std::vector<std::string> all;
-    auto const kept = cluster_addresses();
-    for (auto const& a : kept) all.push_back(addresses_[a.resource] = format_address(a.address.address));
-    keeper_->configure(kept);
-    gate_->add_interfaces(interfaces_of_addresses(spec));
-    if (auto const set = gate_->set_addresses(all); !set) note(EventKind::address_gate, Severity::error, "address gate: " + set.error());
+    configure_addresses(!before && resumed_);
     // Also where there is no address yet: nft(8) takes its time, and the first one may come while all runs.
     if (!before && !resumed_) (void)gate_->open();  // a permit may be running out while one waits
     if (!addresses_.empty() && !std::exchange(needs_gate_, true))
@@ -69,7 +55,7 @@ void Worker::configured() {
     alerts_->configure(spec.cluster, telling_.alerts);
     if (metrics_served_) serve_metrics();  // not before the start is over
     trim_ = loop_.at(loop_.now().mono + std::chrono::seconds(10), give_memory_back);  // not beside the starts that it may bring
-    if (before && before->spec.networks != spec.networks) loop_.post([this] { watch_networks(); });  // not within a callback of theirs
+    if (before && (before->spec.networks != spec.networks || local_networks(spec, self_) != watched_networks_)) loop_.post([this] { watch_networks(); });  // not within a callback of theirs
 }
 
 // The disk that the configuration names. Another one takes the place of the one before, which may hang: the core reads it before it counts on it.
@@ -168,7 +154,8 @@ std::vector<Lack> Worker::node_lacks() const {
 
 void Worker::watch_networks() {
     networks_well_.assign(node_->spec().networks.size(), 1);
-    networks_ = std::make_unique<Networks>(loop_, node_->spec().networks,
+    watched_networks_ = local_networks(node_->spec(), self_);
+    networks_ = std::make_unique<Networks>(loop_, watched_networks_.networks,
                                            Networks::Callbacks{[this](int network, bool well, std::string message) {
                                                                    auto& was = networks_well_.at(static_cast<std::size_t>(network));
                                                                    bool const back = well && !was;
@@ -176,7 +163,8 @@ void Worker::watch_networks() {
                                                                    happen(event::NetworkState{network, well, std::move(message)});
                                                                    if (back) keeper_->healed();
                                                                },
-                                                               [this](Severity s, std::string m) { note(EventKind::network_down, s, m); }});
+                                                               [this](Severity s, std::string m) { note(EventKind::network_down, s, m); }},
+                                           watched_networks_.next_hops);
 }
 
 // A guard that went on has it still, and says so again.
@@ -197,20 +185,6 @@ void Worker::watchdog_armed(GuardEvent const& e) {
     note(EventKind::watchdog, Severity::warning, watchdog_problem_);
 }
 
-std::vector<AddressKeeper::Address> Worker::cluster_addresses() const {
-    std::vector<AddressKeeper::Address> all;
-    for (auto const& g : node_->spec().groups)
-        for (auto const& r : g.resources) {
-            auto const text = [&](char const* name) {
-                auto const it = r.attributes.find(name);
-                return it == r.attributes.end() ? std::string() : it->second;
-            };
-            auto const address = parse_address_prefix(text("address"));
-            if (r.type == "ip-address" && address) all.push_back({g.name, r.name, *address, text("interface"), text("probe-conflict") != "no"});
-        }
-    return all;
-}
-
 // Without it nothing silences an address when all processes of ours are frozen, but its own lifetime, where the permit is long enough for
 // one (docs/protocol.md, "The address gate").
 Result<Done> Worker::open_gate() {
@@ -227,7 +201,7 @@ Result<Done> Worker::open_gate() {
 // What stands at a clean start was left by one that had no time to take it off, also where its run directory is lost.
 Result<Done> Worker::sweep() {
     if (resumed_) return Done{};
-    auto const swept = sweep_addresses(cluster_addresses());
+    auto const swept = sweep_addresses(floating_);
     if (!swept) return Error{swept.error()};
     for (auto const& s : *swept) note(EventKind::start_warning, Severity::warning, s);
     return Done{};
