@@ -116,6 +116,7 @@ struct Networks::Impl {
         if (other_test) {
             bool const silent = !silence(n).empty();
             n.keep_failed_for = !pinging && silent && n.carrier ? rounds_to_keep_failed_pings : 0;
+            n.pinger->restart();
             n.pinger->assume(!silent);
             n.pinging = pinging;
         }
