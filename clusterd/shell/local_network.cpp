@@ -20,6 +20,14 @@ std::vector<ResourceSpec const*> resources_possible_on(Spec const& spec, NodeInd
     return all;
 }
 
+// A group with an address for each site can run on this node, although the network of the other site's address is not here.
+bool serves_the_other_site(Spec const& spec, NetworkSpec const& network, NodeIndex self) {
+    return std::any_of(spec.groups.begin(), spec.groups.end(), [&](GroupSpec const& group) {
+        auto const is_elsewhere = [&](ResourceSpec const& r) { return !r.possible[at(self)] && uses_network(r, network); };
+        return group.possible[at(self)] && std::any_of(group.resources.begin(), group.resources.end(), is_elsewhere);
+    });
+}
+
 // `subnets` are those of the floating addresses on the network. Empty if no floating address or route leads to the target.
 std::string next_hop_to(IpAddress const& target, std::vector<IpPrefix> const& subnets, std::vector<ResourceSpec const*> const& routes,
                         std::string const& interface, std::string const& node) {
@@ -97,6 +105,7 @@ LocalNetworks local_networks(Spec const& spec, NodeIndex self) {
             if (interface.empty()) interface = interface_on(attributes.text("interface"), node);
         }
         network.interface = interface;
+        if (subnets.empty() && serves_the_other_site(spec, network, self)) network = {network.name, {}, {}};  // always healthy
         auto& hops = local.next_hops.emplace_back();
         for (std::string const& literal : network.ping) {
             auto const target = parse_address(literal);

@@ -116,16 +116,18 @@ def interfaces_differ_between_the_nodes(run):
     run.expect(run.alpha.addresses("wan0") & {"10.66.0.100", "10.66.0.101"} == set(), "alpha kept an address")
     run.lab.heal()
     wait_for("check-standby to find nothing", lambda: run.alpha.ctl("check-standby").returncode == 0, limit=60)
+    move(run, "edge", "alpha")
 
 
 @scenario(fresh=True)
 def an_address_for_each_site(run):
-    """Each node brings up its own address, and the resource that depends on either of them runs on both."""
+    """Each node brings up its own address, and the resource that depends on either of them runs on both. The group fails over
+    when the network of the owner's site is down, although that network is never reachable from the other site."""
     add_uplink(run, own_addresses=True)
     start(run, with_group('''
         <ip-address name="site-a" address="10.66.0.100/24" possible="alpha"/>
         <ip-address name="site-b" address="10.65.0.100/24" interface="ens18" possible="beta"/>
-        <dummy name="app" depends="site-a or site-b"/>'''))
+        <dummy name="app" depends="site-a or site-b"/>''', before=f'<network name="north" interface="wan0" ping="{ROUTER}"/>'))
     edge_is_on(run, "alpha")
     run.expect("10.66.0.100" in run.alpha.addresses("wan0"), "alpha lacks its address")
     move(run, "edge", "beta")
@@ -133,6 +135,10 @@ def an_address_for_each_site(run):
     run.expect(run.beta.addresses("ens18") & {"10.66.0.100", "10.65.0.100"} == {"10.65.0.100"}, f"beta has {run.beta.all_addresses()}")
     run.expect("10.66.0.100" not in run.alpha.addresses("wan0"), "alpha kept its address")
     move(run, "edge", "alpha")
+    run.lab.add_faults(['iifname "alpha2" drop'])
+    edge_is_on(run, "beta")
+    run.lab.heal()
+    wait_for("the move back", lambda: run.alpha.ctl("move", "edge", "--to", "alpha").returncode == 0, every=0.2)
 
 
 @scenario(fresh=True, ipv6=True)
@@ -263,8 +269,10 @@ def own_address_named_as_floating(run):
     """A new configuration names an address of each node as a floating one. `apply` warns about both before it asks, and each removal
     is an event: on the standby at once, and on the owner when the group moves."""
     add_uplink(run, own_addresses=True)
-    run.start_both()
+    start(run, with_group('<dummy name="app"/>'))
+    edge_is_on(run, "alpha")
     path = write(run.alpha, "next.xml", with_group(f'''
+        <dummy name="app"/>
         <ip-address name="of-alpha" address="10.66.0.11/24" interface="{PER_NODE}"/>
         <ip-address name="of-beta" address="10.66.0.12/24" interface="{PER_NODE}" probe-conflict="no"/>''', version=2))
     shown = apply_on_a_terminal(run.alpha, path, "n\n")
