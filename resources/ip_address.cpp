@@ -22,6 +22,8 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds start_patience{50};  // for an answer where nobody was asked ahead, or somebody answered: clients are waiting
+// `ip address flush` repeats until the interface is empty. An address that came back at once would be removed again and again.
+constexpr milliseconds before_repair{30};
 constexpr int asks_ahead = 3;
 constexpr milliseconds between_asks{3};     // start() may be waiting already
 constexpr Duration answered_within = milliseconds(10);  // of what is asked ahead: no start goes on sooner
@@ -96,6 +98,8 @@ public:
 
     DriverOutcome start(Instant deadline) override {
         if (!broken_.empty()) return {ResourceState::failed, broken_, false};
+        bool const repair = watching_ != 0 && !watch_->watches(watching_);  // It was here until a moment ago, so nobody is asked.
+        if (repair) std::this_thread::sleep_for(patience(before_repair, deadline));
         auto const link = find_interface();
         if (!link) return failed(link.error());
         if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, why, false};
@@ -103,7 +107,6 @@ public:
         if (!stands) return failed(stands.error());
         if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
         if (stands->empty()) {
-            bool const repair = watching_ != 0;  // It was online here until a moment ago, and clients are waiting.
             if (ask_neighbours_ && !repair && !free_by_what_was_asked_ahead(**link)) {
                 auto const other = net::who_else_has(wanted_.address, **link, patience(start_patience, deadline));
                 if (!other) return failed(other.error());
