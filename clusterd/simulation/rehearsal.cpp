@@ -161,7 +161,8 @@ private:
         for (auto const& r : g.resources)
             if (!r.affects_group && (broken(n, r.name) || !r.possible[at(n)])) missing.merge(with_dependents(g, r.name));
         return std::all_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
-            return missing.contains(r.name) || c_.machine(n).running.at(r.name).truth == Truth::on;
+            bool const of_other_site = g.possible[at(n)] && !r.possible[at(n)];
+            return of_other_site || missing.contains(r.name) || c_.machine(n).running.at(r.name).truth == Truth::on;
         });
     }
 
@@ -206,7 +207,7 @@ private:
     std::string why(GroupSpec const& g, NodeIndex n) const {
         std::string const here = name_of(spec_, n), there = name_of(spec_, other(n));
         for (auto const& r : g.resources)
-            if (r.affects_group && !r.possible[at(n)]) return r.name + " may run on " + there + " only (possible=\"" + there + "\"): let it run on " + here + ", too, or live with that";
+            if (r.affects_group && !r.possible[at(n)] && !g.possible[at(n)]) return r.name + " may run on " + there + " only (possible=\"" + there + "\"): let it run on " + here + ", too, or live with that";
         if (!c_.permitted(n) && !spec_.quorum_disk) return here + " has one vote of two: a <quorum disk=\"...\"/> would be the third";
         auto const& machine = c_.machine(n);
         if (!machine.node) return "clusterd doesn't run on " + here;

@@ -64,6 +64,12 @@ TEST(Rehearsal, AGroupWithOnePossibleNodeIsFoundByTheLossOfThatNode) {
     EXPECT_THAT(f.because, HasSubstr("web-server may run on alpha only"));
 }
 
+TEST(Rehearsal, AGroupWithAnAddressForEachSiteSurvives) {
+    auto const config = with(R"(<group name="web"><ip-address name="a" address="10.0.0.9/24" possible="alpha"/>
+        <ip-address name="b" address="10.1.0.9/24" possible="beta"/><dummy name="app" depends="a or b"/></group>)");
+    EXPECT_TRUE(findings(config, 10).empty());
+}
+
 TEST(Rehearsal, APairWithoutAQuorumDiskIsFoundByTheLossOfEitherNode) {
     auto const config = with(R"(<group name="web"><dummy name="web-server"/></group>)", "");
     auto const found = findings(config, 20);
