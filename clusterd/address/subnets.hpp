@@ -18,8 +18,8 @@ int link_for_floating_address(std::vector<AddressOnLink> const& local, IpAddress
 // Like find_address(), but a link-local address on another interface is a different address.
 Result<std::vector<AddressOnLink>> find_floating_address(IpAddress const& address, std::string const& interface);
 
-// Whether a floating IPv6 address should be deprecated, so that the node's own connections do not use it as their source. That is so
-// if its interface has another preferred address of the same scope. Otherwise the kernel would pick one from another interface.
+// Whether a floating IPv6 address should be deprecated, so that the node's own connections do not use it as their source. That is
+// so if its interface has another preferred address of the same scope. Otherwise the kernel would pick one from another interface.
 bool should_be_deprecated(std::vector<AddressOnLink> const& local, IpAddress const& address, int link);
 
 }  // namespace clusterd::net

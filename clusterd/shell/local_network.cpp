@@ -29,8 +29,8 @@ bool serves_the_other_site(Spec const& spec, NetworkSpec const& network, NodeInd
 }
 
 // `subnets` are those of the floating addresses on the network. Empty if no floating address or route leads to the target.
-std::string next_hop_to(IpAddress const& target, std::vector<IpPrefix> const& subnets, std::vector<ResourceSpec const*> const& routes,
-                        std::string const& interface, std::string const& node) {
+std::string next_hop_to(IpAddress const& target, std::vector<IpPrefix> const& subnets,
+                        std::vector<ResourceSpec const*> const& routes, std::string const& interface, std::string const& node) {
     auto const is_on_link = [&](IpAddress const& address) {
         return std::any_of(subnets.begin(), subnets.end(), [&](IpPrefix const& subnet) { return in_subnet(address, subnet); });
     };
@@ -61,9 +61,11 @@ std::vector<AddressKeeper::Address> floating_addresses(Spec const& spec, NodeInd
             auto const prefix = parse_address_prefix(attributes.text("address"));
             if (!prefix) continue;
             std::string const named = interface_on(attributes.text("interface"), name_of(spec, self));
-            auto const found = named.empty() ? interfaces.find(net::link_for_floating_address(interfaces.addresses(), prefix->address))
-                                             : interfaces.find(named);
-            all.push_back({group.name, resource.name, *prefix, found ? found->name : named, attributes.yes("probe-conflict", true)});
+            auto const found = named.empty()
+                                   ? interfaces.find(net::link_for_floating_address(interfaces.addresses(), prefix->address))
+                                   : interfaces.find(named);
+            all.push_back(
+                {group.name, resource.name, *prefix, found ? found->name : named, attributes.yes("probe-conflict", true)});
         }
     }
     return all;

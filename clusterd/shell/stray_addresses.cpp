@@ -112,15 +112,17 @@ void StrayAddresses::removed(std::string const& resource, net::AddressOnLink con
     if (auto const it = watched_.find(resource); it != watched_.end() && now - it->second.reported_at >= between_stray_events) {
         it->second.reported_at = now;
         std::string const address = fmt::format("{}/{}", format_address(present.address), present.prefix);
-        std::string const found = fmt::format("{} was found on {} of {}, where the resource is offline", address,
-                                              interface_of(present), node_);
+        std::string const found =
+            fmt::format("{} was found on {} of {}, where the resource is offline", address, interface_of(present), node_);
         std::string const message =
-            result ? fmt::format("{}, and was removed. If it is a floating address, delete it from the network configuration of {}. "
-                                 "If it is that node's own address, give the resource another one, then restore it",
-                                 found, node_)
-                   : fmt::format("{}, and could not be removed ({}). Run 'ip address del {} dev {}'", found, result.error(), address,
-                                 interface_of(present));
-        callbacks_.record({result ? Severity::warning : Severity::error, it->second.spec.group, resource, message, EventKind::stray});
+            result ? fmt::format(
+                         "{}, and was removed. If it is a floating address, delete it from the network configuration of {}. "
+                         "If it is that node's own address, give the resource another one, then restore it",
+                         found, node_)
+                   : fmt::format("{}, and could not be removed ({}). Run 'ip address del {} dev {}'", found, result.error(),
+                                 address, interface_of(present));
+        callbacks_.record(
+            {result ? Severity::warning : Severity::error, it->second.spec.group, resource, message, EventKind::stray});
     }
     for (auto const& perform : waiting) perform();
     review();

@@ -17,8 +17,9 @@ Result<std::vector<NodeAddress>> parse_node_addresses(std::string_view text) {
         if (document.array("addresses").size() > 2 * most_addresses_per_node)
             throw json_fields::Bad("at most " + std::to_string(2 * most_addresses_per_node) + " addresses are expected");
         std::vector<NodeAddress> all;
-        document.each("addresses",
-                      [&](json_fields::Fields const& a) { all.push_back({a.text("node"), a.text("interface"), a.text("address")}); });
+        document.each("addresses", [&](json_fields::Fields const& a) {
+            all.push_back({a.text("node"), a.text("interface"), a.text("address")});
+        });
         return all;
     });
 }

@@ -1,5 +1,5 @@
-"""Ordinary networks and servers: interfaces that differ between the nodes, IPv6 gateways, an uplink with a single address, addresses
-that appear where they should not, and servers that bind to one address or go into the background.
+"""Ordinary networks and servers: interfaces that differ between the nodes, IPv6 gateways, an uplink with a single address,
+addresses that appear where they should not, and servers that bind to one address or go into the background.
 
 Some scenarios add a third network, the uplink, whose router is the client's machine."""
 import json
@@ -45,7 +45,9 @@ def add_uplink(run, own_addresses):
     shell(run.client, f"ip address add {ROUTER}/24 dev wan; ip link set wan up")
     for node in (run.alpha, run.beta):
         name = UPLINK_NAMES[node.name]
-        shell(node, f"ip link set {name} up" + (f"; ip address add 10.66.0.{10 + node.host}/24 dev {name}" if own_addresses else ""))
+        shell(node, f"ip link set {name} up")
+        if own_addresses:
+            shell(node, f"ip address add 10.66.0.{10 + node.host}/24 dev {name}")
         wait_for(f"the carrier of {name}", lambda: "state UP" in shell(node, f"ip link show {name}"))
 
 
@@ -94,8 +96,8 @@ def edit_nginx(run, *replacements):
 
 @scenario(fresh=True)
 def interfaces_differ_between_the_nodes(run):
-    """The uplink is wan0 on alpha and ens18 on beta. Addresses, a route, a check and networks work with a name for each node or with
-    none, the gate covers the interface that was found, and the group fails over when the router can no longer be reached."""
+    """The uplink is wan0 on alpha and ens18 on beta. Addresses, a route, a check and networks work with a name for each node or
+    with none, the gate covers the interface that was found, and the group fails over when the router can no longer be reached."""
     add_uplink(run, own_addresses=True)
     start(run, with_group(f'''
         <ip-address name="found" address="10.66.0.100/24"/>
@@ -132,7 +134,8 @@ def an_address_for_each_site(run):
     run.expect("10.66.0.100" in run.alpha.addresses("wan0"), "alpha lacks its address")
     move(run, "edge", "beta")
     edge_is_on(run, "beta")
-    run.expect(run.beta.addresses("ens18") & {"10.66.0.100", "10.65.0.100"} == {"10.65.0.100"}, f"beta has {run.beta.all_addresses()}")
+    on_beta = run.beta.addresses("ens18")
+    run.expect("10.65.0.100" in on_beta and "10.66.0.100" not in on_beta, f"beta has {on_beta}")
     run.expect("10.66.0.100" not in run.alpha.addresses("wan0"), "alpha kept its address")
     move(run, "edge", "alpha")
     run.lab.add_faults(['iifname "alpha2" drop'])
@@ -176,10 +179,11 @@ def link_local_gateway(run):
         return shell(run.client, "ip -6 neighbour show fe80::1 dev eth0")
     wait_for("the client to learn of the move from an announcement", lambda: config.mac(2) in neighbour())
     run.expect("router" in neighbour(), f"the announcement lacks the router flag: {neighbour()}")
-    holders = {(node.name, name) for node in (run.alpha, run.beta) for name, has in node.all_addresses().items() if "fe80::1" in has}
+    holders = {(node.name, name) for node in (run.alpha, run.beta)
+               for name, addresses in node.all_addresses().items() if "fe80::1" in addresses}
     run.expect(holders == {("beta", "eth0"), ("beta", "eth1"), ("beta", "ens18")}, f"fe80::1 is on {holders}")
     run.beta.freeze()
-    wait_for("the gate to silence the frozen owner", lambda: "fe80::1" not in shell(run.beta, "nft list set inet clusterd_1 allowed6"))
+    wait_for("the frozen owner's gate to close", lambda: "fe80::1" not in shell(run.beta, "nft list set inet clusterd_1 allowed6"))
     run.beta.thaw()
     run.settled()
     move(run, "edge", "alpha")
@@ -234,8 +238,8 @@ def only_address_on_the_uplink(run):
 
 @scenario(fresh=True)
 def stray_address_is_removed(run):
-    """The floating address is added by hand on the standby, also during maintenance: it is removed and reported, and the client loses
-    nothing. The owner keeps an address that is added by hand during maintenance."""
+    """The floating address is added by hand on the standby, also during maintenance: it is removed and reported, and the client
+    loses nothing. The owner keeps an address that is added by hand during maintenance."""
     run.start_both()
     with run.watching() as probe:
         shell(run.beta, f"ip address add {ADDRESS}/24 dev eth0")
@@ -266,8 +270,8 @@ def apply_on_a_terminal(node, path, answer):
 
 @scenario(fresh=True)
 def own_address_named_as_floating(run):
-    """A new configuration names an address of each node as a floating one. `apply` warns about both before it asks, and each removal
-    is an event: on the standby at once, and on the owner when the group moves."""
+    """A new configuration names an address of each node as a floating one. `apply` warns about both before it asks, and each
+    removal is an event: on the standby at once, and on the owner when the group moves."""
     add_uplink(run, own_addresses=True)
     start(run, with_group('<dummy name="app"/>'))
     edge_is_on(run, "alpha")

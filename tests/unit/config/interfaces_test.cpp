@@ -53,7 +53,8 @@ TEST(InterfaceAttribute, AnAddressUsesANetworkByInterfaceOrElseBySubnet) {
 TEST(LinkLocalAddress, NeedsAnInterfaceAndIsUniqueOnIt) {
     std::string const first = floating("address='fe80::1/64' interface='eth0'", "first");
     expect_no_problem(group(first + floating("address='fe80::1/64' interface='eth1'")));
-    expect_error(group(first + floating("address='fe80::1/64' interface='alpha=eth1 beta=eth0'")), "on eth0 of beta is already used");
+    expect_error(group(first + floating("address='fe80::1/64' interface='alpha=eth1 beta=eth0'")),
+                 "on eth0 of beta is already used");
     expect_error(group(floating("address='fe80::1/64'")), "add interface=");
     expect_error(group(floating("address='fe80::1%eth0/64'")), "name the interface in the attribute 'interface'");
 }
@@ -65,7 +66,8 @@ TEST(AddressForEachSite, BothNodesArePossibleIfAnOrJoinsTheAddresses) {
     auto const spec = parse_config(group(sites + route + "<dummy name='app' depends='a or b'/>"), "f.xml").spec;
     ASSERT_TRUE(spec);
     EXPECT_EQ(spec->groups[0].possible, (std::array<bool, 2>{true, true}));
-    for (char const* rest : {"", "<dummy name='app' depends='a b'/>", "<dummy name='x' depends='a or b'/><dummy name='y' depends='a'/>"})
+    for (char const* rest :
+         {"", "<dummy name='app' depends='a b'/>", "<dummy name='x' depends='a or b'/><dummy name='y' depends='a'/>"})
         EXPECT_FALSE(parse_config(group(sites + rest), "f.xml").spec) << rest;
 }
 
