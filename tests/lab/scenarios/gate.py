@@ -125,6 +125,8 @@ def firewall_reloaded(run):
         run.judge(probe, lost=0, only_by="alpha")
         # And closed again where it has to be: the standby answers for nothing, though the address is put there by hand.
     run.beta.run(["ip", "address", "add", f"{config.ADDRESS}/32", "dev", "eth0"])
+    wait_for("the stray address to be removed", lambda: not run.beta.has_address(), limit=10)
+    run.beta.run(["ip", "address", "add", f"{config.ADDRESS}/32", "dev", "eth0"])  # the next removal is a second away
     try:
         with run.client.probe() as probe:
             probe.hold(0.5)

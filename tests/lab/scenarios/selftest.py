@@ -178,7 +178,7 @@ def lab_audit_finds_what_is_left(run):
     run.start_both()
     run.expect(audit(run) == [], "the audit finds something wrong with a pair that was just started")
     beta, cgroup = run.beta, run.beta.cgroup and os.path.join(run.beta.cgroup, "res-web-server")
-    beta.run(["ip", "address", "add", f"{config.ADDRESS}/24", "dev", "eth1"])
+    beta.all_addresses = lambda: {"eth1": {config.ADDRESS}}  # clusterd would remove a real one at once
     beta.run(["sh", "-c", "sleep 1000 </dev/null >/dev/null 2>&1 & /usr/sbin/nginx -e stderr -p /run/lab/nginx/ -c nginx.conf </dev/null >/dev/null 2>&1 &"])
     beta.run(["sh", "-c", "mkdir -p /run/left && mount -t tmpfs left /run/left"])
     if cgroup:
@@ -195,7 +195,8 @@ def lab_audit_finds_what_is_left(run):
     held.close()
     for each in beta.processes("nginx", "sleep", *{each.name for each in beta.processes() if each.name.startswith("python")}):
         end_process(identity(each.pid))
-    beta.run(["sh", "-c", f"ip address delete {config.ADDRESS}/24 dev eth1; umount /run/left"])
+    del beta.all_addresses
+    beta.run(["umount", "/run/left"])
     if cgroup:
         os.rmdir(cgroup)
     run.expect(any("answered for by alpha, its owner is beta" in each for each in client_sees_one(run, "beta")), "an owner that doesn't answer isn't found")
