@@ -19,12 +19,12 @@ constexpr Duration between_stray_events = std::chrono::minutes(1);
 StrayAddresses::StrayAddresses(Loop& loop, Interfaces& interfaces, std::string node, Callbacks callbacks)
     : loop_(loop), interfaces_(interfaces), node_(std::move(node)), callbacks_(std::move(callbacks)) {}
 
-void StrayAddresses::configure(std::vector<Address> const& addresses, bool inherited) {
+void StrayAddresses::configure(std::vector<Address> const& addresses) {
     std::map<std::string, Watched> next;
     for (Address const& spec : addresses) {
         auto const old = watched_.find(spec.resource);
         bool const same = old != watched_.end() && old->second.spec.address.address == spec.address.address;
-        Watched watched = same ? old->second : Watched{.spec = spec, .claimed = inherited, .is_new = started_};
+        Watched watched = same ? old->second : Watched{.spec = spec, .is_new = started_};
         watched.spec = spec;
         next.emplace(spec.resource, std::move(watched));
     }
@@ -32,8 +32,9 @@ void StrayAddresses::configure(std::vector<Address> const& addresses, bool inher
     review();
 }
 
-void StrayAddresses::start() {
+void StrayAddresses::start(bool resumed) {
     started_ = true;
+    for (auto& [name, watched] : watched_) watched.claimed = resumed;
     review();
 }
 

@@ -26,9 +26,10 @@ public:
     };
     StrayAddresses(Loop& loop, Interfaces& interfaces, std::string node, Callbacks callbacks);
 
-    // `inherited`: a previous worker may have started them, so they are legitimate until their state is known.
-    void configure(std::vector<Address> const& addresses, bool inherited);
-    void start();   // Nothing is removed before this call.
+    void configure(std::vector<Address> const& addresses);
+    // Nothing is removed before this call. `resumed`: a previous worker may have started the addresses, so each is legitimate until
+    // it is reported offline.
+    void start(bool resumed);
     void review();  // after the addresses, the decision or the permit changed
 
     // Calls `perform` at once, or when a stray copy of the resource's address has been removed.

@@ -165,7 +165,7 @@ Result<Done> Worker::open() {
 
 void Worker::start() {
     read_revisions();
-    strays_->start();
+    strays_->start(resumed_);
     guard_->ready();
     serve_metrics();
     happen(event::Tick{});

@@ -97,7 +97,7 @@ private:
     Result<Done> open_gate();
     Result<Done> sweep();
     void watch_interfaces();  // this and the next five: worker_addresses.cpp
-    void configure_addresses(bool inherited);
+    void configure_addresses();
     void interfaces_changed();
     bool belongs_here(AddressKeeper::Address const& address) const;
     void send_own_addresses(bool even_if_unchanged);

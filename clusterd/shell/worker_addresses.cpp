@@ -26,7 +26,7 @@ void Worker::watch_interfaces() {
                                   .record = [this](effect::RecordEvent const& event) { record(event); }});
 }
 
-void Worker::configure_addresses(bool inherited) {
+void Worker::configure_addresses() {
     floating_ = floating_addresses(node_->spec(), self_, *interfaces_);
     addresses_.clear();
     std::vector<std::string> all;
@@ -40,7 +40,7 @@ void Worker::configure_addresses(bool inherited) {
     gate_->add_interfaces({interfaces.begin(), interfaces.end()});
     if (auto const set = gate_->set_addresses(all); !set)
         note(EventKind::address_gate, Severity::error, "address gate: " + set.error());
-    strays_->configure(floating_, inherited);
+    strays_->configure(floating_);
     send_own_addresses(false);
 }
 
@@ -49,7 +49,7 @@ void Worker::interfaces_changed() {
         auto const current = floating_addresses(node_->spec(), self_, *interfaces_);
         auto const same_interface = [](auto const& a, auto const& b) { return a.interface == b.interface; };
         if (!std::equal(current.begin(), current.end(), floating_.begin(), floating_.end(), same_interface))
-            return configure_addresses(false);
+            return configure_addresses();
     }
     strays_->review();
     send_own_addresses(false);

@@ -42,7 +42,7 @@ void Worker::configured() {
     hosts_->configure(std::shared_ptr<Spec const>(shown_config_, &spec));
     fences_->configure(spec);
     clients_->configure(spec);
-    configure_addresses(!before && resumed_);
+    configure_addresses();
     // Also where there is no address yet: nft(8) takes its time, and the first one may come while all runs.
     if (!before && !resumed_) (void)gate_->open();  // a permit may be running out while one waits
     if (!addresses_.empty() && !std::exchange(needs_gate_, true))

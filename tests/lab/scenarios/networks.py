@@ -239,13 +239,18 @@ def only_address_on_the_uplink(run):
 @scenario(fresh=True)
 def stray_address_is_removed(run):
     """The floating address is added by hand on the standby, also during maintenance: it is removed and reported, and the client
-    loses nothing. The owner keeps an address that is added by hand during maintenance."""
+    loses nothing. The owner keeps an address that is added by hand during maintenance, and a new worker keeps the address
+    that its predecessor started."""
     run.start_both()
     with run.watching() as probe:
         shell(run.beta, f"ip address add {ADDRESS}/24 dev eth0")
         wait_for("beta to remove the address", lambda: not run.beta.has_address(), limit=10)
         wait_for("the event", lambda: any(f"{ADDRESS}/24 was found on eth0 of beta" in each for each in events(run.beta, "stray")))
         run.judge(probe, lost=0, only_by="alpha")
+    old = run.alpha.kill_worker()
+    wait_for("a new worker", lambda: run.alpha.the("clusterd-worker").pid != old.pid and run.alpha.status())
+    run.settled("alpha")
+    run.expect(not events(run.alpha, "stray"), "the new worker took the running address for a stray")
     run.alpha.ctl("offline", "web", check=True)
     run.alpha.ctl("maintenance", "on", "web", check=True)
     for node in (run.alpha, run.beta):
