@@ -3,7 +3,7 @@
 
 #include "config/ocf_metadata.hpp"
 #include "resources/attributes.hpp"
-#include "resources/ocf_sessions.hpp"
+#include "resources/login_sessions.hpp"
 #include "resources/one_shot.hpp"
 #include "resources/secret_file.hpp"
 #include "resources/status_watch.hpp"

@@ -13,7 +13,7 @@ struct Kind {
 };
 constexpr Kind kinds[] = {
     {Protection::reservation, Tone::good, "reserved by the owner; the disk refuses the other node's writes"},
-    {Protection::fence, Tone::good, "taken over only once the other node is switched off"},
+    {Protection::fence, Tone::good, "taken over only once the other node has been fenced"},
     {Protection::watchdog, Tone::warn, "watchdog: a node that hangs is reset, maybe after the other one took over"},
     {Protection::permit, Tone::warn, "permit only: a node that hangs and wakes up can still write to the disk"},
 };

@@ -37,6 +37,14 @@ TEST_F(Script, ComesOnlineAndGoesOffline) {
     EXPECT_FALSE(world.has_told());
 }
 
+TEST_F(Script, ACommandThatSwitchesUsersCannotReachLogind) {
+    auto const bus_seen_with = [this](std::string const& word) {
+        return make({{"start", "sh -c 'echo bus=$DBUS_SYSTEM_BUS_ADDRESS.; exit 1; " + word + " app'"}}).start(in(10s)).message;
+    };
+    EXPECT_THAT(bus_seen_with("su"), testing::HasSubstr("bus=unix:path=/run/clusterd/no-login-session."));
+    EXPECT_THAT(bus_seen_with("setpriv"), testing::HasSubstr("bus=."));
+}
+
 TEST_F(Script, UnderstandsTheStatusCodes) {
     for (auto const& [code, state] : std::map<int, ResourceState>{{0, ResourceState::online},
                                                                   {3, ResourceState::offline},
