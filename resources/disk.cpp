@@ -6,6 +6,7 @@
 #include "resources/block_reader.hpp"
 #include "resources/clock.hpp"
 #include "resources/disk_identity.hpp"
+#include "resources/missing_device.hpp"
 #include "resources/patience.hpp"
 #include "resources/reservation.hpp"
 #include "resources/state_file.hpp"
@@ -88,6 +89,8 @@ public:
         bool const news = !left.wrong.empty() && !left.hangs && left.wrong != told_;
         return {ResourceState::offline, news ? say(left.wrong) : std::string(), true};
     }
+
+    std::string obstacle(Instant) override { return watching_ ? std::string() : missing_device_obstacle(path_); }
 
 private:
     struct Seen {
@@ -206,7 +209,9 @@ private:
                 if (stopping_) return;
             }
             watching_ = false;
-            context_.changed(failed(seen));
+            DriverOutcome outcome = failed(seen);
+            outcome.obstacle = missing_device_obstacle(path_);
+            context_.changed(outcome);
             return;
         }
     }

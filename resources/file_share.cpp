@@ -5,6 +5,7 @@
 #include "resources/attributes.hpp"
 #include "resources/clock.hpp"
 #include "resources/share_server.hpp"
+#include "resources/status_watch.hpp"
 
 #include <sys/eventfd.h>
 #include <sys/stat.h>
@@ -20,6 +21,7 @@ namespace clusterd {
 namespace {
 
 constexpr Duration to_clean_up = std::chrono::milliseconds(500);  // a call that outlives its deadline costs the host its life
+constexpr Duration obstacle_within = std::chrono::seconds(4);
 constexpr int unknown_before_told = 3;                            // glances that could not be done, in a row
 
 class FileShare final : public Driver {
@@ -52,6 +54,12 @@ public:
         end_watch();
         return settled(server_->remove(earlier(deadline), true));
     }
+    std::string obstacle(Instant deadline) override {
+        if (watching_) return {};  // the watch is using the server, and reports if it goes away
+        std::string text = server_->obstacle(earlier(deadline));
+        drop_empty_cgroup(context_.guard, name_);
+        return text;
+    }
 
 private:
     static Instant earlier(Instant deadline) { return deadline == forever ? boot_now() + std::chrono::minutes(1) : deadline - to_clean_up; }
@@ -65,6 +73,7 @@ private:
 
     void watch() {
         stopping_ = false;
+        watching_ = true;
         std::uint64_t times;
         [[maybe_unused]] ssize_t const n = read(wake_fd_, &times, sizeof times);
         server_->allow_glances();
@@ -77,16 +86,19 @@ private:
         [[maybe_unused]] ssize_t const n = write(wake_fd_, &one, sizeof one);
         server_->cancel_glance();
         watcher_.join();
+        watching_ = false;
     }
     void look_again_and_again() {
         int unknown = 0;
         for (;;) {
             server_->wait(wake_fd_);
             if (stopping_) return;
-            DriverOutcome const outcome = server_->glance();
+            DriverOutcome outcome = server_->glance();
             if (stopping_) return;
             unknown = outcome.state == ResourceState::unknown ? unknown + 1 : 0;
             if (outcome.state == ResourceState::online || (unknown > 0 && unknown < unknown_before_told)) continue;
+            outcome.obstacle = server_->obstacle(boot_now() + obstacle_within);
+            if (stopping_) return;
             context_.changed(outcome);
             return;
         }
@@ -97,6 +109,7 @@ private:
     ShareServerPtr server_;
     int wake_fd_ = -1;
     std::atomic<bool> stopping_{false};
+    bool watching_ = false;
     std::thread watcher_;
 };
 

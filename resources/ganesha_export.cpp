@@ -110,6 +110,13 @@ public:
         }
     }
 
+    std::string obstacle(Instant deadline) override {
+        auto bus = GaneshaBus::connect(std::min(deadline, boot_now() + ask_within));
+        if (!bus) return bus.error();
+        auto const runs = (*bus)->runs();
+        return runs && !*runs ? not_running : "";
+    }
+
     void wait(int wake_fd) override {
         if (!watched_)
             if (auto bus = GaneshaBus::connect(boot_now() + ask_within)) watched_ = std::move(*bus);

@@ -3,12 +3,16 @@
 
 #include "config/values.hpp"
 #include "resources/attributes.hpp"
+#include "resources/fstab.hpp"
 #include "resources/nfs_words.hpp"
 #include "resources/one_shot.hpp"
+#include "resources/server_settings.hpp"
 
 #include <fmt/format.h>
 
 #include <poll.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cstdlib>
@@ -46,6 +50,7 @@ public:
     DriverOutcome add(Instant deadline) override {
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
         if (threads() == 0) return {ResourceState::failed, say(not_running), false};
+        remember_real_path();
         for (auto const& command : exportfs_commands(attributes_, name_)) {
             auto const result = run("start", command, deadline);
             if (!result.succeeded()) return {ResourceState::failed, say(said(command, result)), !lasting_start_error(result.error)};
@@ -59,13 +64,13 @@ public:
             auto const result = run("stop", command, deadline);
             if (!result.succeeded() && std::ranges::count(clients(), e) != 0) return failed(said(command, result));
         }
-        // What the server keeps of it, so that its filesystem can be unmounted: the table of exports, then locks.
-        if (access((control() + "/threads").c_str(), F_OK) == 0) {
-            (void)run("stop", {"exportfs", "-f"}, deadline);
-            std::ofstream(control() + "/unlock_filesystem") << path_ << "\n";
-        }
-        return clients().empty() ? offline() : failed("it is still in " + etab());
+        if (!clients().empty()) return failed("it is still in " + etab());
+        if (access((control() + "/threads").c_str(), F_OK) == 0) release_filesystem(deadline);
+        unlink(path_record().c_str());
+        return offline();
     }
+
+    std::string obstacle(Instant) override { return threads() == 0 ? not_running : ""; }
 
     void wait(int wake_fd) override {
         pollfd woken{wake_fd, POLLIN, 0};
@@ -91,13 +96,60 @@ private:
         file >> n;
         return n;
     }
-    std::vector<KernelExport> clients() const {
+    static std::vector<KernelExport> all_exports() {
         std::ifstream file(etab());
         std::stringstream text;
         text << file.rdbuf();
-        auto all = read_etab(text.str());
-        std::erase_if(all, [this](KernelExport const& e) { return e.path != path_; });
+        return read_etab(text.str());
+    }
+    std::vector<KernelExport> clients() const {
+        auto all = all_exports();
+        std::erase_if(all, [real = real_path()](KernelExport const& e) { return e.path != real; });
         return all;
+    }
+
+    // exportfs resolves symbolic links and drops a trailing slash. By the time of the stop, a link may be gone or lead elsewhere.
+    std::string path_record() const { return from_environment("CLUSTERD_EXPORTS_DIRECTORY", "/run/clusterd/exports") + "/" + name_ + ".path"; }
+    std::string resolved_path() const {
+        std::error_code error;
+        std::string const real = std::filesystem::canonical(path_, error);
+        return error ? plain_path(path_) : real;
+    }
+    std::string real_path() const {
+        std::ifstream file(path_record());
+        std::string configured, real;
+        return std::getline(file, configured) && std::getline(file, real) && configured == path_ ? real : resolved_path();
+    }
+    void remember_real_path() const {
+        std::error_code error;
+        std::filesystem::create_directories(std::filesystem::path(path_record()).parent_path(), error);
+        std::ofstream(path_record()) << path_ << "\n" << resolved_path() << "\n";
+    }
+
+    // Locks, open files and delegations keep the filesystem from being unmounted. They can be dropped only for a whole filesystem, so that
+    // is left to its last export. Before Linux 6.9, unlock_filesystem does not cover NFSv4, whose clients have to be expired.
+    void release_filesystem(Instant deadline) const {
+        std::string const real = real_path();
+        struct stat ours {};
+        bool const exists = stat(real.c_str(), &ours) == 0;
+        auto const on_same_filesystem = [&](KernelExport const& e) {
+            struct stat theirs {};
+            return exists && stat(e.path.c_str(), &theirs) == 0 && theirs.st_dev == ours.st_dev;
+        };
+        if (std::ranges::none_of(all_exports(), on_same_filesystem)) {
+            (void)run("stop", {"exportfs", "-f"}, deadline);  // first, so that no client can open a file again
+            std::ofstream(control() + "/unlock_filesystem") << real << "\n";
+            std::error_code error;
+            for (std::filesystem::directory_iterator it(control() + "/clients", error), end; exists && !error && it != end; it.increment(error))
+                if (has_state_on(it->path(), ours.st_dev)) std::ofstream(it->path() / "ctl") << "expire\n";
+        }
+        (void)run("stop", {"exportfs", "-f"}, deadline);  // this also closes the files that the server has cached
+    }
+    static bool has_state_on(std::filesystem::path const& client, dev_t device) {
+        std::ifstream states(client / "states");
+        for (std::string line; std::getline(states, line);)
+            if (nfsd_states_use_device(line, major(device), minor(device))) return true;
+        return false;
     }
     OneShotResult run(char const* kind, std::vector<std::string> const& argv, Instant deadline) const {
         return OneShot(context_.guard, context_.events).run(name_, kind, argv, {}, deadline);

@@ -3,6 +3,7 @@
 
 #include "resources/attributes.hpp"
 #include "resources/clock.hpp"
+#include "resources/inspection_tools.hpp"
 #include "resources/mirror_words.hpp"
 #include "resources/one_shot.hpp"
 #include "resources/status_watch.hpp"
@@ -75,6 +76,14 @@ public:
             if (auto const done = run(shot, "stop", {"drbdadm", "secondary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), true};
         drop_empty_cgroup(context_.guard, resource_.name);
         return {ResourceState::offline, {}, true};
+    }
+
+    std::string obstacle(Instant deadline) override {
+        if (find_program("drbdsetup").empty()) return {};  // the start reports that
+        OneShot shot(context_.guard, context_.events);
+        auto const state = look(shot, std::min(before_deadline(deadline), boot_now() + look_takes));
+        if (state && !state->primary) drop_empty_cgroup(context_.guard, resource_.name);
+        return state ? mirror_obstacle(*state, drbd_) : std::string();
     }
 
 private:

@@ -27,6 +27,9 @@ MirrorState read_mirror_state(std::string_view events);
 // that the resource inherits from the section `common` are missing.
 std::vector<Lack> what_mirror_lacks(std::string_view dump);
 
+// What keeps this node from becoming primary until DRBD has done its own work, as after a boot. Empty if nothing does.
+std::string mirror_obstacle(MirrorState const& state, std::string const& name);
+
 // Why it isn't mirrored at this moment, as its primary sees it; empty: it is. `kib_per_second`: how fast the peer catches up; 0: not known.
 std::string mirror_trouble(MirrorState const& state, std::string const& name, double kib_per_second);
 

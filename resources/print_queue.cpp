@@ -8,6 +8,9 @@
 
 #include <fmt/format.h>
 
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -25,7 +28,8 @@ public:
         : resource_(resource), name_(resource.name), context_(std::move(context)), attributes_(resource_.attributes), watch_(context_.guard, context_.events, context_.changed) {
         queue_ = attributes_.text("queue", name_);
         model_ = attributes_.text("model", "everywhere");
-        settings_.env = {"LC_ALL=C", "CUPS_SERVER=" + attributes_.text("cups-socket", "/run/cups/cups.sock")};
+        socket_ = attributes_.text("cups-socket", usual_cups_socket);
+        settings_.env = {"LC_ALL=C", "CUPS_SERVER=" + socket_};
         wait_ = attributes_.duration("wait", std::chrono::seconds(20));
         every_ = attributes_.duration("check-every", std::chrono::seconds(5));
     }
@@ -95,7 +99,10 @@ public:
         return disabled(shot, deadline);
     }
 
+    std::string obstacle(Instant) override { return server_obstacle(); }
+
 private:
+    std::string server_obstacle() const { return cups_is_listening(socket_) ? "" : "CUPS isn't running on this node: systemctl start cups"; }
     std::string say(std::string const& what) const { return fmt::format("print queue {}{}: {}", name_, queue_ == name_ ? "" : " (" + queue_ + ")", what); }
     static std::string what_happened(std::string const& program, OneShotResult const& r) {
         if (r.end == OneShotResult::End::not_run) return fmt::format("{} can't be run: {}", program, r.error);
@@ -127,7 +134,7 @@ private:
     DriverOutcome judged(Result<QueueSeen> const& seen) const {
         if (!seen) return {ResourceState::unknown, say(seen.error()), true};
         std::string const why = seen->reason.empty() ? "" : " (" + seen->reason + ")";
-        if (!seen->server) return {ResourceState::failed, say("CUPS isn't running on this node: systemctl start cups"), true};
+        if (!seen->server) return {ResourceState::failed, say("CUPS isn't running on this node: systemctl start cups"), true, server_obstacle()};
         if (!seen->there) return {ResourceState::failed, say("somebody deleted it from CUPS"), true};
         if (!seen->enabled) return {ResourceState::failed, say("somebody stopped its printing" + why + "; to work on a printer: clusterctl maintenance on"), true};
         if (!seen->accepting) return {ResourceState::failed, say("it takes no jobs any more" + why), true};
@@ -165,13 +172,23 @@ private:
     std::string const name_;
     DriverContext const context_;
     Attributes const attributes_;
-    std::string queue_, model_;
+    std::string queue_, model_, socket_;
     CommandSettings settings_;
     Duration wait_{}, every_{};
     StatusWatch watch_;
 };
 
 }  // namespace
+
+bool cups_is_listening(std::string const& path) {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    int const fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    bool const refused = fd >= 0 && connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 && (errno == ENOENT || errno == ECONNREFUSED);
+    if (fd >= 0) close(fd);
+    return !refused;
+}
 
 DriverPtr make_print_queue_driver(ResourceSpec const& resource, DriverContext context) {
     return std::make_unique<PrintQueue>(resource, std::move(context));

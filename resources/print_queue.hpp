@@ -6,6 +6,11 @@
 
 namespace clusterd {
 
+inline constexpr char usual_cups_socket[] = "/run/cups/cups.sock";
+
+// Whether cupsd, or systemd on its behalf, accepts connections on this Unix socket.
+bool cups_is_listening(std::string const& path);
+
 DriverPtr make_print_queue_driver(ResourceSpec const& resource, DriverContext context);
 
 }  // namespace clusterd

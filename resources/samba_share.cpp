@@ -82,7 +82,8 @@ public:
         auto const smbd = ping(shot, "start", deadline);
         if (!smbd) return failed(smbd.error());
         if (*smbd == 0) return {ResourceState::failed, say(not_installed_.empty() ? not_running : not_installed_), false};
-        bool const ours = included().find(heading()) != std::string::npos;
+        // After the include file was deleted, the repair of another share may put this one's section back at any moment.
+        bool const ours = contents(fragment()) || included().find(heading()) != std::string::npos;
         auto const before = effective(shot, "start", deadline);
         if (!before) return failed(before.error());
         if (*before && !ours)
@@ -121,6 +122,14 @@ public:
                 return failed(fmt::format("{} of its clients' sessions won't end (smbd {}{})", left->size(), left->front(), left->size() > 1 ? ", ..." : ""));
             std::this_thread::sleep_for(look_again);
         }
+    }
+
+    // The process that responded last time spares a start the time of another ping.
+    std::string obstacle(Instant deadline) override {
+        if (responded_ != 0 && is_smbd(responded_) && access(fmt::format("/proc/{}/exe", responded_).c_str(), F_OK) == 0) return {};
+        OneShot shot(context_.guard, context_.events);
+        auto const smbd = ping(shot, "status", deadline);
+        return smbd && *smbd == 0 && not_installed_.empty() ? not_running : "";
     }
 
     void wait(int wake_fd) override {
@@ -235,7 +244,7 @@ private:
                 return 0;
             }
             if (result.end != OneShotResult::End::exited) return Error{said("smbcontrol", result)};
-            int const pid = pong_pid(result.output);
+            int const pid = responded_ = pong_pid(result.output);
             if (pid != 0 || !has_no_reply(result.output) || boot_now() >= until) return pid;
         }
     }
@@ -333,6 +342,7 @@ private:
     std::string const path_, share_, section_;
     std::string unknown_parameter_, not_installed_;
     int pidfd_ = -1;
+    int responded_ = 0;  // smbd's main process at the last ping
     struct stat configuration_ {};
     Instant ask_again_{};
     std::mutex mutex_;

@@ -3,6 +3,7 @@
 
 #include "config/words.hpp"
 #include "resources/attributes.hpp"
+#include "resources/inspection_tools.hpp"
 #include "resources/one_shot.hpp"
 #include "resources/status_watch.hpp"
 
@@ -40,7 +41,7 @@ public:
     DriverOutcome start(Instant deadline) override {
         watch_.end();
         OneShotResult const result = run("start", before_deadline(deadline));
-        if (result.end != OneShotResult::End::not_run) may_be_running_ = true;
+        if (result.end != OneShotResult::End::not_run && !never_ran(result)) may_be_running_ = true;
         if (result.succeeded()) {
             watch();
             return {ResourceState::online, {}, true};
@@ -130,9 +131,11 @@ private:
     // Neither this command nor the start command is installed on this node (they may lie on a filesystem that the other node has mounted), and
     // nothing suggests that the resource ever ran here.
     bool never_ran(OneShotResult const& result) const {
-        if (may_be_running_ || result.end != OneShotResult::End::not_run || !lasting_start_error(result.error)) return false;
         auto const start = split_words(attributes_.text("start"));
-        if (!start || start->empty() || !start->front().starts_with('/') || access(start->front().c_str(), X_OK) == 0) return false;
+        if (may_be_running_ || result.succeeded() || !start || start->empty()) return false;
+        bool const not_installed = result.end == OneShotResult::End::not_run && lasting_start_error(result.error) && start->front().starts_with('/') && access(start->front().c_str(), X_OK) != 0;
+        std::string const script = interpreted_script(*start);  // its interpreter runs, and fails
+        if (!not_installed && !(result.end == OneShotResult::End::exited && !script.empty() && access(script.c_str(), F_OK) != 0)) return false;
         auto const processes = context_.guard.count(resource_.name);
         return processes && *processes == 0;
     }

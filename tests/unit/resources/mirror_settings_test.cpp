@@ -92,6 +92,19 @@ TEST_P(DrbdCommonSection, InheritedUnsafeSettingsAreReportedAndPreventTheStart) 
     EXPECT_THAT(outcome.message, HasSubstr("protocol A"));
 }
 
+TEST_P(DrbdCommonSection, FencingInTheOtherVersionsSectionIsReportedInDrbdsWords) {
+    std::string const section = GetParam().starts_with("9") ? "disk" : "net";
+    replace("/etc/drbd.conf", "resource r0 { " + section + " { fencing resource-and-stonith; } }\n");
+    EXPECT_THAT(objections(), testing::AllOf(HasSubstr("cannot load resource r0"), HasSubstr("Parse error")));
+}
+
+TEST_P(DrbdCommonSection, ResourceThatIsNotUpIsAnObstacle) {
+    Driver& driver = world.make(make_mirror_driver, {{"drbd", "r0"}});
+    EXPECT_EQ(driver.obstacle(in(60s)), "");
+    replace("/usr/sbin/drbdsetup", "#!/bin/sh\necho 'exists -'\n");
+    EXPECT_THAT(driver.obstacle(in(60s)), HasSubstr("DRBD doesn't run r0"));
+}
+
 INSTANTIATE_TEST_SUITE_P(ModuleVersions, DrbdCommonSection, testing::Values("8.4.11", "9.1.0"));
 
 }  // namespace

@@ -73,5 +73,16 @@ TEST(MissingScript, IsOfflineUnlessItWasStartedHere) {
     EXPECT_EQ(driver.kill(in(60s)).state, ResourceState::unknown);
 }
 
+TEST(ScriptBehindAnInterpreter, MissingOnTheStandbyMeansOffline) {
+    DriverWorld world;
+    std::string const script = "/bin/sh " + world.dir + "/service.sh ";
+    Driver& driver =
+        world.make(make_script_driver, {{"start", script + "start"}, {"stop", script + "stop"}, {"status", script + "status"}});
+    EXPECT_EQ(driver.probe(in(60s)).state, ResourceState::offline);
+    EXPECT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
+    EXPECT_EQ(driver.start(in(60s)).state, ResourceState::failed);
+    EXPECT_EQ(driver.kill(in(60s)).state, ResourceState::offline);
+}
+
 }  // namespace
 }  // namespace clusterd

@@ -171,6 +171,15 @@ protected:
     pid_t cupsd_ = -1;
 };
 
+TEST_F(PrintQueues, StoppedServerIsAnObstacle) {
+    Driver& queue = make();
+    EXPECT_EQ(queue.obstacle(in(20s)), "");
+    end_cupsd();
+    EXPECT_THAT(queue.obstacle(in(20s)), HasSubstr("systemctl start cups"));
+    start_cupsd();
+    EXPECT_EQ(queue.obstacle(in(20s)), "");
+}
+
 TEST_F(PrintQueues, ComesPrintsAndGoes) {
     printer_->on();
     Driver& queue = make({{"info", "The laser printer"}, {"location", "First floor"}});

@@ -1,0 +1,63 @@
+// Reads /etc/fstab, and normalizes the paths of mount points. Header-only, because the worker does not link the drivers.
+#pragma once
+
+#include <mntent.h>
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace clusterd {
+
+// Without doubled slashes, dots and a trailing slash. Symbolic links are not resolved.
+inline std::string plain_path(std::string const& path) {
+    std::string plain = std::filesystem::path(path).lexically_normal();
+    if (plain.size() > 1 && plain.ends_with('/')) plain.pop_back();
+    return plain;
+}
+
+// A filesystem that is mounted here belongs to the machine, whatever the configuration says.
+inline bool is_system_directory(std::string const& path) {
+    constexpr std::array<std::string_view, 7> directories{"/", "/boot", "/etc", "/usr", "/var", "/var/lib", "/var/log"};
+    return std::find(directories.begin(), directories.end(), plain_path(path)) != directories.end();
+}
+
+struct FstabEntry {
+    std::string device;  // UUID=, LABEL= and the like are given as their links in /dev/disk
+    std::string point;
+    bool at_boot = false;  // It is mounted at boot or on first access.
+};
+
+inline std::string fstab_device_path(std::string const& source) {
+    constexpr std::array<std::pair<std::string_view, std::string_view>, 4> tags{
+        {{"UUID=", "uuid"}, {"LABEL=", "label"}, {"PARTUUID=", "partuuid"}, {"PARTLABEL=", "partlabel"}}};
+    for (auto const& [tag, directory] : tags) {
+        if (!source.starts_with(tag)) continue;
+        std::string value = source.substr(tag.size());
+        std::erase(value, '"');
+        return "/dev/disk/by-" + std::string(directory) + "/" + value;
+    }
+    return source;
+}
+
+// The C library does the parsing. Tests bring their own file.
+inline std::vector<FstabEntry> read_fstab() {
+    char const* const given = std::getenv("CLUSTERD_FSTAB");
+    std::vector<FstabEntry> entries;
+    FILE* const file = setmntent(given != nullptr ? given : "/etc/fstab", "re");
+    if (file == nullptr) return entries;
+    mntent line{};
+    std::array<char, 4096> buffer{};
+    while (getmntent_r(file, &line, buffer.data(), buffer.size()) != nullptr) {
+        bool const at_boot = hasmntopt(&line, "noauto") == nullptr || hasmntopt(&line, "x-systemd.automount") != nullptr;
+        entries.push_back({fstab_device_path(line.mnt_fsname), plain_path(line.mnt_dir), at_boot});
+    }
+    endmntent(file);
+    return entries;
+}
+
+}  // namespace clusterd
