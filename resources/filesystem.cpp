@@ -4,10 +4,12 @@
 #include "clusterd/guard/client/client.hpp"
 #include "clusterd/guard/mounts.hpp"
 #include "resources/attributes.hpp"
+#include "resources/missing_device.hpp"
 #include "resources/mount_watch.hpp"
 #include "resources/one_shot.hpp"
 #include "resources/patience.hpp"
 #include "resources/status_watch.hpp"
+#include "resources/stray_mount.hpp"
 
 #include <fmt/format.h>
 
@@ -16,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -55,14 +58,35 @@ void wait_for_ends(std::vector<int> const& pids, Instant until) {
 class Filesystem final : public Driver {
 public:
     Filesystem(ResourceSpec const& resource, DriverContext context)
-        : resource_(resource), context_(std::move(context)), attributes_(resource_.attributes) {
+        : resource_(resource), context_(std::move(context)), attributes_(resource_.attributes),
+          stray_({resource_.name, attributes_.text("device"), attributes_.text("mount"), [this](Instant deadline) { return end(deadline, holders_have); }, context_.report_stray}) {
         path_ = attributes_.text("device");
         point_ = attributes_.text("mount");
         while (point_.size() > 1 && point_.ends_with('/')) point_.pop_back();
         read_only_ = has_option("ro");
     }
 
-    DriverOutcome probe(Instant) override {
+    DriverOutcome probe(Instant deadline) override { return unless_stray(deadline, false, [this] { return find_out(); }); }
+    DriverOutcome start(Instant deadline) override { return unless_stray(deadline, true, [&] { return mount(deadline); }); }
+    DriverOutcome stop(Instant deadline) override { return unless_stray(deadline, false, [&] { return end(deadline, holders_have); }); }
+    DriverOutcome kill(Instant deadline) override { return unless_stray(deadline, false, [&] { return end(deadline, Duration{0}); }); }
+    std::string obstacle(Instant) override { return online_ ? std::string() : missing_device_obstacle(path_); }
+
+private:
+    // A mount that the cluster did not make is removed first. If it stays, no action touches it or takes it for the resource.
+    DriverOutcome unless_stray(Instant deadline, bool starting, std::function<DriverOutcome()> const& action) {
+        using Kind = StrayMount::Outcome::Kind;
+        stray_.unwatch();
+        StrayMount::Outcome const stray = mounted_ ? StrayMount::Outcome{} : stray_.clear(deadline, starting);
+        DriverOutcome outcome{ResourceState::offline, {}, true};
+        if (stray.kind == Kind::none) outcome = action();
+        else if (starting || stray.kind == Kind::writable) outcome = {ResourceState::failed, say(stray.message), false};
+        online_ = outcome.state == ResourceState::online;
+        if (outcome.state == ResourceState::offline) stray_.watch();
+        return outcome;
+    }
+
+    DriverOutcome find_out() {
         auto const device = find_device();
         if (!device) {
             watch_.reset();
@@ -75,6 +99,7 @@ public:
             auto const given_up = is_free();
             if (!given_up) return unknown(given_up.error());
             if (!*given_up) return failed(in_use());
+            mounted_.reset();
             [[maybe_unused]] auto const disowned = context_.guard.disown_mount(resource_.name);
             return {ResourceState::offline, {}, true};
         }
@@ -84,7 +109,7 @@ public:
         return {ResourceState::online, {}, true};
     }
 
-    DriverOutcome start(Instant deadline) override {
+    DriverOutcome mount(Instant deadline) {
         Instant const until = before_deadline(deadline);
         auto const device = find_device();
         if (!device) return failed(device.error());
@@ -110,10 +135,6 @@ public:
         return online(*device);
     }
 
-    DriverOutcome stop(Instant deadline) override { return end(deadline, holders_have); }
-    DriverOutcome kill(Instant deadline) override { return end(deadline, Duration{0}); }
-
-private:
     enum class Seen { nowhere, here, elsewhere };
 
     std::string say(std::string const& what) const {
@@ -166,7 +187,7 @@ private:
     // `forget`: what this node's cache still holds of it, from before the other node wrote to it. It holds it as long as anybody (a
     // monitoring tool, multipathd) has the device open; e2fsck would find a superblock that doesn't fit the journal.
     Result<bool> is_free(bool forget = false) const {
-        int const fd = open(path_.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC);
+        int const fd = open(path_.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | (forget ? 0 : O_NONBLOCK));  // DRBD 9 would wait for its peer
         if (fd >= 0) {
             bool const forgotten = !forget || ioctl(fd, BLKFLSBUF, 0) == 0;
             Error const error{fmt::format("{}: this node's cache of it can't be dropped: {}", path_, std::strerror(errno))};
@@ -176,7 +197,7 @@ private:
         }
         if (errno == EBUSY) return false;
         if (errno == ENOENT && !forget) return true;  // nobody has what isn't there
-        if (errno == EMEDIUMTYPE && !forget) return true;  // DRBD's, and secondary here: it would not be, if anybody had it
+        if (device_is_inactive(errno) && !forget) return true;  // DRBD's, and secondary here: it would not be, if anybody had it
         return Error{fmt::format("{}: {}", path_, std::strerror(errno))};
     }
     std::string in_use() const {
@@ -274,7 +295,7 @@ private:
             if (!seen) return unknown(seen.error());
             if (*seen == Seen::nowhere) return gone(until, ended);
             std::string point;
-            guard::for_each_mount(*device, [&point](char const* at, bool) { point = point.empty() ? at : point; });
+            if (auto const points = mount_points_of(*device); !points.empty()) point = points.front();
             auto const result = run("stop", {"umount", "-R", "--", point}, until);
             if (result.succeeded()) continue;
             bool const in_time = result.end == OneShotResult::End::exited;
@@ -331,6 +352,8 @@ private:
     std::optional<DeviceNumber> mounted_;  // as this host saw it last
     std::unique_ptr<MountWatch> watch_;
     Patience<std::vector<int>> holders_{"holders"};
+    std::atomic<bool> online_{false};
+    StrayMount stray_;  // last, because its thread calls end()
 };
 
 }  // namespace
