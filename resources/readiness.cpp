@@ -6,7 +6,11 @@
 #include "config/words.hpp"
 #include "resources/clock.hpp"
 #include "resources/disk_identity.hpp"
+#include "resources/driver.hpp"
+#include "resources/inspection_tools.hpp"
 #include "resources/mirror_words.hpp"
+#include "resources/missing_device.hpp"
+#include "resources/readiness_parts.hpp"
 #include "resources/reservation_device.hpp"
 #include "resources/secret_file.hpp"
 #include "resources/systemd_manager.hpp"
@@ -16,12 +20,11 @@
 
 #include <linux/fs.h>
 #include <net/if.h>
-#include <pwd.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
-#include <set>
 #include <sstream>
 
 namespace clusterd {
@@ -34,43 +37,61 @@ std::string of(std::map<std::string, std::string> const& attributes, std::string
     return it == attributes.end() ? std::string() : it->second;
 }
 
-// As execvp finds it: with a slash as it stands, else on the path that resources are run with.
-std::string found_program(std::string const& name) {
-    if (name.find('/') != std::string::npos) return access(name.c_str(), X_OK) == 0 ? name : "";
-    for (char const* folder : {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"})
-        if (std::string path = std::string(folder) + "/" + name; access(path.c_str(), X_OK) == 0) return path;
-    return {};
-}
-
 class Look {
 public:
-    Look(ResourceSpec const& r, std::vector<std::string> const& elsewhere) : r_(r), elsewhere_(elsewhere) {}
+    Look(ResourceSpec const& r, InspectionRequest const& request) : r_(r), request_(request) {}
 
-    std::vector<Lack> all() {
+    Inspection all(DriverContext const* context) {
         if (TypeInfo const* const type = find_type(r_.type)) attributes(*type, r_.attributes, "");
         for (auto const& check : r_.health)
             if (TypeInfo const* const agent = find_agent(check.type)) attributes(*agent, check.attributes, "check " + check.type + ": ");
         if (r_.type == "service") unit(of(r_.attributes, "unit"));
-        if (r_.type == "ocf") ocf(of(r_.attributes, "agent"));
+        if (r_.type == "ocf") inspect_ocf_agent(r_, request_, found_);
         if (r_.type == "filesystem") filesystem();
         if (r_.type == "disk") disk();
         if (r_.type == "mirror") mirror(of(r_.attributes, "drbd"));
         if (r_.type == "file-share") share();
         if (r_.type == "network-name") needs_program("nsupdate", "the package bind9-dnsutils");
-        if (r_.type == "print-queue") needs_program("lpadmin", "the package cups");
-        if (r_.type == "process" || r_.type == "service" || r_.type == "ocf" || r_.type == "script") ports();
-        return std::move(lacks_);
+        if (r_.type == "print-queue") inspect_print_server(r_, request_, found_);
+        if (r_.type == "process" || r_.type == "service" || r_.type == "ocf" || r_.type == "script") inspect_ports(r_, request_, found_);
+        if (r_.type == "ip-address") address_family();
+        if (context && found_.lacks.empty() && (r_.type == "ip-address" || r_.type == "route")) obstacle(*context);
+        for (auto const& name : request_.users) add_user_setting(name, found_);
+        for (auto const& name : request_.groups) add_group_setting(name, found_);
+        return std::move(found_);
+    }
+
+    // The resource runs here, so nothing is tried that could disturb it.
+    Inspection settings() {
+        if (std::string const user = of(r_.attributes, "user"); !user.empty()) add_user_setting(user, found_);
+        if (r_.type == "filesystem") inspect_filesystem(r_, request_, found_);
+        if (r_.type == "file-share") share();
+        if (r_.type == "service")
+            if (auto manager = SystemdManager::connect(boot_now() + systemd_patience)) {
+                (*manager)->deadline(boot_now() + systemd_patience);
+                unit_account(**manager, of(r_.attributes, "unit"));
+            }
+        return {.settings = std::move(found_.settings)};
     }
 
 private:
-    void lack(std::string what, std::string todo) { lacks_.push_back({std::move(what), std::move(todo)}); }
+    void lack(std::string what, std::string todo) { found_.lacks.push_back({std::move(what), std::move(todo)}); }
+    void remark(std::string what, std::string todo) { found_.remarks.push_back({std::move(what), std::move(todo)}); }
+    bool comes_with_it(std::string const& path) const { return comes_with_group(path, request_); }
 
-    bool comes_with_it(std::string const& path) const {
-        return std::any_of(elsewhere_.begin(), elsewhere_.end(), [&](std::string const& mount) { return path == mount || path.starts_with(mount + "/"); });
+    // These drivers know best which interface they would use, and an instance that has done nothing leaves nothing behind.
+    void obstacle(DriverContext const& context) {
+        if (std::string text = make_driver(r_, context)->obstacle(boot_now() + systemd_patience); !text.empty()) lack(std::move(text), "");
+    }
+
+    void address_family() {
+        std::string const name = of(r_.attributes, "interface");
+        if (of(r_.attributes, "address").find(':') == std::string::npos || if_nametoindex(name.c_str()) == 0) return;
+        if (read_inspected_file("/proc/sys/net/ipv6/conf/" + name + "/disable_ipv6") != "0\n") lack("IPv6 is disabled on interface " + name, "sysctl net/ipv6/conf/" + name + "/disable_ipv6=0");
     }
 
     void needs_program(std::string const& name, std::string const& where) {
-        if (found_program(name).empty()) lack(name + " isn't installed", "install " + where);
+        if (find_program(name).empty()) lack(name + " isn't installed", "install " + where);
     }
 
     // What every type has: the table says which attribute is a command, an interface, a file with a secret.
@@ -85,7 +106,7 @@ private:
             }
             if (a.name == "working-directory") directory(value, where + "the working directory ");
             if (a.name == "ca-file" && access(value.c_str(), R_OK) != 0) lack(fmt::format("{}{} can't be read: {}", where, value, std::strerror(errno)), "copy it from the other node");
-            if (a.name == "user" && a.needs_root && getpwnam(value.c_str()) == nullptr) lack(fmt::format("{}there is no user {}", where, value), "add that user here as on the other node");
+            if (a.name == "user" && a.needs_root && !add_user_setting(value, found_)) lack(fmt::format("{}there is no user {}", where, value), "add that user here as on the other node");
         }
     }
 
@@ -93,9 +114,22 @@ private:
         auto const words = split_words(line);
         if (!words || words->empty()) return;  // config/ refuses that
         std::string const& program = words->front();
-        if (comes_with_it(program) || !found_program(program).empty()) return;
+        if (comes_with_it(program)) return;
+        if (std::string const path = find_program(program); !path.empty()) return script(path, *words, where);
         bool const there = access(program.c_str(), F_OK) == 0;
         lack(fmt::format("{}{} {}", where, program, there ? "isn't executable" : "isn't there"), there ? "chmod +x " + program : "install it as on the other node");
+    }
+
+    // A script needs its interpreter, and an interpreter needs its script.
+    void script(std::string const& path, std::vector<std::string> const& words, std::string const& where) {
+        std::string head(256, '\0'), interpreter, argument;
+        std::ifstream(path, std::ios::binary).read(head.data(), static_cast<std::streamsize>(head.size() - 1));
+        if (head.starts_with("#!")) std::istringstream(head.substr(2, head.find_first_of(std::string_view("\n\0", 2)) - 2)) >> interpreter >> argument;
+        if (interpreter.ends_with("/env") && !argument.empty() && !argument.starts_with('-')) interpreter = argument;
+        if (!interpreter.empty() && !comes_with_it(interpreter) && find_program(interpreter).empty())
+            lack(fmt::format("{}{} needs the interpreter {}, which is not installed", where, path, interpreter), "install it as on the other node");
+        if (std::string const file = interpreted_script(words); !file.empty() && !comes_with_it(file) && access(file.c_str(), F_OK) != 0)
+            lack(fmt::format("{}{} isn't there", where, file), "copy it from the other node");
     }
 
     void directory(std::string const& path, std::string const& what) {
@@ -128,8 +162,10 @@ private:
 
     // `or_file`: as block_reader.hpp has it.
     void device(std::string const& path, std::string const& uuid, std::string const& size, bool or_file = false) {
+        if (std::error_code error; std::filesystem::canonical(path, error).string().starts_with("/dev/drbd")) return;  // mirror() looks at it
         int const fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-        if (fd < 0 && errno == EMEDIUMTYPE) return;  // DRBD's, and secondary: mirror() looks at it
+        if (fd < 0 && device_is_inactive(errno)) return;
+        if (fd < 0 && errno == ENOENT && request_.provided) return remark(path + " does not exist now; a resource that this one depends on is expected to provide it", "'clusterctl drill' tests that");
         if (fd < 0) return lack(fmt::format("{} can't be opened: {}", path, std::strerror(errno)), "is the disk connected to this node, and has it that name here?");
         struct stat st {};
         std::string first(identity_bytes, '\0');
@@ -148,26 +184,19 @@ private:
 
     void filesystem() {
         device(of(r_.attributes, "device"), "", "");
-        directory(of(r_.attributes, "mount"), "the mount point ");
+        inspect_filesystem(r_, request_, found_);
         if (of(r_.attributes, "type") == "ext4" && of(r_.attributes, "fsck") != "never") needs_program("e2fsck", "the package e2fsprogs");
     }
 
-    // Of DRBD's programs, which only tell here. A name has nothing in it that a shell would mind (config/).
-    static std::string told_by(char const* command, std::string const& name) {
-        std::string text;
-        FILE* const pipe = popen(fmt::format("PATH=/usr/sbin:/sbin:/usr/bin:/bin timeout 10 {} {} 2>/dev/null", command, name).c_str(), "re");
-        if (pipe == nullptr) return text;
-        char part[4096];
-        for (std::size_t n = 0; (n = fread(part, 1, sizeof part, pipe)) > 0;) text.append(part, n);
-        pclose(pipe);
-        return text;
-    }
     void mirror(std::string const& name) {
-        if (found_program("drbdadm").empty()) return needs_program("drbdadm", "the package drbd-utils");
-        std::string const dump = told_by("drbdadm -d dump", name);
-        if (dump.empty()) return lack(fmt::format("DRBD knows no resource {} here", name), "copy its file in /etc/drbd.d from the other node; `drbdadm dump` says what is wrong with it");
-        for (Lack& each : what_mirror_lacks(dump)) lacks_.push_back(std::move(each));
-        MirrorState const state = read_mirror_state(told_by("drbdsetup events2 --now --statistics", name));
+        if (find_program("drbdadm").empty()) return needs_program("drbdadm", "the package drbd-utils");
+        ProgramResult const dump = run_for_inspection({"drbdadm", "-d", "dump", name});
+        if (dump.exit_code != 0)
+            return lack(fmt::format("DRBD cannot load resource {} here: {}", name, dump.output.substr(0, std::min<std::size_t>(dump.output.find('\n'), 300))),
+                        "copy its file in /etc/drbd.d from the other node. 'fencing' belongs in the section disk with DRBD 8.4, and in net with DRBD 9");
+        for (Lack& each : what_mirror_lacks(dump.output)) found_.lacks.push_back(std::move(each));
+        MirrorState const state = read_mirror_state(run_for_inspection({"drbdsetup", "events2", "--now", "--statistics", name}).output);
+        if (!state.there && request_.provided) return;
         if (!state.there) lack(fmt::format("DRBD doesn't run {} here", name), "systemctl enable --now drbd, or drbdadm up " + name);
         else if (state.connection != "Connected" || state.disk != "UpToDate")
             lack(fmt::format("the copy of {} here is {}, and its connection is {}", name, state.disk, state.connection),
@@ -184,57 +213,38 @@ private:
         if (state->load == "masked") return lack(fmt::format("unit {} is masked", name), "systemctl unmask " + name);
         if (state->load != "loaded") return lack(fmt::format("unit {} can't be loaded ({})", name, state->load), "systemctl status " + name);
         if (unit_is_enabled(*state)) lack(fmt::format("unit {} is enabled: it starts at boot, without the cluster", name), how_to_disable_unit(*state));
-        for (Lack& each : unit_problems(**manager, *state)) lacks_.push_back(std::move(each));
+        for (Lack& each : unit_problems(**manager, *state)) found_.lacks.push_back(std::move(each));
+        for (std::string const& account : unit_account(**manager, name)) lack(fmt::format("unit {} runs as {}, which does not exist", name, account), "create it with the same number as on the other node");
+        for (std::string const& program : (*manager)->relations(name).programs)
+            if (!comes_with_it(program) && find_program(program).empty()) lack(fmt::format("unit {} runs {}, which is not installed", name, program), "install it as on the other node");
     }
 
-    void ocf(std::string agent) {
-        if (agent.starts_with("ocf:")) agent.erase(0, 4);
-        std::size_t const colon = agent.find(':');
-        if (colon == std::string::npos) return;
-        char const* const root = std::getenv("CLUSTERD_OCF_ROOT");
-        std::string const path = fmt::format("{}/resource.d/{}/{}", root ? root : "/usr/lib/ocf", agent.substr(0, colon), agent.substr(colon + 1));
-        if (access(path.c_str(), X_OK) != 0) lack(path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " isn't there"), "install the package resource-agents as on the other node");
+    // Returns the accounts that the unit names and that do not exist.
+    std::vector<std::string> unit_account(SystemdManager& manager, std::string const& name) {
+        UnitAccount const account = manager.account(name);
+        auto const is_name = [](std::string const& text) { return text.find_first_not_of("0123456789") != std::string::npos; };
+        std::vector<std::string> missing;
+        if (is_name(account.user) && !add_user_setting(account.user, found_)) missing.push_back("user " + account.user);
+        if (is_name(account.group) && !add_group_setting(account.group, found_)) missing.push_back("group " + account.group);
+        return missing;
     }
 
     void share() {
-        if (of(r_.attributes, "protocol") == "smb") {
-            needs_program("smbd", "the package samba");
-            needs_program("smbcontrol", "the package samba");
-        } else if (found_program("ganesha.nfsd").empty() && found_program("exportfs").empty()) {
-            lack("no NFS server is installed", "install nfs-ganesha or nfs-kernel-server as on the other node");
-        }
-    }
-
-    // A port that another program takes connections on, on every address of this node.
-    void ports() {
-        std::set<unsigned> wanted;
-        if (auto const ready = parse_ready(of(r_.attributes, "ready")); ready && ready->port != 0) wanted.insert(ready->port);
-        for (auto const& check : r_.health)
-            if (check.type == "tcp") wanted.insert(static_cast<unsigned>(std::strtoul(of(check.attributes, "port").c_str(), nullptr, 10)));
-        if (wanted.empty()) return;
-        for (char const* file : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-            std::ifstream in(file);
-            std::string line;
-            std::getline(in, line);  // its head
-            while (std::getline(in, line)) {
-                std::istringstream words(line);
-                std::string number, local, remote, state;
-                words >> number >> local >> remote >> state;
-                std::size_t const colon = local.find(':');
-                if (state != "0A" || colon == std::string::npos || local.find_first_not_of('0') < colon) continue;  // listening, on any address
-                auto const port = static_cast<unsigned>(std::strtoul(local.c_str() + colon + 1, nullptr, 16));
-                if (wanted.erase(port) != 0) lack(fmt::format("another program takes connections on port {} here", port), fmt::format("ss -ltnp sport = :{}", port));
-            }
-        }
+        if (of(r_.attributes, "protocol") == "smb") inspect_samba(r_, request_, found_);
+        else if (of(r_.attributes, "server") == "kernel") inspect_kernel_nfs(r_, request_, found_);
+        else inspect_ganesha(r_, request_, found_);
+        if (std::string const path = of(r_.attributes, "path"); !request_.provided && !comes_with_it(path)) directory(path, "the shared directory ");
     }
 
     ResourceSpec const& r_;
-    std::vector<std::string> const& elsewhere_;
-    std::vector<Lack> lacks_;
+    InspectionRequest const& request_;
+    Inspection found_;
 };
 
 }  // namespace
 
-std::vector<Lack> lacks_of(ResourceSpec const& resource, std::vector<std::string> const& elsewhere) { return Look(resource, elsewhere).all(); }
+Inspection inspect_resource(ResourceSpec const& resource, InspectionRequest const& request, DriverContext const* context) {
+    return request.runs_here ? Look(resource, request).settings() : Look(resource, request).all(context);
+}
 
 }  // namespace clusterd

@@ -6,6 +6,7 @@
 
 #include "clusterd/core/decision.hpp"
 #include "clusterd/hosts/hosts.hpp"
+#include "clusterd/shell/io_thread.hpp"
 #include "clusterd/shell/loop.hpp"
 #include "clusterd/wire/readiness.hpp"
 
@@ -23,18 +24,23 @@ public:
         std::function<DecisionPtr()> decision;     // who has what; null: nothing is decided yet
         std::function<std::vector<Lack>()> node;   // what the node itself lacks
         std::function<void(std::string)> tell;     // a line for the peer; lost where it can't be reached
+        std::function<void(Readiness const&)> peer_reported;
     };
     // The loop, the hosts and all that the callbacks use outlive it.
-    Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks);
+    // A takeover has to write to `directories`.
+    Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories);
 
     void look();                        // now; again every minute
     void peer_up() { tell_own(); }      // it may have missed what was told
     bool take(std::string const& line); // from the peer: false where the line isn't about this
     void look_on_both();                // an operator asks
-    Readinesses both() const { return both_; }
+    Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
     std::vector<std::string> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
 
 private:
+    void look_at_group(GroupSpec const& group, bool owned);
+    void look_at_directories();
+    void take_inspection(std::string const& resource, Inspection found);
     void finish();
     void tell_own();
 
@@ -42,9 +48,13 @@ private:
     Hosts& hosts_;
     NodeIndex self_;
     Callbacks callbacks_;
-    Readinesses both_;
+    std::vector<std::string> directories_;
+    Readinesses both_;              // as the nodes have reported it
     Readiness next_;                // being put together
-    std::set<std::string> awaited_;
+    std::set<std::string> awaited_;  // resources; the empty name stands for the directories
+    std::set<std::string> owned_;    // of these only the settings are wanted
+    bool asked_again_ = false;       // while a look was in progress, which may have missed the newest change
+    std::unique_ptr<IoThread> thread_;  // exists while the directories are checked
     std::uint64_t rounds_ = 0;
     std::int64_t clock_apart_ms_ = 0;
     Loop::HandlePtr patience_, pace_;

@@ -12,12 +12,29 @@ using namespace json_fields;
 
 constexpr std::size_t most = wire::max_resources, most_told = 1000;  // of the names, or lacks, that are read; of the lacks that are written
 
+json::array readiness_items(std::vector<Readiness::Item> const& items) {
+    json::array all;
+    for (auto const& i : items)
+        if (all.size() < most_told) all.push_back(json::object{{"resource", text_or_null(i.resource)}, {"what", i.lack.what}, {"todo", text_or_null(i.lack.todo)}});
+    return all;
+}
+
 json::object object(Readiness const& r) {
-    json::array lacks, looked_at;
-    for (auto const& i : r.lacks)
-        if (lacks.size() < most_told) lacks.push_back(json::object{{"resource", text_or_null(i.resource)}, {"what", i.lack.what}, {"todo", text_or_null(i.lack.todo)}});
+    json::array looked_at, settings;
     for (auto const& name : r.looked_at) looked_at.push_back(json::value(name));
-    return {{"node", r.node}, {"version", r.version}, {"round", r.round}, {"wall_ms", r.wall_ms}, {"looked_at", std::move(looked_at)}, {"lacks", std::move(lacks)}};
+    for (auto const& [resource, s] : r.settings)
+        if (settings.size() < most_told) settings.push_back(json::object{{"resource", resource}, {"kind", s.kind}, {"name", s.name}, {"value", text_or_null(s.value)}});
+    return {{"node", r.node}, {"version", r.version}, {"round", r.round}, {"wall_ms", r.wall_ms}, {"looked_at", std::move(looked_at)}, {"lacks", readiness_items(r.lacks)},
+            {"remarks", readiness_items(r.remarks)}, {"settings", std::move(settings)}};
+}
+
+std::vector<Readiness::Item> read_readiness_items(Fields const& in, char const* name) {
+    std::vector<Readiness::Item> items;
+    in.each(name, [&](Fields const& l) {
+        if (items.size() >= most) throw Bad(in.path(name) + ": at most " + std::to_string(most) + " are expected");
+        items.push_back({l.text_or_null("resource"), {l.text("what"), l.text_or_null("todo")}});
+    });
+    return items;
 }
 
 Readiness read_one(Fields const& in) {
@@ -30,9 +47,12 @@ Readiness read_one(Fields const& in) {
         if (!v.is_string() || r.looked_at.size() >= most) throw Bad(in.path("looked_at") + ": at most " + std::to_string(most) + " names are expected");
         r.looked_at.emplace_back(v.get_string());
     }
-    in.each("lacks", [&](Fields const& l) {
-        if (r.lacks.size() >= most) throw Bad(in.path("lacks") + ": at most " + std::to_string(most) + " are expected");
-        r.lacks.push_back({l.text_or_null("resource"), {l.text("what"), l.text_or_null("todo")}});
+    r.lacks = read_readiness_items(in, "lacks");
+    if (in.has("remarks")) r.remarks = read_readiness_items(in, "remarks");  // an older node reports neither these nor settings
+    if (!in.has("settings")) return r;
+    in.each("settings", [&](Fields const& s) {
+        if (r.settings.size() >= most_told) throw Bad(in.path("settings") + ": at most " + std::to_string(most_told) + " are expected");
+        r.settings.push_back({s.text("resource"), {s.text("kind"), s.text("name"), s.text_or_null("value")}});
     });
     return r;
 }

@@ -17,17 +17,51 @@ struct Lack {
     bool operator==(Lack const&) const = default;
 };
 
+// Something that must be the same on both nodes. Each node reports its own value, and the worker compares them.
+struct Setting {
+    static constexpr char user[] = "user", group[] = "group";  // `name` is an account, and `value` its number
+    static constexpr char filesystem[] = "filesystem";         // `name` is a device, and `value` the UUID on it
+    static constexpr char server[] = "server";                 // `name` describes a part of a server's configuration
+    std::string kind, name;
+    std::string value;  // empty: this node has none
+    bool operator==(Setting const&) const = default;
+};
+
+// What an agent host needs to know about a resource's group in order to inspect the resource.
+struct InspectionRequest {
+    std::vector<std::string> elsewhere = {};  // the group's mount points; files below them come with the group
+    bool runs_here = false;                   // this node owns the group, so only the settings are wanted
+    bool provided = false;                    // it depends on a program, which may bring its device or server along
+    std::vector<std::string> addresses = {}, dns_names = {};  // by which clients reach the group
+    std::vector<std::string> users = {}, groups = {};         // accounts that the owner has reported for this resource
+    bool operator==(InspectionRequest const&) const = default;
+};
+
+struct Inspection {
+    std::vector<Lack> lacks = {};
+    std::vector<Lack> remarks = {};  // worth knowing, but no reason to expect that a takeover fails
+    std::vector<Setting> settings = {};
+    bool operator==(Inspection const&) const = default;
+};
+
 struct Readiness {
     struct Item {
         std::string resource;  // empty: the node as a whole
         Lack lack;
         bool operator==(Item const&) const = default;
     };
+    struct ResourceSetting {
+        std::string resource;
+        Setting setting;
+        bool operator==(ResourceSetting const&) const = default;
+    };
     std::string node, version;
     std::uint64_t round = 0;   // rises with each look of this process
     std::int64_t wall_ms = 0;  // the node's clock when it told this
     std::vector<std::string> looked_at;  // resources; the others run here, or may not
     std::vector<Item> lacks;
+    std::vector<Item> remarks = {};
+    std::vector<ResourceSetting> settings = {};  // also of the resources that run here
     bool operator==(Readiness const&) const = default;
 };
 

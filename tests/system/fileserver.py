@@ -38,7 +38,7 @@ CLUSTER = f"""<cluster name="system" version="1">
 """
 # Records of clients on the shared filesystem; a grace period as short as a test wants it.
 GANESHA_CONF = f"""NFS_CORE_PARAM {{ Protocols = 4; }}
-NFSV4 {{ RecoveryRoot = "{MOUNT}/.ganesha"; Grace_Period = 6; Lease_Lifetime = 4; }}
+NFSV4 {{ RecoveryRoot = "{MOUNT}/.ganesha"; Server_Scope = "files"; Grace_Period = 6; Lease_Lifetime = 4; }}
 """
 
 
@@ -159,6 +159,36 @@ def start(world):
         reader.stop()
     listed = run(["smbclient", "-N", "-g", "-L", ADDRESS]).stdout
     expect("Disk|docs|Documents" in listed and "Disk|pictures|" in listed, "both shares listed to a client", listed)
+
+
+def standby_checked(world):
+    """Each defect is planted on the standby, reported by check-standby, and removed again."""
+    beta = world["beta"]
+
+    def report():
+        done = world["alpha"].run(["clusterctl", "check-standby"], check=False)
+        return done.returncode, done.stdout
+    for plant, words, remove in (
+            ("systemctl stop smbd", "smbd is not running", "systemctl start smbd"),
+            ("sed -i 's/^ *include = .*clusterd/;&/' /etc/samba/smb.conf", "does not include", "sed -i 's/^;\\( *include = .*clusterd\\)/\\1/' /etc/samba/smb.conf"),
+            ("printf 'x\\nx\\n' | smbpasswd -s -a daemon", "differ in Samba's users", "smbpasswd -x daemon"),
+            ("systemctl stop nfs-ganesha", "nfs-ganesha is not running", "systemctl start nfs-ganesha"),
+            ("sed -i 's/\"files\"/\"other\"/' /etc/ganesha/ganesha.conf", "differ in nfs-ganesha's Server_Scope", "sed -i 's/\"other\"/\"files\"/' /etc/ganesha/ganesha.conf")):
+        wait_for("the standby to be ready", lambda: report()[0] == 0, limit=60)
+        beta.run(["sh", "-c", plant])
+        code, text = report()
+        say(text)
+        expect(code == 1 and words in " ".join(text.split()), f"check-standby reports '{words}'", text)
+        beta.run(["sh", "-c", remove])
+    # A container's systemd ignores the lines of fstab that name a device.
+    beta.run(["sh", "-c", f"echo 'tmpfs {MOUNT} tmpfs defaults 0 0' >>/etc/fstab"])
+    expect("/etc/fstab mounts" in report()[1], "check-standby reports the line in fstab", report())
+    beta.power_off()
+    beta.boot()
+    wait_active(beta)
+    expect(not mounted(beta), "systemd has not mounted it at boot", beta.systemctl("status", "srv-files.mount", check=False).stdout)
+    beta.run(["sed", "-i", "$d", "/etc/fstab"])
+    wait_for("the standby to be ready", lambda: report()[0] == 0, limit=60)
 
 
 def agents(world):
@@ -383,6 +413,7 @@ def stop(world):
 
 STEPS = [
     ("two nodes with Samba and nfs-ganesha: three shares on one", start),
+    ("check-standby with defects on the standby; a line in fstab", standby_checked),
     ("the agents smb and nfs", agents),
     ("a move there and back, while clients read", move),
     ("one share offline, while a client reads another", one_offline),

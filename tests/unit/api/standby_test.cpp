@@ -31,6 +31,22 @@ TEST(CheckStandby, ReadyIsZeroAndALackIsOneWithWhatToDo) {
     EXPECT_THAT(run({"check-standby", "--json", "--socket", daemon.socket()}).out, HasSubstr("\"resource\":\"web-server\""));
 }
 
+TEST(CheckStandby, RemarkLeavesANodeReadyButHavingNoQuorumDoesNot) {
+    FakeDaemon daemon;
+    daemon.on_loop([&] {
+        daemon.backend.ready = {said("alpha", 1), said("beta", 1)};
+        daemon.backend.ready.peer->remarks = {{"laser", {"CUPS has no ServerAlias", ""}}};
+        daemon.backend.on_look = [&] { ++daemon.backend.ready.own->round, ++daemon.backend.ready.peer->round; };
+    });
+    Ran r = run({"check-standby", "--socket", daemon.socket()});
+    EXPECT_EQ(r.code, 0);
+    EXPECT_THAT(r.out, HasSubstr("Note: laser: CUPS has no ServerAlias"));
+    daemon.on_loop([&] { daemon.backend.shown.nodes[0].state = NodeState::seeking; });
+    r = run({"check-standby", "--socket", daemon.socket()});
+    EXPECT_EQ(r.code, 1);
+    EXPECT_THAT(r.out, HasSubstr("alpha has no quorum"));
+}
+
 TEST(CheckStandby, APeerThatIsDownCantTakeOver) {
     FakeDaemon daemon;
     daemon.on_loop([&] {

@@ -1,6 +1,7 @@
 // The driver file-share with NFS servers of the test's own: an nfs-ganesha as far as the driver asks one, on a real message bus; and exportfs as a
-// script, which keeps its etab. The real nfs-ganesha is met in containers (tests/system/fileserver.py); a kernel with an NFS server isn't.
+// script, which keeps its etab. The real nfs-ganesha is met in containers (tests/system/fileserver.py); the kernel's in a virtual machine (tests/vm/kernel_nfs).
 #include "tests/unit/resources/driver_world.hpp"
+#include "tests/unit/resources/inspected.hpp"
 
 #include "resources/file_share.hpp"
 
@@ -10,6 +11,9 @@
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <iomanip>
 
 namespace clusterd {
 namespace {
@@ -244,6 +248,33 @@ TEST_F(GaneshaExports, TheirEndIsTold) {
     EXPECT_THAT(told.message, HasSubstr("message bus can't be reached"));
 }
 
+TEST_F(GaneshaExports, StoppedServerIsAnObstacle) {
+    Driver& driver = make();
+    EXPECT_EQ(driver.obstacle(in(20s)), "");
+    ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online);
+    ganesha_->stop();
+    DriverOutcome const told = world_.wait_told();
+    EXPECT_THAT(told.obstacle, HasSubstr("nfs-ganesha isn't running"));
+    EXPECT_EQ(make().obstacle(in(20s)), told.obstacle);
+    ganesha_->start();
+    EXPECT_EQ(world_.driver->obstacle(in(20s)), "");
+}
+
+TEST_F(GaneshaExports, InspectionWantsARunningServerAndAScope) {
+    if (access("/usr/bin/ganesha.nfsd", X_OK) != 0) GTEST_SKIP() << "nfs-ganesha is needed";
+    setenv("CLUSTERD_GANESHA_CONF", (world_.dir + "/ganesha.conf").c_str(), 1);
+    auto const inspect = [this](char const* grace) { return inspected("file-share", {{"protocol", "nfs"}, {"path", world_.dir + "/media"}, {"grace", grace}}); };
+    EXPECT_EQ(inspect("no").lacks, "");
+    EXPECT_THAT(inspect("no").remarks, HasSubstr("no Server_Scope"));
+    EXPECT_THAT(inspect("yes").lacks, HasSubstr("no Server_Scope"));
+    world_.write("ganesha.conf", "%include \"v4.conf\"\n");
+    world_.write("v4.conf", "NFSv4 { Server_Scope = \"files\"; }\n");
+    EXPECT_EQ(inspect("yes").lacks, "");
+    ganesha_->stop();
+    EXPECT_EQ(inspect("yes").lacks, "nfs-ganesha is not running\n");
+    unsetenv("CLUSTERD_GANESHA_CONF");
+}
+
 // ---- the kernel's server
 
 class KernelExports : public testing::Test {
@@ -252,6 +283,7 @@ protected:
         for (char const* each : {"nfsd", "bin", "media"}) std::filesystem::create_directory(world_.dir + "/" + each);
         setenv("CLUSTERD_NFSD", (world_.dir + "/nfsd").c_str(), 1);
         setenv("CLUSTERD_ETAB", (world_.dir + "/etab").c_str(), 1);
+        setenv("CLUSTERD_EXPORTS_DIRECTORY", (world_.dir + "/exports").c_str(), 1);
         setenv("ETAB", (world_.dir + "/etab").c_str(), 1);
         path_ = std::getenv("PATH");
         setenv("PATH", (world_.dir + "/bin:" + path_).c_str(), 1);
@@ -263,8 +295,8 @@ echo "$*" >>$ETAB.calls
 [ "$1" = -f ] && exit 0
 [ -e $ETAB.broken ] && { echo "exportfs: $ETAB.broken"; exit 1; }
 for last; do :; done
-client=${last%:/*} path=/${last#*:/}
-grep -v "^$path	$client(" $ETAB >$ETAB.new
+client=${last%:/*} path=$(realpath -m /${last#*:/})
+grep -vF "$path	$client(" $ETAB >$ETAB.new
 [ "$1" = -o ] && printf '%s\t%s(%s)\n' "$path" "$client" "$2" >>$ETAB.new
 mv $ETAB.new $ETAB
 )", 0755);
@@ -272,7 +304,7 @@ mv $ETAB.new $ETAB
     ~KernelExports() override {
         world_.driver.reset();
         setenv("PATH", path_.c_str(), 1);
-        for (char const* each : {"CLUSTERD_NFSD", "CLUSTERD_ETAB", "ETAB"}) unsetenv(each);
+        for (char const* each : {"CLUSTERD_NFSD", "CLUSTERD_ETAB", "CLUSTERD_EXPORTS_DIRECTORY", "ETAB"}) unsetenv(each);
     }
     Driver& make() {
         return world_.make(make_file_share_driver, {{"protocol", "nfs"}, {"path", world_.dir + "/media"}, {"server", "kernel"}, {"export-id", "7"}, {"clients", "10.0.0.0/24 10.1.0.9"}});
@@ -293,6 +325,41 @@ TEST_F(KernelExports, ComeAndGoByExportfs) {
     EXPECT_THAT(world_.read("etab.calls"), HasSubstr("-u 10.1.0.9:" + world_.dir + "/media\n-f\n"));
     EXPECT_EQ(world_.read("nfsd/unlock_filesystem"), world_.dir + "/media\n");
     EXPECT_EQ(driver.probe(in(20s)).state, ResourceState::offline);
+}
+
+TEST_F(KernelExports, TrailingSlashOrSymbolicLinkLeavesNoExportBehind) {
+    std::filesystem::create_directory_symlink("media", world_.dir + "/link");
+    for (char const* path : {"/media/", "/link"}) {
+        Driver& driver = world_.make(make_file_share_driver, {{"protocol", "nfs"}, {"path", world_.dir + path}, {"server", "kernel"}});
+        ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online) << path;
+        if (path == std::string("/link")) std::filesystem::remove(world_.dir + path);
+        EXPECT_EQ(driver.stop(in(20s)).state, ResourceState::offline);
+        EXPECT_EQ(world_.read("etab"), "/srv/other\t*(rw)\n");
+    }
+}
+
+TEST_F(KernelExports, LastExportOfAFilesystemExpiresOnlyTheClientsWithStateOnIt) {
+    struct stat media {};
+    ASSERT_EQ(stat((world_.dir + "/media").c_str(), &media), 0);
+    std::ostringstream device;
+    device << std::hex << std::setfill('0') << std::setw(2) << major(media.st_dev) << ':' << std::setw(2) << minor(media.st_dev);
+    for (auto const& [client, superblock] : {std::pair<std::string, std::string>{"1", device.str()}, {"2", "ff:ff"}}) {
+        std::filesystem::create_directories(world_.dir + "/nfsd/clients/" + client);
+        world_.write("nfsd/clients/" + client + "/states", "- 0x01: { type: open, access: rw, deny: --, superblock: \"" + superblock + ":12\" }\n");
+    }
+    world_.write("etab", world_.dir + "/bin\t*(rw)\n");
+    EXPECT_EQ(make().stop(in(20s)).state, ResourceState::offline);
+    EXPECT_EQ(world_.read("nfsd/clients/1/ctl") + world_.read("nfsd/unlock_filesystem"), "");
+    world_.write("etab", "");
+    EXPECT_EQ(make().stop(in(20s)).state, ResourceState::offline);
+    EXPECT_EQ(world_.read("nfsd/clients/1/ctl"), "expire\n");
+    EXPECT_EQ(world_.read("nfsd/clients/2/ctl"), "");
+}
+
+TEST_F(KernelExports, StoppedServerIsAnObstacle) {
+    EXPECT_EQ(make().obstacle(in(20s)), "");
+    world_.write("nfsd/threads", "0\n");
+    EXPECT_THAT(make().obstacle(in(20s)), HasSubstr("systemctl start nfs-server"));
 }
 
 TEST_F(KernelExports, TheirFaultsAreTold) {

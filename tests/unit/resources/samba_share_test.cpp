@@ -1,6 +1,7 @@
 // The driver file-share with a real Samba of the test's own: smbd in a folder, on a port of its own. Moves, faults and clients on another host are
 // met in containers (tests/system/fileserver.py).
 #include "tests/unit/resources/driver_world.hpp"
+#include "tests/unit/resources/inspected.hpp"
 #include "tests/unit/resources/programs.hpp"
 
 #include "resources/file_share.hpp"
@@ -181,6 +182,47 @@ TEST_F(SambaShares, ItsEndIsToldByWhateverEndsIt) {
     EXPECT_EQ(found_out(driver), ResourceState::failed);
     EXPECT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
     EXPECT_EQ(found_out(driver), ResourceState::offline);
+}
+
+TEST_F(SambaShares, StoppedServerIsAnObstacle) {
+    Driver& driver = make();
+    EXPECT_EQ(driver.obstacle(in(60s)), "");
+    start(driver);
+    stop_smbd(SIGTERM);
+    EXPECT_THAT(world_.wait_told().obstacle, HasSubstr("smbd isn't running"));
+    ASSERT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
+    EXPECT_THAT(driver.obstacle(in(60s)), HasSubstr("systemctl start smbd"));
+    start_smbd();
+    EXPECT_EQ(driver.obstacle(in(60s)), "");
+}
+
+TEST_F(SambaShares, StartWithoutAStopRepairsTheShareAndWatchesAgain) {
+    Driver& driver = make();
+    for (int time = 0; time < 2; ++time) {
+        start(driver);
+        EXPECT_THAT(client("docs"), HasSubstr("docs says hello"));
+        world_.write("clusterd.conf", "[global]\n");
+        DriverOutcome const told = world_.wait_told();
+        EXPECT_THAT(told.message, HasSubstr("it was removed"));
+        EXPECT_EQ(told.obstacle, "");
+    }
+}
+
+TEST_F(SambaShares, InspectionFindsWhatWouldFailATakeover) {
+    auto const inspect = [this](char const* share, InspectionRequest const& request = {}) { return inspected("file-share", {{"protocol", "smb"}, {"share", share}, {"path", world_.dir + "/docs"}}, request); };
+    std::string const include = "  include = " + world_.dir + "/clusterd.conf\n";
+    EXPECT_EQ(inspect("docs").lacks, "");
+    EXPECT_THAT(inspect("docs", {.runs_here = true}).settings, testing::Contains(Setting{Setting::server, "Samba's users (pdbedit -L)", "none"}));
+    EXPECT_THAT(inspect("fixed").lacks, HasSubstr("has a share [fixed] of its own"));
+    EXPECT_THAT(inspect("docs", {.addresses = {"10.0.0.100"}}).lacks, HasSubstr("would not listen on 10.0.0.100"));
+    configure("");
+    EXPECT_THAT(inspect("docs").lacks, HasSubstr("does not include the cluster's shares"));
+    stop_smbd(SIGTERM);
+    std::string const member = include + "  security = ads\n  realm = EXAMPLE.INVALID\n  workgroup = EXAMPLE\n  idmap config * : range = 3000-7999\n";
+    configure(member);
+    EXPECT_THAT(inspect("docs").lacks, testing::AllOf(HasSubstr("smbd is not running"), HasSubstr("idmap backend tdb")));
+    configure(member + "  idmap config EXAMPLE : backend = rid\n  idmap config EXAMPLE : range = 10000-99999\n");
+    EXPECT_EQ(inspect("docs", {.provided = true}).lacks, "");
 }
 
 TEST(WithoutSamba, AShareIsOfflineAndDoesntStart) {
