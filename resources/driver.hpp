@@ -39,6 +39,8 @@ struct DriverContext {
     std::function<bool()> may_announce = {};
     std::function<Instant()> permit_end = {};  // as far as it was told; empty = unknown
     std::function<std::vector<std::array<std::uint8_t, 6>>()> peer_macs = {};  // of the other node's interfaces, as far as told
+    // Records an event of the kind `stray`, from any thread and at any time. The resource's state is not affected.
+    std::function<void(std::string)> report_stray = {};
 };
 
 class Driver {

@@ -223,6 +223,14 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
     return s;
 }
 
+UnitAccount SystemdManager::account(std::string const& unit) {
+    auto const path = path_of(unit);
+    if (!path) return {};
+    int dynamic = 0;
+    if (sd_bus_get_property_trivial(bus_, service, path->c_str(), service_interface, "DynamicUser", nullptr, 'b', &dynamic) >= 0 && dynamic != 0) return {};
+    return {text(*path, service_interface, "User"), text(*path, service_interface, "Group")};
+}
+
 bool SystemdManager::lost() const { return sd_bus_is_open(bus_) <= 0; }
 
 bool SystemdManager::has_job(std::string const& path) {

@@ -42,6 +42,11 @@ struct UnitRelations {
     bool accepts = false;                   // a socket with Accept=yes
 };
 
+// User= and Group= of a service. Both are empty if it has neither, or if systemd allocates them (DynamicUser=).
+struct UnitAccount {
+    std::string user, group;
+};
+
 class SystemdManager {
 public:
     static Result<std::unique_ptr<SystemdManager>> connect(Instant deadline);
@@ -54,6 +59,7 @@ public:
 
     Result<UnitState> state(std::string const& unit);  // loads it, if need be
     UnitRelations relations(std::string const& unit);  // what systemd does not report is empty
+    UnitAccount account(std::string const& unit);
     // Done once the job is; an error says how it ended instead, or that it isn't done in time (then it goes on).
     Result<Done> start(std::string const& unit);
     // Also works during a shutdown, when the unit's stop job is waiting for clusterd. `signal`, unless 0, is sent to the main process as the stop begins.

@@ -201,16 +201,20 @@ void AgentHost::on(host::Announce const& m) {
 void AgentHost::on(host::Look const& m) {
     auto const it = resources_.find(m.resource);
     if (it == resources_.end() || !looking_.insert(m.resource).second) return;
-    pool_->post([this, spec = it->second.spec, elsewhere = m.elsewhere] {
-        std::vector<Lack> lacks;
+    pool_->post([this, spec = it->second.spec, request = m.request, detached = context(m.resource, 0)] {
+        Inspection found;
         try {
-            lacks = makers_.lacks(*spec, elsewhere);
+            found = makers_.inspect(*spec, request, &detached);
         } catch (std::exception const& e) {
-            lacks.push_back({fmt::format("it can't be looked at: {}", e.what()), ""});
+            found.lacks.push_back({fmt::format("it can't be looked at: {}", e.what()), ""});
         }
-        post([this, name = spec->name, lacks = std::move(lacks)] {
+        post([this, name = spec->name, found = std::move(found)]() mutable {
             looking_.erase(name);
-            outbox_.send(worker_fd_, host::Looked{name, lacks});
+            auto const r = resources_.find(name);
+            host::State const* const known = r != resources_.end() && !r->second.running && r->second.known ? &*r->second.known : nullptr;
+            if (found.lacks.empty() && known && (known->state == ResourceState::failed || known->state == ResourceState::unknown))
+                found.lacks.push_back({"it is not known to be offline on this node: " + known->message, "see 'clusterctl events'"});
+            outbox_.send(worker_fd_, host::Looked{name, std::move(found)});
         });
     });
 }
@@ -241,7 +245,8 @@ DriverContext AgentHost::context(std::string const& name, std::uint64_t generati
             .peer_macs = [this] {
                 std::lock_guard lock(mutex_);
                 return peer_macs_;
-            }};
+            },
+            .report_stray = [this, name](std::string const& message) { post([=, this] { outbox_.send(worker_fd_, host::Stray{name, message}); }); }};
 }
 
 void AgentHost::begin_next(std::string const& name, Resource& r) {

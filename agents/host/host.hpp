@@ -35,7 +35,7 @@ public:
         std::function<DriverPtr(ResourceSpec const&, DriverContext)> driver = make_driver;
         std::function<AgentPtr(HealthSpec const&, ResourceSpec const&, GuardClient&, GuardEvents&)> agent = make_agent;
         std::function<void(std::size_t)> resources = {};  // told how many live here, whenever that may have changed
-        std::function<std::vector<Lack>(ResourceSpec const&, std::vector<std::string> const&)> lacks = lacks_of;
+        std::function<Inspection(ResourceSpec const&, InspectionRequest const&, DriverContext const*)> inspect = inspect_resource;
         Duration stuck_after = std::chrono::minutes(1);   // past its deadline a check is given up, see run_due_checks
     };
     // `worker_fd` is taken over.

@@ -180,7 +180,9 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         else if (auto* seen = std::get_if<host::Changed>(&message))
             noticed(seen->resource, std::move(seen->outcome));
         else if (auto* lacks = std::get_if<host::Looked>(&message)) {
-            if (looked) looked(lacks->resource, std::move(lacks->lacks));
+            if (looked) looked(lacks->resource, std::move(lacks->found));
+        } else if (auto* found = std::get_if<host::Stray>(&message)) {
+            if (stray) stray(found->resource, found->message);
         } else if (auto* told = std::get_if<host::Alerted>(&message)) {
             if (alerts.erase(told->ticket) > 0 && alerted) alerted(told->ticket, told->error);
         } else if (auto* health = std::get_if<host::HealthSeen>(&message)) {
@@ -239,7 +241,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         std::string host, why;
     };
     std::map<std::string, Hanging> hanging;
-    std::function<void(std::string const&, std::vector<Lack>)> looked;
+    std::function<void(std::string const&, Inspection)> looked;
+    std::function<void(std::string const&, std::string const&)> stray;
     std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
     std::function<void(std::uint64_t, std::string const&)> alerted;
 
@@ -424,11 +427,14 @@ void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
     impl_->peer_macs.macs = std::move(macs);
     for (auto const& [name, c] : impl_->connections) c->send(impl_->peer_macs);
 }
-void Hosts::look(std::string const& resource, std::vector<std::string> elsewhere) {
+void Hosts::look(std::string const& resource, InspectionRequest request) {
     auto const it = impl_->resources.find(resource);
-    if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(elsewhere)});
+    if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
 }
-void Hosts::on_looked(std::function<void(std::string const&, std::vector<Lack>)> looked) {
+void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {
+    impl_->stray = std::move(stray);
+}
+void Hosts::on_looked(std::function<void(std::string const&, Inspection)> looked) {
     impl_->looked = std::move(looked);
 }
 void Hosts::alert(host::Alert alert) {

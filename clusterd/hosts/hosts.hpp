@@ -48,8 +48,10 @@ public:
     // What the other node's interfaces say of an address means nothing to who asks ahead whether it is free.
     void peer_macs(std::vector<std::array<std::uint8_t, 6>> macs);
     // What keeps it from being started on this node: answered by `looked`, which is called on the loop's thread; maybe never, where the look hangs.
-    void look(std::string const& resource, std::vector<std::string> elsewhere);
-    void on_looked(std::function<void(std::string const& resource, std::vector<Lack> lacks)> looked);
+    void look(std::string const& resource, InspectionRequest request);
+    void on_looked(std::function<void(std::string const& resource, Inspection found)> looked);
+    // A driver has found its resource on this node although the cluster has not started it here.
+    void on_stray(std::function<void(std::string const& resource, std::string const& message)> stray);
     // Tells of an event, in a host of its own, and again where that ends before it has answered `alerted` (empty: it got through).
     void alert(host::Alert alert);
     void alert_hangs(std::uint64_t ticket);  // it is given up, and its host killed

@@ -1,5 +1,6 @@
 #include "clusterd/shell/worker.hpp"
 
+#include "clusterd/core/names.hpp"
 #include "clusterd/quorum/witness.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/event_kinds.hpp"
@@ -72,6 +73,13 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
     fences_ = std::make_unique<Fences>(loop_, *hosts_, self_, Fences::Callbacks{[this](event::FenceDone e) { happen(std::move(e)); }, [this](EventKind kind, Severity severity, std::string const& m) { note(kind, severity, m); },
                                                                               [this](event::ResourceChanged e) { happen(std::move(e)); }});
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
+    managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
+    managed_mounts_->follow(node_->config(), node_->decision(), false);
+    hosts_->on_stray([this](std::string const& resource, std::string const& message) {
+        GroupSpec const* const group = find_by_name(node_->spec(), resource).group;
+        record({Severity::error, group ? group->name : "", resource, message, EventKind::stray});
+        if (standby_) standby_->look_on_both();  // the owner's answer identifies the filesystem
+    });
     alerts_ = std::make_unique<Alerts>(loop_, counts_,
                                        Alerts::Callbacks{.send = [this](host::Alert const& a) { hosts_->alert(a); },
                                                          .hangs = [this](std::uint64_t ticket) { hosts_->alert_hangs(ticket); },
@@ -144,7 +152,9 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                                             .node = [this] { return node_lacks(); },
                                                             .tell = [this](std::string const& line) {
                                                                 if (replica_ && replica_->up()) replica_->send_aux(line);
-                                                            }});
+                                                            },
+                                                            .peer_reported = [this](Readiness const& peer) { managed_mounts_->identify(peer); }},
+                                         std::vector{options_.state_dir, options_.run_dir});
 }
 
 Worker::~Worker() = default;
@@ -210,6 +220,7 @@ void Worker::handle(Event const& event) {
     };
     breathe();
     if (node_->config() != shown_config_) configured();  // first: the effects may be about resources that it brings
+    managed_mounts_->follow(node_->config(), node_->decision(), node_->permit_end() > now.mono);  // before a driver acts on it
     for (auto const& e : effects) breathe(), std::visit([this](auto const& effect) { do_effect(effect); }, e);
     if (shared_) shared_->stops_until_s.store(pending_stops_.last_deadline());
     managed_units_->follow(node_->config(), node_->decision(), permit_told_ > now.mono);

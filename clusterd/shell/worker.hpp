@@ -21,6 +21,7 @@
 #include "clusterd/shell/clock_rate.hpp"
 #include "clusterd/shell/fences.hpp"
 #include "clusterd/shell/local_network.hpp"
+#include "clusterd/shell/managed_mounts.hpp"
 #include "clusterd/shell/managed_units.hpp"
 #include "clusterd/shell/pending_stops.hpp"
 #include "clusterd/shell/history.hpp"
@@ -187,6 +188,7 @@ private:
     std::unique_ptr<Fences> fences_;
     std::unique_ptr<ManagedUnits> managed_units_;
     PendingStops pending_stops_;
+    std::unique_ptr<ManagedMounts> managed_mounts_;
     std::unique_ptr<Gate> gate_;
     std::unique_ptr<AddressKeeper> keeper_;
     std::unique_ptr<Interfaces> interfaces_;

@@ -143,6 +143,7 @@ std::vector<Lack> Worker::node_lacks() const {
     Status const s = node_->status(loop_.now());
     if (s.quorum.state == QuorumState::failed || s.quorum.state == QuorumState::uninitialised) lacks.push_back({"the quorum disk can't be used: " + s.quorum.message, "without it this node takes nothing over from one that is lost"});
     if (!no_gate_.empty()) lacks.push_back({no_gate_, ""});
+    if (stop_told_.first != 0 && !stop_told_.second) lacks.push_back({"something that was killed is still present, so no resource can start", "'clusterctl events' shows what it is; remove it manually, or reboot"});
     for (auto& problem : fences_->problems()) lacks.push_back({std::move(problem), "until it does, nothing here can make sure that the other node is off"});
     if (std::string rate = clock_rate_concern(); !rate.empty()) lacks.push_back({std::move(rate), ""});
     if (!watchdog_problem_.empty()) lacks.push_back({watchdog_problem_, ""});

@@ -110,16 +110,39 @@ void body(Writer& w, Pong const& m) {
 void body(Writer& w, Announce const& m) {
     w.string(m.resource), w.u32(m.times);
 }
+// A host from before an upgrade reads only a list of mount points here. The other fields are therefore written as entries that
+// no mount point can be equal to.
+constexpr std::pair<std::string_view, bool InspectionRequest::*> look_flags[] = {{"!runs-here", &InspectionRequest::runs_here}, {"!provided", &InspectionRequest::provided}};
+constexpr std::pair<std::string_view, std::vector<std::string> InspectionRequest::*> look_lists[] = {
+    {"!address ", &InspectionRequest::addresses}, {"!dns-name ", &InspectionRequest::dns_names}, {"!user ", &InspectionRequest::users}, {"!group ", &InspectionRequest::groups}};
+
 void body(Writer& w, Look const& m) {
+    std::vector<std::string> entries = m.request.elsewhere;
+    for (auto const& [tag, flag] : look_flags)
+        if (m.request.*flag) entries.emplace_back(tag);
+    for (auto const& [tag, list] : look_lists)
+        for (auto const& value : m.request.*list) entries.push_back((std::string(tag) + value).substr(0, max_text));
     w.string(m.resource);
-    w.count(m.elsewhere.size());
-    for (auto const& mount : m.elsewhere) w.string(mount);
+    w.count(entries.size());
+    for (auto const& entry : entries) w.string(entry);
+}
+void put(Writer& w, std::vector<Lack> const& lacks) {
+    std::size_t const n = std::min(lacks.size(), max_lacks);
+    w.count(n);
+    for (std::size_t i = 0; i < n; ++i) w.string(std::string_view(lacks[i].what).substr(0, max_text)), w.string(std::string_view(lacks[i].todo).substr(0, max_text));
 }
 void body(Writer& w, Looked const& m) {
     w.string(m.resource);
-    std::size_t const n = std::min(m.lacks.size(), max_lacks);
+    put(w, m.found.lacks);
+    if (m.found.remarks.empty() && m.found.settings.empty()) return;  // the frame of a host from before an upgrade ends here
+    put(w, m.found.remarks);
+    std::size_t const n = std::min(m.found.settings.size(), max_settings);
     w.count(n);
-    for (std::size_t i = 0; i < n; ++i) w.string(std::string_view(m.lacks[i].what).substr(0, max_text)), w.string(std::string_view(m.lacks[i].todo).substr(0, max_text));
+    for (std::size_t i = 0; i < n; ++i)
+        for (std::string const& text : {m.found.settings[i].kind, m.found.settings[i].name, m.found.settings[i].value}) w.string(text.substr(0, max_text));
+}
+void body(Writer& w, Stray const& m) {
+    w.string(m.resource), w.string(std::string_view(m.message).substr(0, max_text));
 }
 void body(Writer& w, Alert const& m) {
     w.u64(m.ticket), w.string(m.command), w.string(m.webhook), w.string(m.webhook_file), w.string(m.header_file), put(w, m.timeout);
@@ -207,18 +230,39 @@ void read(Reader& r, Announce& m) {
     m.resource = r.string(max_name);
     m.times = r.u32();
 }
+void take_look_entry(InspectionRequest& request, std::string entry) {
+    for (auto const& [tag, flag] : look_flags)
+        if (entry == tag) return void(request.*flag = true);
+    for (auto const& [tag, list] : look_lists)
+        if (entry.starts_with(tag)) return (request.*list).push_back(entry.substr(tag.size()));
+    request.elsewhere.push_back(std::move(entry));
+}
 void read(Reader& r, Look& m) {
     m.resource = r.string(max_name);
-    for (std::size_t n = r.count(wire::max_resources, 4); n > 0 && r.ok(); --n) m.elsewhere.push_back(r.string(max_text));
+    for (std::size_t n = r.count(wire::max_resources, 4); n > 0 && r.ok(); --n) take_look_entry(m.request, r.string(max_text));
 }
-void read(Reader& r, Looked& m) {
-    m.resource = r.string(max_name);
+void read(Reader& r, std::vector<Lack>& lacks) {
     for (std::size_t n = r.count(max_lacks, 8); n > 0 && r.ok(); --n) {
         Lack lack;
         lack.what = r.string(max_text);
         lack.todo = r.string(max_text);
-        m.lacks.push_back(std::move(lack));
+        lacks.push_back(std::move(lack));
     }
+}
+void read(Reader& r, Looked& m) {
+    m.resource = r.string(max_name);
+    read(r, m.found.lacks);
+    if (r.left() == 0) return;
+    read(r, m.found.remarks);
+    for (std::size_t n = r.count(max_settings, 12); n > 0 && r.ok(); --n) {
+        Setting& setting = m.found.settings.emplace_back();
+        for (std::string* to : {&setting.kind, &setting.name, &setting.value}) *to = r.string(max_text);
+    }
+    if (m.found.remarks.empty() && m.found.settings.empty()) r.fail("empty remarks and settings are not written");
+}
+void read(Reader& r, Stray& m) {
+    m.resource = r.string(max_name);
+    m.message = r.string(max_text);
 }
 void read(Reader& r, Alert& m) {
     m.ticket = r.u64();

@@ -21,6 +21,7 @@ namespace clusterd::host {
 
 inline constexpr std::size_t max_frame = 256u << 10;  // a resource's attributes may be long
 inline constexpr std::size_t max_lacks = 20;          // of one resource
+inline constexpr std::size_t max_settings = 100;      // likewise
 inline constexpr std::size_t max_text = 4u << 10;     // longer messages are cut when written
 
 // What became of an action, or what was noticed (DriverOutcome of resources/driver.hpp).
@@ -97,11 +98,11 @@ struct Announce {
 
 struct Look {  // worker to host: what keeps it from being started on this node?
     std::string resource;
-    std::vector<std::string> elsewhere;  // mount points whose files come with it
+    InspectionRequest request;
 };
 struct Looked {  // host to worker
     std::string resource;
-    std::vector<Lack> lacks;
+    Inspection found;
 };
 
 struct Alert {  // worker to host: tell of an event
@@ -119,8 +120,12 @@ struct PeerMacs {  // worker to host: of the other node's interfaces; what these
     std::vector<std::array<std::uint8_t, 6>> macs;
 };
 
+struct Stray {  // host to worker: a resource was found on this node although the cluster has not started it here
+    std::string resource, message;
+};
+
 using Message = std::variant<Hello, Configure, Forget, Action, Checks, Permit, Ping, Welcome, Busy, ActionDone, Changed, HealthSeen,
-                             Pong, Announce, Look, Looked, Alert, Alerted, PeerMacs>;
+                             Pong, Announce, Look, Looked, Alert, Alerted, PeerMacs, Stray>;
 
 // An error where the frame would be too long; names the resource.
 Result<std::string> encode(Message const& message);

@@ -38,11 +38,12 @@ std::vector<Message> every_kind() {
             HealthSeen{"web", 3, Health::degraded, std::chrono::milliseconds(12), "slow"},
             Pong{4},
             Announce{"web-ip", 5},
-            Look{"web", {"/srv/data"}},
-            Looked{"web", {{"nginx isn't there", "install it"}, {"no carrier", ""}}},
+            Look{"web", {.elsewhere = {"/srv/data"}, .runs_here = true, .addresses = {"10.0.0.100"}, .users = {"mysql"}}},
+            Looked{"web", {.lacks = {{"nginx isn't there", "install it"}, {"no carrier", ""}}}},
             Alert{3, "/bin/page", "", "", "", std::chrono::seconds(5), {{"id", "alpha-1"}, {"message", ""}}},
             Alerted{3, "it answered 500"},
-            PeerMacs{{{2, 0x77, 0, 0, 0, 1}, {2, 0x77, 0, 0, 0, 2}}}};
+            PeerMacs{{{2, 0x77, 0, 0, 0, 1}, {2, 0x77, 0, 0, 0, 2}}},
+            Stray{"data", "it was mounted by hand"}};
 }
 
 template <class T>
@@ -52,6 +53,13 @@ T there_and_back(T const& m) {
     auto back = decode(*frame);
     EXPECT_TRUE(back) << back.error();
     return std::get<T>(*back);
+}
+
+TEST(HostMessage, InspectionsKeepAllTheirFields) {
+    InspectionRequest const request{{"/srv/data"}, true, true, {"10.0.0.100"}, {"print.example.com"}, {"mysql"}, {"staff"}};
+    EXPECT_EQ(there_and_back(Look{"web", request}).request, request);
+    Inspection const found{{{"a lack", "a step"}}, {{"a remark", ""}}, {{Setting::user, "mysql", "107"}}};
+    EXPECT_EQ(there_and_back(Looked{"web", found}).found, found);
 }
 
 TEST(HostMessage, EveryKindSurvivesThereAndBack) {
