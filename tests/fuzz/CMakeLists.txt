@@ -12,7 +12,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/quorum/disk_file clusterd/quorum/reseal clusterd/quorum/session clusterd/quorum/signatures clusterd/quorum/witness_answer
       clusterd/quorum/s3_error clusterd/store/record clusterd/talk/dns_answer
       resources/disk_identity resources/dns_update resources/fence_agent resources/nfs_words resources/print_words
-      resources/samba_words resources/scsi_answer)
+      resources/samba_words resources/scsi_answer resources/server_settings resources/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})
