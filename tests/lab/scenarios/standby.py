@@ -3,7 +3,7 @@ import os
 import shutil
 
 from runner import scenario
-from scenarios.reservations import audit_data, begin, data, online_on, writes_on
+from scenarios.reservations import audit_data, begin, data, group, online_on, writes_on
 from tools import wait_for
 
 
@@ -115,4 +115,4 @@ def mount_by_hand_on_the_owner(run):
 
 
 def filesystem_state(run):
-    return next(each["state"] for group in run.view(run.alpha)["groups"] for each in group["resources"] if each["name"] == "data-fs")
+    return next(each["state"] for each in group(run, run.alpha)["resources"] if each["name"] == "data-fs")

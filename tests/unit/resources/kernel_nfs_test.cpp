@@ -34,8 +34,8 @@ protected:
         EXPECT_EQ(started.state, ResourceState::online) << started.message;
         return driver;
     }
-    void mount_on_client(std::string const& remote) const {
-        ASSERT_EQ(output_of("mount -t nfs -o vers=4.2,soft,timeo=100,retrans=2 127.0.0.1:" + remote + " " + client), "");
+    void mount_on_client(std::string const& version, std::string const& remote) const {
+        ASSERT_EQ(output_of("mount -t nfs -o soft,timeo=100,vers=" + version + " 127.0.0.1:" + remote + " " + client), "");
     }
     // The server closes some files in the background.
     bool can_unmount() const {
@@ -51,7 +51,7 @@ protected:
 
 TEST_F(KernelNfs, DISABLED_OpenFileAndLockOfAnNfsv4ClientDoNotBlockTheUnmount) {
     Driver& driver = start_export(data + "/media", "0");
-    mount_on_client("/");
+    mount_on_client("4.2", "/");
     int const file = open((client + "/hello").c_str(), O_RDWR | O_CLOEXEC);
     ASSERT_GE(file, 0);
     ASSERT_EQ(lockf(file, F_LOCK, 0), 0);
@@ -75,7 +75,7 @@ TEST_F(KernelNfs, DISABLED_StartRepairsAnExportThatWasRemoved) {
     output_of("exportfs -ua");
     EXPECT_THAT(world.wait_told().message, testing::HasSubstr("vanished"));
     EXPECT_EQ(driver.start(in(60s)).state, ResourceState::online);
-    mount_on_client(data + "/media");
+    mount_on_client("3,nolock", data + "/media");
     EXPECT_EQ(world.read("client/hello"), "hello");
     EXPECT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
     EXPECT_TRUE(can_unmount());
