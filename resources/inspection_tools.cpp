@@ -99,13 +99,13 @@ std::string interpreted_script(std::vector<std::string> const& command) {
     return first != command.end() && first->starts_with('/') && first->find(' ') == std::string::npos ? *first : "";
 }
 
-std::string ProgramResult::last_line() const {
+std::string InspectionOutput::last_line() const {
     std::string const text = output.substr(0, output.find_last_not_of(" \n") + 1);
     return text.substr(text.rfind('\n') + 1, 300);
 }
 
-ProgramResult run_for_inspection(std::vector<std::string> argv, std::vector<std::string> environment) {
-    ProgramResult result;
+InspectionOutput run_for_inspection(std::vector<std::string> argv, std::vector<std::string> environment) {
+    InspectionOutput result;
     argv[0] = find_program(argv[0]);
     int const output = argv[0].empty() ? -1 : memfd_create("inspection", MFD_CLOEXEC | MFD_ALLOW_SEALING);
     if (output < 0) return result;

@@ -18,13 +18,13 @@ std::string find_program(std::string const& name);
 // If the command is a known interpreter with the absolute path of a script, as in "/bin/sh /opt/up.sh", that path. Else empty.
 std::string interpreted_script(std::vector<std::string> const& command);
 
-struct ProgramResult {
+struct InspectionOutput {
     int exit_code = -1;  // -1: it could not be run, was killed, or took too long
     std::string output;  // stdout and stderr
     std::string last_line() const;
 };
 // Runs a program that only reports something. It is not run by the guard, because it must not count as a process of the resource.
-ProgramResult run_for_inspection(std::vector<std::string> argv, std::vector<std::string> environment = {});
+InspectionOutput run_for_inspection(std::vector<std::string> argv, std::vector<std::string> environment = {});
 
 std::optional<std::string> read_inspected_file(std::string const& path);
 

@@ -51,7 +51,9 @@ public:
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
         if (threads() == 0) return {ResourceState::failed, say(not_running), false};
         remember_real_path();
-        for (auto const& command : exportfs_commands(attributes_, name_)) {
+        auto resolved = attributes_;
+        resolved["path"] = real_path();
+        for (auto const& command : exportfs_commands(resolved, name_)) {
             auto const result = run("start", command, deadline);
             if (!result.succeeded()) return {ResourceState::failed, say(said(command, result)), !lasting_start_error(result.error)};
         }
@@ -104,11 +106,12 @@ private:
     }
     std::vector<KernelExport> clients() const {
         auto all = all_exports();
-        std::erase_if(all, [real = real_path()](KernelExport const& e) { return e.path != real; });
+        std::erase_if(all, [this, real = real_path()](KernelExport const& e) { return e.path != real && plain_path(e.path) != plain_path(path_); });
         return all;
     }
 
-    // exportfs resolves symbolic links and drops a trailing slash. By the time of the stop, a link may be gone or lead elsewhere.
+    // exportfs writes a path to etab as it is given, and resolves it at its next run, so it is given the real path. That is recorded, because by
+    // the time of the stop a link may be gone or lead elsewhere.
     std::string path_record() const { return from_environment("CLUSTERD_EXPORTS_DIRECTORY", "/run/clusterd/exports") + "/" + name_ + ".path"; }
     std::string resolved_path() const {
         std::error_code error;

@@ -190,7 +190,7 @@ private:
 
     void mirror(std::string const& name) {
         if (find_program("drbdadm").empty()) return needs_program("drbdadm", "the package drbd-utils");
-        ProgramResult const dump = run_for_inspection({"drbdadm", "-d", "dump", name});
+        InspectionOutput const dump = run_for_inspection({"drbdadm", "-d", "dump", name});
         if (dump.exit_code != 0)
             return lack(fmt::format("DRBD cannot load resource {} here: {}", name, dump.output.substr(0, std::min<std::size_t>(dump.output.find('\n'), 300))),
                         "copy its file in /etc/drbd.d from the other node. 'fencing' belongs in the section disk with DRBD 8.4, and in net with DRBD 9");

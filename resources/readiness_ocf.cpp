@@ -80,7 +80,7 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
         auto& list = ocf_needs_group_files(resource, request, environment.error()) ? found.remarks : found.lacks;
         return list.push_back({environment.error(), "it must be on both nodes, root's, mode 0600"});
     }
-    ProgramResult const probe = run_for_inspection({path, "monitor"}, *environment);
+    InspectionOutput const probe = run_for_inspection({path, "monitor"}, *environment);
     std::string_view const problem = ocf_probe_problem(probe.exit_code);
     if (problem.empty()) return;
     std::string const what =

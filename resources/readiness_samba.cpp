@@ -23,7 +23,7 @@ constexpr std::size_t most_listed_samba_users = 20;
 struct SambaFacts {
     std::string configuration;
     bool responds = false;
-    ProgramResult testparm;
+    InspectionOutput testparm;
     std::map<std::string, std::string> global;   // names in lower case and without spaces
     std::optional<std::set<std::string>> users;  // unset if Samba does not keep them in a local file
     Instant gathered = long_ago;
@@ -45,7 +45,7 @@ SambaFacts gather_samba_facts(std::string const& configuration) {
     facts.responds = pong_pid(run_for_inspection({"smbcontrol", "-s", configuration, "-t", "3", "smbd", "ping"}).output) != 0;
     std::string const backend = facts.parameter("passdbbackend");
     if (!facts.is_domain_member() && (backend.empty() || backend.starts_with("tdbsam"))) {
-        ProgramResult const listed = run_for_inspection({"pdbedit", "-s", configuration, "-d", "0", "-L"});
+        InspectionOutput const listed = run_for_inspection({"pdbedit", "-s", configuration, "-d", "0", "-L"});
         std::set<std::string> users;
         std::istringstream lines(listed.output);
         for (std::string line; std::getline(lines, line);)

@@ -9,7 +9,7 @@ from containers import ADDRESS, NET, World, say, settled, wait_active
 from fileclients import Reader, SmbSession
 from machine import Loop
 from probe import expect
-from tools import run, wait_for
+from tools import LabError, run, wait_for
 
 MOUNT = "/srv/files"
 INCLUDE = "/run/samba/clusterd.conf"
@@ -168,13 +168,19 @@ def standby_checked(world):
     def report():
         done = world["alpha"].run(["clusterctl", "check-standby"], check=False)
         return done.returncode, done.stdout
+
+    def ready():
+        code, text = report()
+        if code != 0:
+            raise LabError(text)
+        return True
     for plant, words, remove in (
             ("systemctl stop smbd", "smbd is not running", "systemctl start smbd"),
             ("sed -i 's/^ *include = .*clusterd/;&/' /etc/samba/smb.conf", "does not include", "sed -i 's/^;\\( *include = .*clusterd\\)/\\1/' /etc/samba/smb.conf"),
             ("printf 'x\\nx\\n' | smbpasswd -s -a daemon", "differ in Samba's users", "smbpasswd -x daemon"),
             ("systemctl stop nfs-ganesha", "nfs-ganesha is not running", "systemctl start nfs-ganesha"),
             ("sed -i 's/\"files\"/\"other\"/' /etc/ganesha/ganesha.conf", "differ in nfs-ganesha's Server_Scope", "sed -i 's/\"other\"/\"files\"/' /etc/ganesha/ganesha.conf")):
-        wait_for("the standby to be ready", lambda: report()[0] == 0, limit=60)
+        wait_for("the standby to be ready", ready, limit=30, every=1)
         beta.run(["sh", "-c", plant])
         code, text = report()
         say(text)
@@ -188,7 +194,7 @@ def standby_checked(world):
     wait_active(beta)
     expect(not mounted(beta), "systemd has not mounted it at boot", beta.systemctl("status", "srv-files.mount", check=False).stdout)
     beta.run(["sed", "-i", "$d", "/etc/fstab"])
-    wait_for("the standby to be ready", lambda: report()[0] == 0, limit=60)
+    wait_for("the standby to be ready", ready, limit=30, every=1)
 
 
 def agents(world):

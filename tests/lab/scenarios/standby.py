@@ -40,6 +40,16 @@ def standby_without_a_third_vote(run):
     expect_not_ready(run, "no third vote")
 
 
+@scenario(fresh=True, extra="""  <group name="link" preferred="alpha" start="manual">
+    <ocf name="proxy" agent="heartbeat:symlink"><param name="link" value=""/><param name="target" value=""/></ocf>
+  </group>
+""")
+def standby_whose_agent_cannot_start(run):
+    """An OCF agent that reports a wrong configuration when it is probed makes the standby not ready."""
+    run.start_both()
+    expect_not_ready(run, "the agent heartbeat:symlink reports that it is configured wrongly (6)")
+
+
 @scenario(shared=True, extra=data("permit"))
 def standby_with_another_uid(run):
     """A paused standby is not ready. Neither is one on which the owner of the group's files has another uid."""

@@ -295,7 +295,7 @@ echo "$*" >>$ETAB.calls
 [ "$1" = -f ] && exit 0
 [ -e $ETAB.broken ] && { echo "exportfs: $ETAB.broken"; exit 1; }
 for last; do :; done
-client=${last%:/*} path=$(realpath -m /${last#*:/})
+client=${last%:/*} path=/${last#*:/}
 grep -vF "$path	$client(" $ETAB >$ETAB.new
 [ "$1" = -o ] && printf '%s\t%s(%s)\n' "$path" "$client" "$2" >>$ETAB.new
 mv $ETAB.new $ETAB
@@ -332,6 +332,7 @@ TEST_F(KernelExports, TrailingSlashOrSymbolicLinkLeavesNoExportBehind) {
     for (char const* path : {"/media/", "/link"}) {
         Driver& driver = world_.make(make_file_share_driver, {{"protocol", "nfs"}, {"path", world_.dir + path}, {"server", "kernel"}});
         ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online) << path;
+        EXPECT_THAT(world_.read("etab"), HasSubstr("/media\t"));
         if (path == std::string("/link")) std::filesystem::remove(world_.dir + path);
         EXPECT_EQ(driver.stop(in(20s)).state, ResourceState::offline);
         EXPECT_EQ(world_.read("etab"), "/srv/other\t*(rw)\n");
