@@ -41,7 +41,7 @@ def standby_without_a_third_vote(run):
 
 
 @scenario(fresh=True, extra="""  <group name="link" preferred="alpha" start="manual">
-    <ocf name="proxy" agent="heartbeat:symlink"><param name="link" value=""/><param name="target" value=""/></ocf>
+    <ocf name="proxy" agent="heartbeat:symlink"/>
   </group>
 """)
 def standby_whose_agent_cannot_start(run):
