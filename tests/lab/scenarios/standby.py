@@ -111,6 +111,7 @@ def mount_by_hand_on_the_owner(run):
     run.alpha.run(["mount", "/run/shared-fs", "/run/data"], check=True)
     wait_for_stray_event(run, "outside the cluster. It was unmounted")
     run.alpha.ctl("online", "data", check=True)
+    writes_on(run, run.alpha)
     run.alpha.ctl("maintenance", "on", "data", check=True)
     for pid in run.alpha.run(["fuser", "/run/data/records"], check=True).stdout.split():
         run.alpha.run(["kill", "-9", pid], check=True)
