@@ -9,7 +9,7 @@
 
   <group name="web" preferred="alpha" apart="cache" failback="22:00-05:00">
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
-    <service name="web-server" unit="nginx.service" depends="web-ip">
+    <service name="web-server" unit="nginx.service" stop-signal="TERM" depends="web-ip">
       <health type="http" url="http://10.0.0.100/" every="1s" timeout="500ms" failures="2"/>
     </service>
   </group>

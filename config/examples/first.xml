@@ -6,7 +6,7 @@
   <quorum disk="/dev/disk/by-id/scsi-36001405a"/>
   <group name="web" preferred="alpha">
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
-    <service name="web-server" unit="nginx.service" depends="web-ip">
+    <service name="web-server" unit="nginx.service" stop-signal="TERM" depends="web-ip">
       <health type="http" url="http://10.0.0.100/" timeout="500ms"/>
     </service>
   </group>

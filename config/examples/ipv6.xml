@@ -10,7 +10,7 @@
   <group name="web" preferred="alpha">
     <ip-address name="web-ip6" address="fd00:10::100/64" interface="eth0"/>
     <ip-address name="web-ip4" address="10.0.0.100/24" interface="eth0" probe-conflict="no"/>
-    <process name="web-server" command="/usr/sbin/nginx -g 'daemon off;'" stop-signal="QUIT" depends="web-ip6 web-ip4">
+    <process name="web-server" command="/usr/sbin/nginx -g 'daemon off;'" depends="web-ip6 web-ip4">
       <health type="http" url="http://[fd00:10::100]:8080/healthz" every="5s" timeout="2s"/>
     </process>
   </group>

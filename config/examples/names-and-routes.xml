@@ -12,7 +12,7 @@
     <route name="to-branch" destination="10.1.0.0/16" gateway="10.0.0.254" interface="eth0" source="10.0.0.100" depends="web-ip"/>
     <network-name name="web-name" dns-name="www.example.com" zone="example.com" server="10.0.0.53" key-file="/etc/clusterd/dns.key" ttl="30s"
                   affects-group="no" retry-after="5s" check-every="5s" depends="web-ip"/>
-    <service name="web-server" unit="nginx.service" depends="web-ip to-branch">
+    <service name="web-server" unit="nginx.service" stop-signal="TERM" depends="web-ip to-branch">
       <health type="http" url="http://10.0.0.100/" every="1s" timeout="500ms" failures="2"/>
     </service>
   </group>

@@ -13,7 +13,7 @@
       <health type="disk" path="/srv/web" min-free="5" every="5s" timeout="5s"/>
     </filesystem>
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
-    <service name="web-server" unit="nginx.service" depends="web-data web-ip">
+    <service name="web-server" unit="nginx.service" stop-signal="TERM" depends="web-data web-ip">
       <health type="http" url="http://10.0.0.100/" every="1s" timeout="500ms" failures="2"/>
       <restart limit="3" period="15min"/>
     </service>

@@ -11,7 +11,7 @@
 
   <group name="web" preferred="alpha" failback="never" failover-limit="2" failover-period="6h">
     <ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>
-    <process name="web-server" command="/usr/sbin/nginx -c /etc/nginx/nginx.conf -g 'daemon off;'" stop-signal="QUIT"
+    <process name="web-server" command="/usr/sbin/nginx -c /etc/nginx/nginx.conf -g 'daemon off;'"
              stop-timeout="5s" ready="http:80/healthz" warm="yes" depends="web-ip" online-timeout="10s" offline-timeout="15s">
       <health type="http" url="http://10.0.0.100/healthz" every="1s" timeout="300ms" failures="2"/>
       <health type="process" min="2" every="5s"/>

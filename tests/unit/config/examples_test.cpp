@@ -66,7 +66,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
     server.name = "web-server";
     server.type = "process";
     server.attributes = {{"command", "/usr/sbin/nginx -c /etc/nginx/nginx.conf -g 'daemon off;'"},
-                         {"stop-signal", "QUIT"},
+                         {"stop-signal", "TERM"},
                          {"stop-timeout", "5s"},
                          {"ready", "http:80/healthz"},
                          {"warm", "yes"},
