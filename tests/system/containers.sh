@@ -9,7 +9,7 @@
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)
 #     --example NAME   config/examples/NAME.xml, instead: brought online with the software it is about, broken, moved, its node without power;
-#                  --examples: all of those that have a test, one after the other (about 30 s each)
+#                  --examples: all of them, one after the other (about a minute each)
 #     --bin DIR    bin/ of a build tree              (build/release/bin)
 #     --logs DIR   the nodes' journals, if it fails  (a new directory in /tmp)
 #

@@ -1,5 +1,6 @@
 """The clients of examples.py, on the third host: they ask again and again and know the longest time without an answer, or write and know what was
 acknowledged."""
+import contextlib
 import socket
 import struct
 import subprocess
@@ -23,17 +24,40 @@ def ask(address, port, question, answered):
         return True
 
 
+class Question:
+    """`lasting` is a request after which the connection stays open: by default the question itself."""
+
+    def __init__(self, address, port, request, answered, lasting=None):
+        self.address, self.port, self.request, self.answered, self.lasting = address, port, request, answered, lasting or request
+
+    def __call__(self):
+        return ask(self.address, self.port, self.request, self.answered)
+
+
+@contextlib.contextmanager
+def open_connection(question):
+    """A download that is in progress, or an idle session."""
+    if not isinstance(question, Question):
+        yield
+        return
+    with socket.create_connection((question.address, question.port), 30) as connection:
+        connection.sendall(question.lasting)
+        connection.recv(1)
+        yield
+
+
 def http(address, port, path, text):
-    return lambda: ask(address, port, f"GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n".encode(), lambda said: b" 200 " in said[:20] and text.encode() in said)
+    return Question(address, port, f"GET {path} HTTP/1.0\r\nHost: {address}\r\n\r\n".encode(), lambda said: b" 200 " in said[:20] and text.encode() in said,
+                    f"GET /download HTTP/1.1\r\nHost: {address}\r\n\r\n".encode())
 
 
 def postgres(address):
     words = b"user\0clusterd\0database\0postgres\0\0"
-    return lambda: ask(address, 5432, struct.pack("!ii", 8 + len(words), 196608) + words, lambda said: said[-6:-5] == b"Z")  # ready for a query
+    return Question(address, 5432, struct.pack("!ii", 8 + len(words), 196608) + words, lambda said: said[-6:-5] == b"Z")  # ready for a query
 
 
 def redis(address):
-    return lambda: ask(address, 6379, b"PING\r\n", lambda said: said.startswith(b"+PONG"))
+    return Question(address, 6379, b"PING\r\n", lambda said: said.startswith(b"+PONG"))
 
 
 class Client:
@@ -48,7 +72,7 @@ class Client:
         self.wait_answer()
 
     def _go_on(self):
-        while not self.ending.wait(EVERY):
+        while not self.ending.wait(getattr(self.question, "every", EVERY)):
             with self.lock:
                 if self.waiting >= AT_ONCE:
                     continue

@@ -7,19 +7,21 @@ import socket
 import subprocess
 import threading
 
+import small_examples
 from containers import CLIENT, HERE, LONGEST_GAP, NET, World, say, wait_active
-from exampleclients import Client, Ledger, http, postgres, redis
+from exampleclients import Client, Ledger, http, open_connection, postgres, redis
 from machine import Loop
 from probe import expect
 from tools import LabError, dies_with_us, run, wait_for
 
+SLOWEST_MOVE = 4000  # ms. A server that waits for its clients takes 5 s; a lower limit would fail on a busy machine.
 FOLDER = os.path.join(HERE, "../../config/examples")
 
 
 def adapted(text):
     """The file as it is, but for what a container has otherwise: one link, this network, its interface, its disks."""
-    text = re.sub(r' <link address="192\.168\.50\.\d"/>', "", text)
-    for there, here in (("10.0.0.11", f"{NET}.1"), ("10.0.0.12", f"{NET}.2"), ("10.0.0.254", CLIENT), ("10.0.0.", f"{NET}."), ("eth0", "host0"),
+    text = re.sub(r' <link address="192\.168\.50\.\d"( port="\d+")?/>(?= <link)', "", text)
+    for there, here in (("10.0.0.11", f"{NET}.1"), ("10.0.0.12", f"{NET}.2"), ("192.168.50.", f"{NET}."), ("10.0.0.254", CLIENT), ("10.0.0.", f"{NET}."), ("eth0", "host0"),
                         ("/dev/disk/by-id/scsi-36001405a", "/dev/quorum"), ("/dev/disk/by-id/scsi-36001405b", "/dev/data")):
         text = text.replace(there, here)
     return text
@@ -31,7 +33,8 @@ def nginx(node, listen, root=None):
     for name in os.listdir(node.root + "/etc/nginx/sites-enabled"):
         os.unlink(f"{node.root}/etc/nginx/sites-enabled/{name}")
     answer = f"root {root};" if root else f'return 200 "{node.name} says hello\\n";'
-    node.write("/etc/nginx/conf.d/example.conf", f"server {{ listen {listen} default_server backlog=1024; default_type text/plain; location / {{ {answer} }} }}\n")
+    node.write("/etc/nginx/conf.d/example.conf", f"server {{ listen {listen} default_server backlog=1024; default_type text/plain; location / {{ {answer} }}"
+               " location = /download { alias /bin/bash; limit_rate 1k; } }\n")
 
 
 class WebServer:
@@ -202,7 +205,8 @@ backend servers
 
 class PrintServer:
     group, content = "printing", None
-    question = staticmethod(http(f"{NET}.100", 631, "/printers/laser", "laser"))
+    question = http(f"{NET}.100", 631, "/printers/laser", "laser")
+    question.every = 0.1  # Each one starts a CGI program.
     main = None
 
     def __init__(self):
@@ -375,7 +379,13 @@ class Ocf(PostgreSQL):
         say(next(line for line in said.splitlines() if "clientspec" in line))
 
 
-EXAMPLES = {"web-server": WebServer, "postgresql": PostgreSQL, "active-active": ActiveActive, "load-balanced": LoadBalanced, "print-server": PrintServer, "names-and-routes": NamesAndRoutes, "ocf": Ocf}
+EXAMPLES = {"web-server": WebServer, "postgresql": PostgreSQL, "active-active": ActiveActive, "load-balanced": LoadBalanced, "print-server": PrintServer, "names-and-routes": NamesAndRoutes, "ocf": Ocf,
+            **small_examples.EXAMPLES}
+assert sorted(name + ".xml" for name in EXAMPLES) == sorted(os.listdir(FOLDER)), "every file in config/examples needs an entry here"
+
+
+def format_as_ext4(content, image):
+    run(["mkfs.ext4", "-q", "-d", content, image])
 
 
 class ExampleWorld(World):
@@ -395,8 +405,8 @@ class ExampleWorld(World):
             os.makedirs(content)
             self.example.fill(content)
             with open(image, "wb") as file:
-                file.truncate(256 << 20)
-            run(["mkfs.ext4", "-q", "-d", content, image])
+                file.truncate(320 << 20)
+            getattr(self.example, "format", format_as_ext4)(content, image)
         for node in self.nodes.values():
             if self.example.content:
                 # The shared disk: a loop device for each node over one file, or the one kernel would hide that both have it mounted.
@@ -448,6 +458,8 @@ def start(world):
         wait_for("PostgreSQL to run", lambda: world["alpha"].run(["sh", "-c", "psql -h /var/run/postgresql -U postgres -c 'select 1'"], check=False).returncode == 0, limit=90)
     if hasattr(world.example, "begin") and world.name == "postgresql":
         world.example.begin(world, world["alpha"])
+    for group in wait_for("a status", world["alpha"].status)["groups"]:
+        wait_for(f"group {group['name']} to be online", lambda: group_of(world["alpha"], group["name"])["state"] == "online", limit=90, every=0.2)
     online(world, world.example.group, "alpha")
     if hasattr(world.example, "begin") and world.name != "postgresql":
         world.example.begin(world, world["alpha"])
@@ -478,6 +490,8 @@ def kill(world):
 
 
 def fault(world):
+    if not hasattr(world.example, "fault"):
+        return say("none")
     say((world.example.fault.__doc__ or "").strip())
     world.example.fault(world, world[owner_of(world)])
 
@@ -486,12 +500,32 @@ def move_away_and_back(world):
     there = world.other(owner_of(world))
     for to in (there, world.other(there)):
         client = Client(world.example.question)
-        said = move(world, world.example, to)
+        with open_connection(world.example.question):
+            said = move(world, world.example, to)
         world.blackouts["move"] = max(world.blackouts.get("move", 0), client.stop())
         say(said)
+    expect(world.blackouts["move"] < SLOWEST_MOVE, "a move that does not wait for the open connection", f"{world.blackouts['move']} ms")
+
+
+def reboot(world):
+    node = world[owner_of(world)]
+    client = Client(world.example.question)
+    node.systemctl("reboot", check=False)
+    node.nspawn.wait(timeout=80)  # less than any of systemd's timeouts
+    online(world, world.example.group, world.other(node.name))
+    world.blackouts["reboot"] = client.stop()
+    node.boot()
+    wait_active(node)
+    online(world, world.example.group, world.other(node.name))
+    log = node.run(["journalctl", "-b", "-1", "-o", "cat"]).stdout.splitlines()
+    began = max(number for number, line in enumerate(log) if "leaving the cluster" in line)
+    trouble = [line for line in log[began:] if re.search("failed: |could not be|ordering cycle", line)]
+    expect(not trouble, "no failure during the shutdown", trouble)
 
 
 def power_cut(world):
+    if hasattr(world.example, "no_power_cut"):
+        return say(world.example.no_power_cut)
     node = world[owner_of(world)]
     client = Client(world.example.question)
     world.example.cut(node) if hasattr(world.example, "cut") else node.power_cut()
@@ -514,7 +548,8 @@ STEPS = [
     ("the example is brought online", start),
     ("kill -9 of its main process", kill),
     ("a fault of its kind", fault),
-    ("a move there and back", move_away_and_back),
+    ("a move there and back, with an open connection", move_away_and_back),
+    ("systemctl reboot of the active node", reboot),
     ("power cut of the active node", power_cut),
     ("what the client saw", figures),
 ]

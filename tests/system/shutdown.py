@@ -47,7 +47,8 @@ smbclient -N //127.0.0.1/docs -c ls >/dev/null && works="$works samba"
 curl -sf -m 10 http://{ADDRESS}/ >/dev/null && works="$works nginx"
 echo "$1 ends with$works" >>{STOPS}
 """
-ORDER = [line for name in ("frontend", "between", "backend") for line in (f"{name} begins", f"{name} ends with mariadb samba nginx")]
+ORDER = [line for name in ("frontend", "between", "backend")
+         for line in (f"{name} begins", f"{name} ends with mariadb samba nginx")]
 
 
 class UnitWorld(World):
@@ -55,7 +56,8 @@ class UnitWorld(World):
 
     def _install(self):
         stage = super()._install()
-        run(["cmake", "--install", os.path.dirname(self.bin_dir), "--prefix", "/usr", "--component", "debian"], env={"DESTDIR": stage})
+        run(["cmake", "--install", os.path.dirname(self.bin_dir), "--prefix", "/usr", "--component", "debian"],
+            env={"DESTDIR": stage})
         return stage
 
     def up(self):
@@ -80,7 +82,8 @@ def start(world):
     for node in world.nodes.values():
         node.boot()
     alpha = world["alpha"]
-    alpha.run(["sh", "-ec", f"mount /dev/database /mnt; cp -a {stray_units.DATA}/. /mnt; chown mysql: /mnt; umount /mnt"], timeout=120)
+    alpha.run(["sh", "-ec", f"mount /dev/database /mnt; cp -a {stray_units.DATA}/. /mnt; chown mysql: /mnt; umount /mnt"],
+              timeout=120)
     alpha.run(["clusterctl", "quorum", "init", "/dev/quorum", "--cluster", "system"])
     for node in world.nodes.values():
         node.systemctl("enable", "-q", "--now", "clusterd")
@@ -104,7 +107,8 @@ def stops_in_order(world, node, leave):
     expect(other is not node, "the group on the other node", node.name)
     rows = stray_units.sql(other, "SELECT COUNT(*) FROM shop.orders")
     expect(rows == "100", "100 rows", rows)
-    expect("Starting crash recovery" not in other.run(["journalctl", "-b", "-u", "mariadb"]).stdout, "a clean stop of MariaDB", "a crash")
+    log = other.run(["journalctl", "-b", "-u", "mariadb"]).stdout
+    expect("Starting crash recovery" not in log, "a clean stop of MariaDB", "a crash recovery")
     events = other.run(["clusterctl", "events", "-n", "200"]).stdout
     expect("failed:" not in events, "no failure of a resource", events)
     say(f"{node.name} stopped in order, in {took:.1f} s")
@@ -138,7 +142,8 @@ def server_hangs_at_boot(world):
     """As drbd.service does while it waits for its peer."""
     standby = world[world.other(owner_of(world).name)]
     hang = "/etc/systemd/system/smbd.service.d/hang.conf"
-    standby.write(hang, "[Unit]\nDefaultDependencies=no\nAfter=basic.target\n[Service]\nExecStartPre=/bin/sleep infinity\nTimeoutStartSec=0\n")
+    standby.write(hang, "[Unit]\nDefaultDependencies=no\nAfter=basic.target\n"
+                  "[Service]\nExecStartPre=/bin/sleep infinity\nTimeoutStartSec=0\n")
     standby.power_off()
     standby.boot()
     wait_active(standby)

@@ -40,7 +40,8 @@ def runs_of(node, name):
 
 def work_on(node):
     """The arguments of the running sleep commands, which stand for the work of the services."""
-    return sorted(line.split()[-1] for line in node.run(["pgrep", "-af", "^[/a-z]*sleep 100[0-9]$"], check=False).stdout.splitlines())
+    listed = node.run(["pgrep", "-af", "^[/a-z]*sleep 100[0-9]$"], check=False).stdout
+    return sorted(line.split()[-1] for line in listed.splitlines())
 
 
 def jobs_owner(world):
@@ -109,12 +110,14 @@ def permit_expires(world):
     wait_for("the guard to kill the services", lambda: not work_on(node), limit=60, every=0.2)
     runs = runs_of(node, "nightly")
     wait_for("systemd to skip the timer's job",
-             lambda: node.systemctl("show", "nightly.service", "--value", "-p", "ConditionResult").stdout == "no\n", limit=60, every=0.2)
+             lambda: node.systemctl("show", "nightly.service", "--value", "-p", "ConditionResult").stdout == "no\n",
+             limit=60, every=0.2)
     expect(runs_of(node, "nightly") == runs and not work_on(node), "no start without a permit", work_on(node))
     other = world[world.other(node.name)]
     wait_for("the other node to take over", lambda: "1001" in work_on(other), limit=60, every=0.2)
     node.signal(worker, signal.SIGCONT)
-    wait_for("the timer to be stopped", lambda: node.systemctl("is-active", "nightly.timer", check=False).returncode, limit=60, every=0.2)
+    wait_for("the timer to be stopped", lambda: node.systemctl("is-active", "nightly.timer", check=False).returncode,
+             limit=60, every=0.2)
 
 
 def timer_without_its_service(world):
@@ -122,7 +125,8 @@ def timer_without_its_service(world):
     alpha.write("/root/next.xml", world.cluster.replace("</cluster>", """
         <group name="jobs"> <service name="orphan" unit="orphan.timer"/> </group> </cluster>"""))
     alpha.run(["clusterctl", "apply", "--yes", "/root/next.xml"], check=False, timeout=240)
-    wait_for("the reason", lambda: "orphan.service, which is not installed" in (resource(alpha, "orphan")["message"] or ""), limit=60, every=0.2)
+    wait_for("the reason", lambda: "orphan.service, which is not installed" in (resource(alpha, "orphan")["message"] or ""),
+             limit=60, every=0.2)
     say(resource(alpha, "orphan")["message"])
 
 
@@ -132,7 +136,7 @@ def removed(world):
         for name in UNITS:
             for root in ("/etc", "/run"):
                 directory = os.path.join(root, "systemd/system", name + ".d")
-                wait_for(f"{directory} to be removed", lambda: node.run(["test", "-e", directory], check=False).returncode, limit=60)
+                wait_for(f"{directory} to go", lambda: node.run(["test", "-e", directory], check=False).returncode, limit=60)
         expect(not work_on(node), "nothing left", work_on(node))
 
 

@@ -9,7 +9,7 @@ from tools import wait_for
 
 
 def reinstall(node, package):
-    """Runs the package's own scripts as an upgrade does. The package is rebuilt from its installed files, because there is no network."""
+    """Runs the package's own scripts as an upgrade does. There is no network, so the package is rebuilt from its files."""
     if os.path.exists(node.root + "/usr/sbin/policy-rc.d"):  # Docker's images forbid packages to start and stop services.
         os.unlink(node.root + "/usr/sbin/policy-rc.d")
     script = f"""cd /var/tmp; export DEBIAN_FRONTEND=noninteractive DPKG_DEB_COMPRESSOR_TYPE=none
@@ -59,7 +59,8 @@ def maintenance_of_an_operator(world):
 
 def begin(node, duration):
     """The first hook, with the input that apt gives it."""
-    done = node.run(["/usr/libexec/clusterd/apt-hook", "begin", duration], input="VERSION 2\n\nmariadb-server 1 < 2 **CONFIGURE**\n")
+    done = node.run(["/usr/libexec/clusterd/apt-hook", "begin", duration],
+                    input="VERSION 2\n\nmariadb-server 1 < 2 **CONFIGURE**\n")
     return done.stdout
 
 
@@ -80,7 +81,8 @@ def restart_during_maintenance(world):
     server = unit_property(node, "MainPID")
     node.run(["/usr/libexec/clusterd/apt-hook", "end"])
     owner_of(world)
-    expect(unit_property(node, "MainPID") == server and resource(node)["restarts_in_window"] == 0, "no second restart", resource(node))
+    expect(unit_property(node, "MainPID") == server and resource(node)["restarts_in_window"] == 0, "no second restart",
+           resource(node))
 
 
 def needrestart(world):
