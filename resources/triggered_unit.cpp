@@ -40,7 +40,8 @@ Result<TriggeredUnit> find_triggered_unit(SystemdManager& systemd, std::string c
     auto const service = loaded_triggered_service(systemd, relations.triggers.front(), relations.triggers.front());
     if (!service) return Error{service.error()};
     std::string const cgroup = service->cgroup.empty() ? cgroup_of_unit(service->slice, service->id) : service->cgroup;
-    if (cgroup.empty()) return Error{fmt::format("it starts {}, which sets Slice=-.slice. The guard cannot kill it there", service->id)};
+    if (cgroup.empty())
+        return Error{fmt::format("it starts {}, which sets Slice=-.slice. The guard cannot kill it there", service->id)};
     return TriggeredUnit{service->id, service->id, cgroup, unit_is_enabled(*service) ? how_to_disable_unit(*service) : "",
                          !service->ended()};
 }

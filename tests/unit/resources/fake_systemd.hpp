@@ -54,6 +54,7 @@ public:
     int main_code = CLD_EXITED, main_status = 0;
     std::vector<std::string> calls;  // members of the manager, in order
     bool starts = true, stops = true, answers_jobs = true;
+    bool shutting_down = false;  // every unit has a stop job, which waits unless it is told to ignore its order
 
     std::string get(std::string const& property) {
         std::lock_guard lock(mutex);
@@ -177,6 +178,10 @@ private:
             std::lock_guard lock(s->mutex);
             s->calls.push_back(member);
         }
+        if (char const *unit = nullptr, *mode = nullptr; member == "StopUnit" && sd_bus_message_read(m, "ss", &unit, &mode) >= 0) {
+            std::lock_guard lock(s->mutex);
+            if (s->shutting_down && std::string(mode) != "ignore-dependencies") return sd_bus_reply_method_return(m, "o", "/org/freedesktop/systemd1/job/7");
+        }
         if (member == "LoadUnit") return sd_bus_reply_method_return(m, "o", unit_path);
         if (member != "StartUnit" && member != "StopUnit") return sd_bus_reply_method_return(m, nullptr);
         s->begin_job(member);
@@ -191,7 +196,7 @@ private:
         if (name == "Job") {
             ++s->jobs_seen_;
             s->looked_.notify_all();
-            return sd_bus_reply_method_return(m, "v", "(uo)", s->job_ ? 8u : 0u, "/");
+            return sd_bus_reply_method_return(m, "v", "(uo)", s->job_ || s->shutting_down ? 8u : 0u, "/");
         }
         if (name == "ExecMainCode") return sd_bus_reply_method_return(m, "v", "i", s->main_code);
         if (name == "ExecMainStatus") return sd_bus_reply_method_return(m, "v", "i", s->main_status);

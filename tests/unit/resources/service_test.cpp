@@ -312,6 +312,53 @@ TEST_F(Services, WithoutSystemdNothingIsKnown) {
     unsetenv("CLUSTERD_SYSTEMD_ADDRESS");
 }
 
+TEST_F(Services, UnreachableSystemdIsAnObstacle) {
+    EXPECT_EQ(driver_->obstacle(in_time()), "");
+    systemd_.reset();
+    setenv("CLUSTERD_SYSTEMD_ADDRESS", ("unix:path=" + folder_ + "/nobody").c_str(), 1);
+    EXPECT_THAT(driver_->obstacle(in_time()), HasSubstr("systemd can't be reached"));
+    unsetenv("CLUSTERD_SYSTEMD_ADDRESS");
+}
+
+TEST_F(Services, StopReleasesTheJobThatAShutdownHasQueued) {
+    driver_->start(in_time());
+    std::unique_lock lock(systemd_->mutex);
+    systemd_->shutting_down = true;
+    lock.unlock();
+    EXPECT_EQ(driver_->stop(in_time()).state, ResourceState::offline);
+    EXPECT_EQ(guard_.kills, 0);
+}
+
+TEST_F(Services, OnlyAOneshotUnitRemainsActiveAfterItsExit) {
+    driver_->probe(in_time());
+    EXPECT_THAT(drop_in(), ::testing::Not(HasSubstr("RemainAfterExit")));
+    new_driver();
+    systemd_->is["Type"] = "oneshot";
+    driver_->start(in_time());
+    EXPECT_THAT(drop_in(), HasSubstr("RemainAfterExit=yes"));
+}
+
+TEST_F(Services, StopSignalIsSentOnlyIfConfigured) {
+    driver_->start(in_time());
+    driver_->stop(in_time());
+    EXPECT_FALSE(systemd_->was_called("KillUnit"));
+    new_driver({{"stop-signal", "TERM"}});
+    driver_->start(in_time());
+    EXPECT_EQ(driver_->stop(in_time()).state, ResourceState::offline);
+    EXPECT_TRUE(systemd_->was_called("KillUnit"));
+}
+
+TEST_F(Services, StartByHandDuringMaintenanceIsReportedWithoutAProbe) {
+    driver_->start(in_time());
+    std::ofstream(folder_ + "/units/web-server/maintenance").flush();
+    for (ResourceState const state : {ResourceState::failed, ResourceState::online}) {
+        systemd_->becomes(state == ResourceState::online ? "active" : "inactive", false);
+        auto const told = heard_.wait();
+        ASSERT_TRUE(told);
+        EXPECT_EQ(told->state, state);
+    }
+}
+
 TEST(UnitCgroups, AreWhereSystemdPutsThem) {
     EXPECT_EQ(cgroup_of_unit("system.slice", "nginx.service"), "/system.slice/nginx.service");
     EXPECT_EQ(cgroup_of_unit("a-b-c.slice", "x@y.service"), "/a.slice/a-b.slice/a-b-c.slice/x@y.service");

@@ -1,4 +1,4 @@
-<!-- wrong: a unit that is no service, a template without an instance, and a unit that two resources have
+<!-- wrong: a unit of an unsupported type, a template without an instance, and a unit that two resources have
      expect: 11: <service name="a">: attribute 'unit'
      expect: 12: <service name="b">: attribute 'unit'
      expect: 14: <service name="d">: attribute 'unit': nginx.service is also the unit of <service name="c"> at
@@ -8,7 +8,7 @@
   <node name="alpha"><link address="192.168.50.1"/></node>
   <node name="beta"><link address="192.168.50.2"/></node>
   <group name="g">
-    <service name="a" unit="nginx.socket"/>
+    <service name="a" unit="nginx.target"/>
     <service name="b" unit="getty@.service"/>
     <service name="c" unit="nginx.service"/>
     <service name="d" unit="nginx.service"/>
