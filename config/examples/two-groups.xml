@@ -1,6 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- Both nodes at work: each is preferred for one group and takes the other's when its peer is lost. Shows a script, checks of
-     every kind, files for what is secret, and a dependency with `or`. -->
+     every kind, files for what is secret, and a dependency with `or`. Without a password, Redis refuses other hosts unless its
+     protected mode is off: do that only on a network that you trust. -->
 <cluster name="office" version="7">
   <node name="alpha"> <link address="192.168.50.1" port="7790"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2" port="7790"/> <link address="10.0.0.12"/> </node>
@@ -10,7 +11,7 @@
 
   <group name="cache" preferred="alpha" failback="22:00-04:00">
     <ip-address name="cache-ip" address="10.0.0.101/24" interface="eth0" announce="8"/>
-    <process name="cache-server" command="/usr/bin/redis-server --bind 10.0.0.101 --port 6379" user="redis"
+    <process name="cache-server" command="/usr/bin/redis-server --bind 10.0.0.101 --port 6379 --protected-mode no" user="redis"
              working-directory="/var/lib/redis" environment="LANG=C.UTF-8" environment-file="/etc/clusterd/secrets/cache.env"
              ready="tcp:6379" depends="cache-ip">
       <health type="tcp" address="10.0.0.101" port="6379" send="PING\r\n" expect="+PONG" timeout="200ms"/>

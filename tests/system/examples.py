@@ -21,7 +21,7 @@ FOLDER = os.path.join(HERE, "../../config/examples")
 def adapted(text):
     """The file as it is, but for what a container has otherwise: one link, this network, its interface, its disks."""
     text = re.sub(r' <link address="192\.168\.50\.\d"( port="\d+")?/>(?= <link)', "", text)
-    for there, here in (("10.0.0.11", f"{NET}.1"), ("10.0.0.12", f"{NET}.2"), ("192.168.50.", f"{NET}."), ("10.0.0.254", CLIENT), ("10.0.0.", f"{NET}."), ("eth0", "host0"),
+    for there, here in (("10.0.0.110", f"{NET}.110"), ("10.0.0.11", f"{NET}.1"), ("10.0.0.12", f"{NET}.2"), ("192.168.50.", f"{NET}."), ("10.0.0.254", CLIENT), ("10.0.0.", f"{NET}."), ("eth0", "host0"),
                         ("/dev/disk/by-id/scsi-36001405a", "/dev/quorum"), ("/dev/disk/by-id/scsi-36001405b", "/dev/data")):
         text = text.replace(there, here)
     return text
