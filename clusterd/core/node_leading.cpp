@@ -133,7 +133,7 @@ void Node::Impl::lead(Now now, Effects& out) {
         queue.clear();
         from_peer.clear();
         drop_change("the leader changed before it was decided, and nothing was changed; try again", out);
-        timelines.clear();
+        timelines.keep_arrivals(self());
         revert_at = forever;
         revert_for = {};
         return;

@@ -38,6 +38,10 @@ void Timelines::begin(Now now, std::string const& group, NodeIndex from, NodeInd
     open_[group] = std::move(o);
 }
 
+void Timelines::keep_arrivals(NodeIndex self) {
+    std::erase_if(open_, [self](auto const& entry) { return entry.second.to != self; });
+}
+
 namespace {
 
 // It, or what it needs, has given up, and the group does without.

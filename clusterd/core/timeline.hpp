@@ -28,6 +28,8 @@ public:
     // since the last look; null: any may be.
     void observe(Now now, Spec const& spec, Decision const& acting, std::array<Report const*, 2> const& reports, std::set<std::string> const* changed, Effects& out);
     void clear() { open_.clear(); }
+    // For a node that no longer leads. It can still time the groups that come to it, and no other node will.
+    void keep_arrivals(NodeIndex self);
     bool any() const { return !open_.empty(); }
 
 private:
