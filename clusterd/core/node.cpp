@@ -169,14 +169,17 @@ void Node::Impl::report(Now now, Effects& out) {
 
 void Node::Impl::tell_role(Now now, Effects& out) {
     if (told_any_role && told_role == membership.role()) return;
+    // A start, and the steps that follow a planned stop of the peer, are no reason for a warning.
+    bool const after_stop = peer_left() && (told_role == Role::joined || membership.role() == Role::alone);
+    bool const routine = !told_any_role || membership.role() == Role::joined || after_stop;
     told_any_role = true;
     told_role = membership.role();
     role_since_wall_ms = now.wall_ms;
     if (marked_since != long_ago) return operations.leader_lost(out);  // it leaves: that was told
     char const* const words[] = {"seeks the peer and the quorum disk", "is alone and goes on", "is joined with its peer"};
     EventKind const kinds[] = {EventKind::seeking, EventKind::alone, EventKind::joined};
-    out.push_back(effect::RecordEvent{told_role == Role::joined ? Severity::info : Severity::warning, "", "",
-                                      name_of(spec(), self()) + " " + words[static_cast<int>(told_role)] + ": " + membership.last_change(),
+    out.push_back(effect::RecordEvent{routine ? Severity::info : Severity::warning, "", "",
+                                      name_of(spec(), self()) + " " + words[static_cast<int>(told_role)] + ": " + (after_stop && told_role == Role::seeking ? "the peer was stopped" : membership.last_change()),
                                       kinds[static_cast<int>(told_role)], evidence(now)});
     if (told_role == Role::seeking) operations.leader_lost(out);
 }
