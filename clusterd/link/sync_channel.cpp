@@ -18,12 +18,15 @@ constexpr Duration listen_retry = 250ms;
 constexpr Duration first_pause = 100ms, longest_pause = 1s;  // between attempts to connect
 constexpr std::size_t max_pending = 8;                       // connections that haven't said who they are
 constexpr int accepts_at_once = 16;
+constexpr Duration quiet_retries = 2s;  // A peer that is just starting or stopping refuses connections; that is no warning.
+constexpr int stalls_that_tell = 2;     // One early end of a session can have many causes.
 
 struct End {  // a link, as the channel sees it
     SocketAddress own, peer;
     Fd listener;
     Loop::HandlePtr watch, retry;
     int told_errno = 0;
+    int mtu = 0;
 };
 
 Fd tcp_socket(int family) {
@@ -32,6 +35,14 @@ Fd tcp_socket(int family) {
     if (fd) (void)::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
     if (fd && family == AF_INET6) (void)::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one);
     return fd;
+}
+
+// The MTU of the route that a connected socket uses; 0 if it is unknown.
+int route_mtu(int fd, int family) {
+    int mtu = 0;
+    socklen_t size = sizeof mtu;
+    bool const v6 = family == AF_INET6;
+    return ::getsockopt(fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP, v6 ? IPV6_MTU : IP_MTU, &mtu, &size) == 0 ? mtu : 0;
 }
 
 }  // namespace
@@ -50,6 +61,13 @@ struct SyncChannel::Impl : Session::Owner {
     unsigned attempts = 0;
     std::set<std::string> told;  // since the last session: each reason once
     SyncInfo info;
+    Instant failing_since = forever;  // Connecting has failed since then, although heartbeats arrive.
+    struct Stalls {                   // Consecutive sessions with the same peer that ended early while their link carried heartbeats.
+        int count = 0;
+        int link = 0;
+        Incarnation peer = 0;
+        Instant last = long_ago;
+    } stalls;
 
     Impl(Loop& l, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& cluster_key, Callbacks c)
         : loop(l),
@@ -81,6 +99,37 @@ struct SyncChannel::Impl : Session::Owner {
     }
     void note_once(std::string const& text) {
         if (told.size() < 64 && told.insert(text).second) note(Severity::warning, text);
+    }
+    bool heartbeats_on(int link) const { return !callbacks.link_up || callbacks.link_up(link); }
+    void note_connect_failure(int link, std::string const& text) {
+        Instant const now = loop.now().mono;
+        bool heard = false;
+        for (std::size_t i = 0; i < ends.size(); ++i) heard = heard || heartbeats_on(static_cast<int>(i));
+        failing_since = heard ? std::min(failing_since, now) : forever;
+        if (heartbeats_on(link) && now - failing_since >= quiet_retries) note_once(text);
+    }
+
+    // A stalled session ends after `dead` on the side that sends, and after at most 2.5 times that on the other side.
+    Duration short_session() const { return 4 * dead; }
+    bool stalling() const {
+        Instant const now = loop.now().mono;
+        if (stalls.count < stalls_that_tell || (current && now - current->opened() > short_session())) return false;
+        return now - stalls.last < 2 * short_session();
+    }
+    void count_stall(Session const& ended) {
+        Instant const now = loop.now().mono;
+        Duration const lasted = now - ended.opened();
+        // A session that ends sooner was closed on purpose, not by a timeout.
+        if (lasted < dead / 2 || lasted > short_session() || !heartbeats_on(ended.link())) {
+            if (lasted >= dead / 2) stalls = {};
+            return;
+        }
+        bool const again = stalls.count > 0 && stalls.peer == ended.peer() && now - stalls.last < 2 * short_session();
+        stalls = {again ? std::min(stalls.count, stalls_that_tell) + 1 : 1, ended.link(), ended.peer(), now};
+        if (stalls.count != stalls_that_tell) return;
+        note(Severity::warning, "the sync channel with " + to_text(ends[static_cast<std::size_t>(ended.link())].peer) +
+                                    " stalls repeatedly although heartbeats arrive. The link probably drops full-size packets: check the MTU "
+                                    "of both nodes and of the switches between them");
     }
     bool listens() const { return identity.self == NodeIndex::a; }
 
@@ -145,6 +194,8 @@ struct SyncChannel::Impl : Session::Owner {
             pending.erase(pending.begin());
             oldest->abandon();
         }
+        End& end = ends[static_cast<std::size_t>(link)];
+        end.mtu = route_mtu(fd.get(), end.own.family());
         auto const session = std::make_shared<Session>(loop, std::move(fd), link, connecting, identity, dead, *this);
         pending.push_back(session);
         session->start();
@@ -180,7 +231,7 @@ struct SyncChannel::Impl : Session::Owner {
         reinterpret_cast<sockaddr_in&>(from.storage).sin_port = 0;
         bool const bound = fd && ::bind(fd.get(), from.get(), from.length) == 0;
         if (!bound || (::connect(fd.get(), end.peer.get(), end.peer.length) != 0 && errno != EINPROGRESS)) {
-            note_once("sync channel to " + to_text(end.peer) + ": " + std::strerror(errno));
+            note_connect_failure(static_cast<int>(i), "sync channel to " + to_text(end.peer) + ": " + std::strerror(errno));
             return connect_later();
         }
         begin(std::move(fd), static_cast<int>(i), true);
@@ -203,10 +254,12 @@ struct SyncChannel::Impl : Session::Owner {
             auto const old = std::move(current);
             current.reset();
             old->abandon();
+            count_stall(*old);
             callbacks.down("the peer began a new session");
         }
         current = taken;
         told.clear();
+        failing_since = forever;
         info.problem.clear();
         ++info.sessions;
         callbacks.up(session.peer());
@@ -223,6 +276,7 @@ struct SyncChannel::Impl : Session::Owner {
         if (current.get() == &session) {
             // One that broke at once must not be tried at full speed again.
             if (loop.now().mono - session.opened() > longest_pause) pause = first_pause;
+            count_stall(session);
             current.reset();
             connect_later();
             info.problem = "sync channel with " + where + " ended: " + reason;
@@ -232,7 +286,8 @@ struct SyncChannel::Impl : Session::Owner {
         if (!take_pending(session)) return;
         ++info.refused;
         info.problem = "sync channel with " + where + ": " + reason;
-        note_once(info.problem);
+        if (listens()) note_once(info.problem);
+        else note_connect_failure(session.link(), info.problem);
         connect_later();
     }
 };
@@ -265,6 +320,7 @@ void SyncChannel::use_keys(KeyRing const& cluster_keys) {
 SyncInfo SyncChannel::info() const {
     SyncInfo info = impl_->info;
     info.up = up();
+    if (impl_->stalling()) info.stall = {impl_->stalls.link, impl_->ends[static_cast<std::size_t>(impl_->stalls.link)].mtu};
     if (!info.up) return info;
     info.link = impl_->current->link();
     info.peer = impl_->current->peer();

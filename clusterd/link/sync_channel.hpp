@@ -12,6 +12,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,13 @@ struct SyncInfo {
     std::uint64_t refused = 0;   // connections that never got as far as that
     std::string problem;         // why there is no session: of the last attempt; empty with one
     std::uint64_t frames_sent = 0, frames_received = 0;
+    // Set while sessions repeatedly stall just after their handshake although heartbeats arrive. Small packets pass and large ones
+    // do not, which is the sign of an MTU mismatch.
+    struct Stall {
+        int link = 0;
+        int mtu = 0;  // Of this node's route to the peer; 0 if unknown.
+    };
+    std::optional<Stall> stall;
 };
 
 class SyncChannel {
