@@ -1,4 +1,5 @@
 // What a node says about itself and its pair. Reads, decides nothing.
+#include "clusterd/core/cause.hpp"
 #include "clusterd/core/failover_policy.hpp"
 #include "clusterd/core/names.hpp"
 #include "clusterd/core/node_impl.hpp"
@@ -55,16 +56,113 @@ QuorumState quorum_state(Membership const& m, Spec const& spec, Now now, Decisio
 
 void fill_groups(Node::Impl const& n, Now now, Status& s);
 
-// Why this node has given up its permit, or what it waits for to do so. Empty: it stays.
-std::string why_it_goes(Node::Impl const& n) {
-    std::string const peer = name_of(n.spec(), n.peer());
-    if (n.gave_up && n.unheard) return "gave up its permit, because only heartbeats pass between the nodes: let TCP port 7780 through on the links, and packets of full size";
-    if (n.gave_up && n.unstoppable.empty()) return "gave up its permit, because its state directory can't be written: make room, or repair the filesystem";
-    if (n.gave_up) return "gave up its permit, because " + n.unstoppable + " can't be stopped here: end what is left of it by hand, or restart the machine";
-    if (n.giving_up) return n.unstoppable + " can't be stopped here: what can moves to " + peer + ", then this node gives up its permit";
-    if (n.membership.around.hands_down) return "gives way to " + peer + " once the quorum disk has the decision that only this node has stored: if this lasts, that disk can't be written from here";
-    if (n.asked_to_store != long_ago) return "can store nothing, and gives way once " + peer + " says that it could go on: if this lasts, make room in the state directory, or repair its filesystem";
-    return {};
+// Why this node has given up its permit, or what it waits for to do so.
+void warn_of_departure(Node::Impl const& n, Status& s) {
+    std::string const& self = name_of(n.spec(), n.self());
+    std::string const& peer = name_of(n.spec(), n.peer());
+    char const* const remove = "Remove what is left of it manually, or reboot this node.";
+    char const* const repair = "Free some space in the state directory, or repair its filesystem.";
+    auto const warn = [&](std::string const& what, char const* next) { s.warn(Cause::permit_released, self + " " + what + ".", next); };
+    if (n.gave_up && n.unheard) {
+        warn("gave up its permit, because only heartbeats pass between the nodes", "It rejoins automatically when the sync channel works.");
+    } else if (n.gave_up && n.unstoppable.empty()) {
+        warn("gave up its permit, because its state directory can't be written", repair);
+    } else if (n.gave_up) {
+        warn("gave up its permit, because " + n.unstoppable + " can't be stopped here", remove);
+    } else if (n.giving_up) {
+        warn("will give up its permit after moving its other groups to " + peer + ", because " + n.unstoppable + " can't be stopped here", remove);
+    } else if (n.membership.around.hands_down) {
+        warn("gives way to " + peer + " once the quorum disk has the decision that only this node has stored",
+             "If this lasts, check that this node can write to the quorum disk.");
+    } else if (n.asked_to_store != long_ago) {
+        warn("can store nothing, and gives way once " + peer + " says that it could go on", repair);
+    }
+    if (n.unproven) {
+        s.warn(Cause::leftover_process, "No resource can start on this node: something here was killed and is still there.",
+               "'clusterctl events' shows what it is. Remove it manually, or reboot this node.");
+    }
+}
+
+void warn_of_votes(Node::Impl const& n, Status& s) {
+    std::string const& peer = name_of(n.spec(), n.peer());
+    if (n.membership.forced()) {
+        s.warn(Cause::quorum_forced, "This node runs by 'clusterctl quorum force', without the quorum disk and without its peer.",
+               "Restore the quorum disk. Check the links before you power " + peer + " on.");
+    }
+    DecisionPtr const& acting = n.replication.acting();
+    if (!acting || !has_one_vote(*acting)) return;
+    if (n.membership.only_vote()) {
+        s.warn(Cause::only_vote, peer + " left, and this node goes on without any other vote.",
+               "Start clusterd on " + peer + " while this node is up. It cannot start any group without this node.");
+    } else {
+        s.warn(Cause::vote_returned, "This node left while " + peer + " kept running with the only vote, so it waits for " + peer + ".");
+    }
+}
+
+void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
+    Membership const& m = n.membership;
+    std::string const& peer = name_of(n.spec(), n.peer());
+    std::string const port = std::to_string(s.facts.port);
+    if (m.peer_heard(now) && m.peer_is_of_another_cluster()) {
+        s.warn(Cause::other_cluster, peer + " has the state of another cluster of this name, so the two nodes cannot join.",
+               "Decide which node's state to discard. On that node, stop clusterd, empty the state directory, and start clusterd again.");
+    }
+    if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
+        s.warn(Cause::peer_released_permit, peer + " gave up its permit.", "Run 'clusterctl status' on " + peer + " to see why.");
+    }
+    if (std::string const& why = n.fencing.problem(); !why.empty()) {
+        s.warn(Cause::fencing, why + ".", "If " + peer + " is certainly off: clusterctl fence confirm " + peer);
+    }
+    if (hears_one_way(m, n.spec(), now)) {
+        s.warn(Cause::one_way_links, peer + " is heard, but hears nothing of this node: every link works in one direction only.",
+               "Check the cables and firewalls on the way to " + peer + " (UDP port " + port + ").");
+    }
+    if (n.joined() && !n.talks() && now.mono - n.mute_since() > m.talk_patience()) {
+        s.warn(Cause::sync_blocked, "The sync channel is down: only heartbeats come from " + peer + ", so no group can move.",
+               "Allow TCP port " + port + " between the nodes, in both directions.");
+    }
+    Instant const sent = n.replication.unanswered_since();
+    if (n.joined() && sent != forever && now.mono - sent > 2 * n.spec().timing.permit) {
+        std::string const seconds = std::to_string(to_ms(now.mono - sent) / 1000);
+        s.warn(Cause::peer_not_storing, peer + " hasn't stored what was decided " + seconds + " s ago, so nothing else can be decided.",
+               "Run 'clusterctl status' and 'clusterctl events' on " + peer + ". If it runs an older clusterd, upgrade it.");
+    }
+}
+
+void warn_of_this_node(Node::Impl const& n, Status& s) {
+    Membership const& m = n.membership;
+    Spec const& spec = n.spec();
+    if (!n.replication.blocked().empty()) s.warn(Cause::decision_blocked, n.replication.blocked());
+    for (std::size_t i = 0; i < n.networks.size(); ++i) {
+        if (n.networks[i] != 0) continue;
+        std::string const& interface = spec.networks[i].interface;
+        s.warn(Cause::network_down, "network " + spec.networks[i].name + (interface.empty() ? "" : " (" + interface + ")") + " is down on this node");
+    }
+    Timing const& t = spec.timing;
+    if (2 * t.suspect + 2 * m.cycle_p99() + m.fsync_p99() + t.kill < t.permit) return;
+    s.warn(Cause::quorum_slow,
+           "The quorum disk or the state directory is slow for these timings (a cycle takes " + std::to_string(to_ms(m.cycle_p99())) +
+               " ms, an fsync " + std::to_string(to_ms(m.fsync_p99())) + " ms).",
+           "See 'clusterctl show timing'. Use a faster disk or a longer permit.");
+}
+
+// The facts that the core knows. The shell adds those that come from its own observations (shell/observations.hpp).
+StatusFacts core_facts(Node::Impl const& n, Now now) {
+    Membership const& m = n.membership;
+    DecisionPtr const& stored = n.replication.stored();
+    Instant const started = m.resume(now).started;
+    Duration const start_takes = std::max<Duration>(3 * n.spec().timing.permit, std::chrono::seconds(3));
+    StatusFacts facts;
+    facts.known = true;
+    facts.starting = now.mono - started < start_takes && (m.role() != Role::seeking || m.permit_end() == long_ago) && !n.gave_up;
+    facts.has_state = stored != nullptr;
+    facts.has_vote = stored && stored->stores[at(n.self())] == n.start.store;
+    facts.vote_returned = stored && has_one_vote(*stored) && !m.only_vote();
+    facts.peer_has_state = m.peer_heard(now) && m.peer().newest.exists();
+    facts.peer_reads_disk = m.peer_heard(now) && m.peer().disk_ok;
+    facts.disk_has_history = m.own_slot().newest.exists() || m.peer_slot().newest.exists();
+    if (auto const& links = n.spec().nodes[at(n.self())].links; !links.empty()) facts.port = links.front().port;
+    return facts;
 }
 
 }  // namespace
@@ -77,6 +175,7 @@ Status Node::status(Now now) const {
     Status s;
     s.cluster = spec.cluster;
     s.self = n.self();
+    s.facts = core_facts(n, now);
     s.role = m.role();
     s.decision = id_of(acting);
     if (acting) s.origin = acting->origin, s.confirm_until = acting->unconfirmed.until_wall_ms, s.old_copies = acting->old_copies;
@@ -103,15 +202,17 @@ Status Node::status(Now now) const {
             if (disk.count() > 0) node.disk_latency = disk;
         }
         if (node.scheduling_delay >= spec.timing.suspect / 2)
-            s.warnings.push_back("clusterd on " + node.name + " had to wait " + std::to_string(to_ms(node.scheduling_delay)) + " ms for the processor within the last second: something there takes all of it, and from " +
-                                 std::to_string(to_ms(spec.timing.suspect)) + " ms on the other node suspects it is lost");
+            s.warn(Cause::cpu_starved, "clusterd on " + node.name + " had to wait " + std::to_string(to_ms(node.scheduling_delay)) + " ms for the processor within the last second. After " +
+                                           std::to_string(to_ms(spec.timing.suspect)) + " ms, the other node suspects that it is lost.");
         for (auto const& l : spec.nodes[at(i)].links) node.links.push_back({l.address, false, -1});
     }
     s.quorum.disk = spec.quorum_disk.value_or("");
     s.quorum.state = quorum_state(m, spec, now, acting.get());
     if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();
-    if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[2] != m.disk_id())
-        s.quorum.message = m.disk_fresh() ? "it is new, and gives no permit before both nodes are there and see it" : "it isn't the one that the cluster decided on: clusterctl quorum replace " + s.quorum.disk;
+    if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[2] != m.disk_id()) {
+        s.quorum.message = m.disk_fresh() ? "it is new, and gives no permit before both nodes are there and see it" : "it isn't the one that the cluster decided on";
+        s.facts.disk_fault = DiskFault::no_vote;
+    }
     if (s.quorum.state == QuorumState::failed && s.quorum.message.empty()) s.quorum.message = "does not answer";
     s.quorum.latency_ms = m.cycle_p99().count() == 0 ? -1 : to_ms(m.cycle_p99());
     if (spec.quorum_disk) {
@@ -120,34 +221,10 @@ Status Node::status(Now now) const {
     }
     fill_groups(n, now, s);
     if (m.worst_margin() != Duration::max()) s.worst_margin_ms = to_ms(m.worst_margin());
-    if (m.peer_heard(now) && m.peer_is_of_another_cluster())
-        s.warnings.push_back(name_of(spec, n.peer()) + " has the state of another cluster of this name, so the two can't join: stop clusterd on the one that is to forget its own, empty its state directory, and start it again");
-    if (m.forced()) s.warnings.push_back("runs by 'clusterctl quorum force', without the quorum disk and without its peer");
-    if (acting && has_one_vote(*acting)) {
-        std::string const other_name = name_of(spec, n.peer());
-        if (m.only_vote()) s.warnings.push_back(other_name + " left, and this node goes on without any other vote; " + other_name + " can't begin before it has heard this one");
-        else s.warnings.push_back("This node left while " + other_name + " went on by itself, so it waits for " + other_name + "; if that is lost for good: clusterctl quorum force");
-    }
-    if (std::string why = why_it_goes(n); !why.empty()) s.warnings.push_back(std::move(why));
-    if (n.unproven) s.warnings.push_back("something here was killed and is still there, so nothing can be started on this node: end what is left by hand, or restart the machine; 'clusterctl events' names it");
-    if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving)
-        s.warnings.push_back(name_of(spec, n.peer()) + " gave up its permit: 'clusterctl status' on it says why");
-    if (std::string const& why = n.fencing.problem(); !why.empty()) s.warnings.push_back(why + "; if " + name_of(spec, n.peer()) + " is certainly off: clusterctl fence confirm " + name_of(spec, n.peer()));
-    if (hears_one_way(m, spec, now)) s.warnings.push_back(name_of(spec, n.peer()) + " is heard, but hears nothing of this node: every link works in one direction only; check the cables and firewalls on the way there (UDP port 7780)");
-    if (n.joined() && !n.talks() && now.mono - n.mute_since() > m.talk_patience())
-        s.warnings.push_back("only heartbeats come from " + name_of(spec, n.peer()) + ", so nothing can be decided, and no group can move: does a firewall drop TCP port 7780 between the nodes?");
-    if (!n.replication.blocked().empty()) s.warnings.push_back(n.replication.blocked());
-    Instant const sent = n.replication.unanswered_since();
-    if (m.role() == Role::joined && sent != forever && now.mono - sent > 2 * spec.timing.permit)
-        s.warnings.push_back(name_of(spec, n.peer()) + " hasn't stored what was decided " + std::to_string(to_ms(now.mono - sent) / 1000) +
-                             " s ago, so nothing else can be decided. An older clusterd can't read what only a newer one knows: install the same on both nodes; for anything else see 'clusterctl events' there");
-    for (std::size_t i = 0; i < n.networks.size(); ++i)
-        if (n.networks[i] == 0) s.warnings.push_back("network " + spec.networks[i].name + (spec.networks[i].interface.empty() ? "" : " (" + spec.networks[i].interface + ")") + " is down on this node");
-    Timing const& t = spec.timing;
-    Duration const need = 2 * t.suspect + 2 * m.cycle_p99() + m.fsync_p99() + t.kill;
-    if (need >= t.permit)
-        s.warnings.push_back("the quorum disk or the state directory is slow for these timings (a cycle takes " + std::to_string(to_ms(m.cycle_p99())) + " ms, an fsync " +
-                             std::to_string(to_ms(m.fsync_p99())) + " ms): see 'clusterctl show timing', or use a longer permit");
+    warn_of_departure(n, s);
+    warn_of_votes(n, s);
+    warn_of_peer(n, now, s);
+    warn_of_this_node(n, s);
     return s;
 }
 

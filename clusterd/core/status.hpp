@@ -67,6 +67,41 @@ struct FenceStatus {
     std::int64_t looked_wall_ms = 0;
     bool operator==(FenceStatus const&) const = default;
 };
+enum class Cause : std::uint8_t;  // See cause.hpp. It is opaque here so that a new cause recompiles little.
+// A warning with its cause. The diagnosis (wire/diagnosis.hpp) looks only at `cause`, never at the text.
+struct Warning {
+    Cause cause{};
+    std::string message;
+    std::string next = {};  // The next step. If empty, the cause's general advice applies.
+    std::string line() const { return next.empty() ? message : message + " " + next; }
+    bool operator==(Warning const&) const = default;
+};
+enum class DiskFault : std::uint8_t {
+    other,
+    unreachable,  // It cannot be opened or read, or it does not respond.
+    bad_slot,     // A slot fails authentication: it was written with another key, or it is damaged.
+    no_vote,      // It works, but it is not the disk that the cluster decided on.
+};
+// The evidence that the diagnosis needs in addition to the tables.
+struct StatusFacts {
+    bool known = false;             // False if the status came from a daemon that reports no facts.
+    bool starting = false;          // The daemon started moments ago and has not lost a permit since.
+    bool has_state = false;         // The state directory holds a decision.
+    bool has_vote = false;          // That decision lists this node's state directory as a voter.
+    bool vote_returned = false;     // This node left, and the peer kept the only vote.
+    bool peer_has_state = false;    // This and the next are from the peer's heartbeats, and false while none arrive.
+    bool peer_reads_disk = false;
+    bool peer_rejected = false;     // Packets arrive from the peer's address, but none is a valid heartbeat.
+    bool peer_writes_slot = false;  // The peer's slot on the quorum disk is changing now.
+    bool peer_outlived_links = false;  // The slot kept changing after the last heartbeat, and was not seen to stop.
+    bool disk_checked = true;          // False until the first request to the quorum disk has ended or timed out.
+    bool disk_has_history = false;     // A slot on the quorum disk names a decision.
+    DiskFault disk_fault = DiskFault::other;  // Why the quorum disk's state is `failed`.
+    std::int64_t peer_slot_age_ms = -1;       // Time since the peer last wrote its slot; -1 if unknown.
+    std::int64_t peer_stopped_wall_ms = 0;    // When the peer was stopped cleanly; 0 if it was not, or has run since.
+    int port = 7780;                          // The port of the first link.
+    bool operator==(StatusFacts const&) const = default;
+};
 struct Status {
     std::string cluster;
     NodeIndex self = NodeIndex::a;
@@ -88,6 +123,13 @@ struct Status {
     std::string watchdog_device;        // this machine's, which is armed; empty: none
     std::int64_t watchdog_ms = 0;       // it resets the machine so long after it is no longer fed
     std::int64_t worst_margin_ms = -1;  // the least that was left of a permit when it was renewed; -1 = none yet
+    StatusFacts facts;
+    std::vector<Warning> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
+
+    void warn(Cause cause, std::string message, std::string next = {}) {
+        typed_warnings.push_back({cause, std::move(message), std::move(next)});
+        warnings.push_back(typed_warnings.back().line());
+    }
 };
 
 }  // namespace clusterd
