@@ -234,6 +234,7 @@ struct Links::Impl {
 
     void take(Link& link, int index, std::string_view packet, SocketAddress const& source) {
         LinkCounters& count = link.info.counters;
+        if (same_host(source, link.peer)) link.info.last_packet = loop.now().mono;
         auto const header = read_heartbeat_header(packet);
         if (!header) return drop_bad(link, source, header.error());
         if (header->cluster != cluster) {

@@ -32,6 +32,7 @@ struct LinkInfo {
     bool bound = false;  // the own address is there
     bool up = false;     // heard within max(suspect, 3H)
     Instant last_heard = long_ago;
+    Instant last_packet = long_ago;  // Any packet from the peer's address, including a rejected one.
     LinkCounters counters;
 };
 
