@@ -105,6 +105,13 @@ Result<std::string> carried(DiskFile& disk) {
     return text;
 }
 
+bool is_quorum_disk_of(DiskFile& disk, std::string const& cluster) {
+    BlockBuffer block(disk_block);
+    if (disk.facts().bytes < disk_block || !disk.read(0, block)) return false;
+    auto const header = decode_disk_header(block.view());
+    return header && header->cluster == cluster;
+}
+
 Result<Done> zero(DiskFile& disk, std::uint64_t from, std::uint64_t to) {
     constexpr std::uint64_t step = 1u << 20;
     for (std::uint64_t at = from; at < to; at += step) {
@@ -148,10 +155,14 @@ Result<Done> check_request(InitRequest const& request) {
     return Done{};
 }
 
-constexpr char left_alone[] = ": nothing was written. If it may be overwritten, run: ";
+constexpr char left_alone[] = ": nothing was written. ";
 
-std::string how_to_overwrite(InitRequest const& request) {
-    return left_alone + std::string("clusterctl quorum ") + (request.uuid ? "replace " + request.path : "init " + request.path + " --cluster " + request.cluster) +
+// `in_use`: it already is the quorum disk of a cluster of this name. Whether that cluster still runs is not known here.
+std::string how_to_overwrite(InitRequest const& request, bool in_use) {
+    if (in_use && !request.uuid)
+        return left_alone + std::string("A quorum disk is initialised only once, not for each node, and overwriting it takes the third vote from a running cluster. "
+                                        "Start clusterd on both nodes: if the disk must be overwritten (--force), 'clusterctl status' shows the command");
+    return left_alone + std::string("If it may be overwritten, run: clusterctl quorum ") + (request.uuid ? "replace " + request.path : "init " + request.path + " --cluster " + request.cluster) +
            " --force " + request.path;
 }
 
@@ -168,7 +179,7 @@ Result<InitReport> witness_init(InitRequest const& request) {
         auto const header = decode_disk_header(block);
         report.overwritten = header ? "the witness of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "something that is no witness's header";
         if (request.force.empty())
-            return Error{url + " carries " + report.overwritten + how_to_overwrite(request)};
+            return Error{url + " carries " + report.overwritten + how_to_overwrite(request, header && header->cluster == request.cluster)};
     }
     std::string const probe = "probe-0";
     if (auto const written = store.put(probe, object_of("tried by clusterctl quorum init\n"), Unless::nothing()); !written) return Error{written.error()};
@@ -212,7 +223,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
         auto const there = carried(**disk);
         if (!there) return fail(there.error());
         if (!there->empty() && request.force.empty())
-            return fail(path + " carries " + *there + how_to_overwrite(request));
+            return fail(path + " carries " + *there + how_to_overwrite(request, is_quorum_disk_of(**disk, request.cluster)));
         report.overwritten = *there;
         report.grown = !report.created && !device && (*disk)->facts().bytes < min_disk_bytes;
         if (device && (*disk)->facts().bytes < min_disk_bytes)

@@ -111,6 +111,7 @@ struct QuorumDisk::State {
     LatencyHistogram cycles, reads;
     QuorumState result = QuorumState::none;
     std::string message, warning;
+    DiskFault fault = DiskFault::other;
     bool last_slow = false;
 
     void report(Event event) {
@@ -151,6 +152,7 @@ struct QuorumDisk::State {
         std::lock_guard const guard(mutex);
         message = error;
         last_slow = ok && taken > options.slow;
+        if (!ok) fault = session.fault();
         if (!ok) result = session.uninitialised() ? QuorumState::uninitialised : QuorumState::failed;
         else result = last_slow ? QuorumState::slow : QuorumState::ok;
         if (last_slow) message = "the last request took " + std::to_string(to_ms(taken)) + " ms";
@@ -284,8 +286,10 @@ QuorumHealth QuorumDisk::health() const {
     health.state = state_->result;
     health.message = state_->message;
     health.warning = state_->warning;
+    health.fault = state_->fault;
     if (!health.in_flight || *health.in_flight <= state_->options.slow) return health;
     bool const hung = *health.in_flight > state_->options.hung;
+    if (hung) health.fault = DiskFault::unreachable;
     if (hung || health.state == QuorumState::ok) {
         health.state = hung ? QuorumState::failed : QuorumState::slow;
         health.message = "the quorum disk " + state_->options.path + " hasn't answered for " + std::to_string(to_ms(*health.in_flight)) + " ms";

@@ -17,6 +17,7 @@ struct QuorumHealth {
     std::string message;                    // why, and which command to run; empty when ok
     std::string warning;                    // it works, but isn't as it should be (no O_DIRECT)
     std::optional<Duration> in_flight;      // how long the request under way has been waiting
+    DiskFault fault = DiskFault::other;     // Why the state is `failed`.
 };
 
 class QuorumDisk {

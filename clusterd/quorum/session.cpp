@@ -26,10 +26,11 @@ DiskSession::DiskSession(Settings settings) : settings_(std::move(settings)), ke
 Result<Done> DiskSession::open() {
     if (file_) return Done{};
     uninitialised_ = false;
+    fault_ = DiskFault::unreachable;
     auto file = settings_.opener(settings_.path, DiskAccess::read_write);
     if (!file && !file.error().starts_with(settings_.path)) return Error{file.error()};
     if (!file && settings_.only_look) return Error{file.error() + "; is the disk connected there, and its path the same on both nodes?"};
-    if (!file) return Error{file.error() + "; is the path right? A new disk wants: clusterctl quorum init " + settings_.path + " --cluster " + settings_.cluster};
+    if (!file) return Error{file.error()};
     auto const bytes = (*file)->facts().bytes;
     BlockBuffer block(disk_block);
     if (bytes >= disk_block)
@@ -44,10 +45,10 @@ Result<Done> DiskSession::open() {
 }
 
 Result<Done> DiskSession::check_header(std::string_view block) {
+    fault_ = DiskFault::other;
     uninitialised_ = !looks_like_disk_header(block);
     if (uninitialised_ && settings_.only_look) return about("it isn't the disk that was made for this; is its path the same on both nodes?");  // never: initialise that one, too
-    if (uninitialised_)
-        return about("it isn't initialised; run: clusterctl quorum init " + settings_.path + " --cluster " + settings_.cluster);
+    if (uninitialised_) return about("it isn't initialised");  // Only the diagnosis knows whether initialising it is safe.
     auto header = decode_disk_header(block);
     if (!header) return about(header.error() + "; look at it with: clusterctl quorum show " + settings_.path);
     if (header->cluster != settings_.cluster)
@@ -60,6 +61,7 @@ Result<Done> DiskSession::check_header(std::string_view block) {
 
 Result<DiskSession::Slots> DiskSession::read_front_once() {
     BlockBuffer front(disk_front_bytes);
+    fault_ = DiskFault::unreachable;
     if (auto const got = file_->read(0, front); !got) return about(got.error());
     if (auto const good = check_header(front.view().substr(0, disk_block)); !good) return Error{good.error()};
     Slots slots;
@@ -68,9 +70,10 @@ Result<DiskSession::Slots> DiskSession::read_front_once() {
     for (auto const node : both_nodes) {
         auto slot = opened_slot(front.view().substr(header_.geometry.slot(node), slot_bytes), node);
         if (!slot && slot.error().find("install the same clusterd") != std::string::npos) return about(slot.error());
-        if (!slot)
-            return about(slot.error() + ". Both nodes need the same key; if the disk is damaged, stop clusterd on both nodes and run: clusterctl quorum init " +
-                         settings_.path + " --cluster " + settings_.cluster + " --force " + settings_.path);
+        if (!slot) {
+            fault_ = DiskFault::bad_slot;
+            return about(slot.error() + ". Both nodes need the same key");
+        }
         if (auto const good = check_not_back(node, *slot); !good) return Error{good.error()};
         (node == settings_.self ? slots.own : slots.peer) = *slot;
     }
@@ -161,6 +164,7 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     attempted_ = Seen{header_.disk, mine.incarnation, mine.beat, mine.alone_term};
     started = settings_.clock();  // the permit counts from here
     if (auto const written = file_->write(header_.geometry.slot(settings_.self), block); !written) {
+        fault_ = DiskFault::unreachable;
         close();
         return about(written.error());
     }

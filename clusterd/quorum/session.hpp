@@ -5,7 +5,7 @@
 // node's own slot on the disk names is never overwritten.
 #pragma once
 
-#include "clusterd/core/events.hpp"
+#include "clusterd/core/status.hpp"
 #include "clusterd/quorum/disk_file.hpp"
 #include "clusterd/shell/io_thread.hpp"
 #include "clusterd/wire/decision.hpp"
@@ -51,6 +51,7 @@ public:
     bool only_looks() const { return settings_.only_look; }
     // After an error: the disk is there and never was initialised.
     bool uninitialised() const { return uninitialised_; }
+    DiskFault fault() const { return fault_; }  // After an error: its kind.
     DiskFile::Facts const* facts() const { return file_ ? &file_->facts() : nullptr; }
     StoreId disk() const { return header_.disk; }  // 0: none was read yet
 
@@ -113,6 +114,7 @@ private:
     std::unique_ptr<DiskFile> file_;
     DiskHeader header_;  // as read last; valid while disk != 0
     bool uninitialised_ = false;
+    DiskFault fault_ = DiskFault::other;
     StoreId accepted_ = 0;  // the disk that read_slots() last told; cycles on another one are refused until it told that
     std::array<Seen, 2> seen_{};
     Seen attempted_;  // of my own writes, whether they arrived or not

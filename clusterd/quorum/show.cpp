@@ -118,7 +118,7 @@ Result<DiskView> quorum_show(std::string const& path, KeyRing const* keys, Witne
     if (view.bytes < min_disk_bytes) return Error{path + " has " + std::to_string(view.bytes) + " bytes, a quorum disk has at least " + std::to_string(min_disk_bytes)};
     BlockBuffer front(disk_front_bytes);
     if (auto const got = (*disk)->read(0, front); !got) return Error{got.error()};
-    if (!looks_like_disk_header(front.view())) return Error{path + " isn't initialised as a quorum disk; run: clusterctl quorum init " + path + " --cluster NAME"};
+    if (!looks_like_disk_header(front.view())) return Error{path + " isn't initialised as a quorum disk. Check the path; 'clusterctl status' shows the next step"};
     auto header = decode_disk_header(front.view());
     if (!header) return Error{path + ": " + header.error()};
     view.header = *header;

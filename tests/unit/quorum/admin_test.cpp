@@ -175,7 +175,7 @@ TEST(QuorumShow, TellsSlotsAndDecisions) {
 TEST(QuorumShow, RefusesWhatIsNoQuorumDisk) {
     TempDir dir;
     make_file(dir / "empty", min_disk_bytes);
-    EXPECT_THAT(quorum_show(dir / "empty", nullptr).error(), HasSubstr("quorum init"));
+    EXPECT_THAT(quorum_show(dir / "empty", nullptr).error(), HasSubstr("isn't initialised"));
     make_file(dir / "short", 100);
     EXPECT_THAT(quorum_show(dir / "short", nullptr).error(), HasSubstr("at least"));
     EXPECT_THAT(quorum_show(dir / "none", nullptr).error(), HasSubstr("No such file"));

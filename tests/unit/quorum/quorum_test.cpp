@@ -271,7 +271,7 @@ TEST_F(Disk, TheStateSaysWhatIsWrong) {
         EXPECT_FALSE(next<event::DiskReadDone>().ok);
         return a.health().state == QuorumState::uninitialised;
     }));
-    EXPECT_THAT(a.health().message, HasSubstr("clusterctl quorum init"));
+    EXPECT_THAT(a.health().message, HasSubstr("isn't initialised"));
     make_disk(path);
     bool ok = false;
     EXPECT_TRUE(loop.run_until([&] {

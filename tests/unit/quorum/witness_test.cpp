@@ -186,7 +186,7 @@ TEST(WitnessServer, WhatIsMissingIsAnErrorNeverFree) {
     std::filesystem::rename(server.file("gone"), server.file("slot-2"));
     EXPECT_EQ(cycle_error(a, slot_of(1, 3)), "");
     std::filesystem::remove(server.file("header"));
-    EXPECT_THAT(cycle_error(a, slot_of(1, 4)), HasSubstr("clusterctl quorum init " + server.url()));
+    EXPECT_THAT(cycle_error(a, slot_of(1, 4)), HasSubstr("isn't initialised"));
     EXPECT_TRUE(a.uninitialised());
 }
 
