@@ -1,6 +1,7 @@
 // Writes and reads the status document, field by field.
 #include "clusterd/wire/status.hpp"
 
+#include "clusterd/wire/diagnosis_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
 
 #include <fmt/format.h>
@@ -180,6 +181,7 @@ void write_resource(Text& out, ResourceStatus const& r) {
     out.field(",\"message\":", r.report.message);
     out.time_or_null(",\"retry\":", r.report.retry_wall_ms, r.report.retry_wall_ms != 0);
     out.field(",\"stopped\":", r.report.stopped);
+    out.field(",\"waiting\":", r.report.blocked);
     out.field(",\"stale_ms\":", r.stale_ms);
     out.raw("}");
 }
@@ -191,9 +193,11 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     out.field(",\"wanted\":", g.wanted_online ? std::string_view("online") : std::string_view("offline"));
     out.node_or_null(",\"draining_to\":", s, g.draining_to);
     out.field(",\"cause\":", g.cause);
+    out.field(",\"note\":", g.note);
     out.field(",\"failovers_in_window\":", std::int64_t{g.failovers_in_window});
     out.times(",\"failovers_count_until\":", g.failovers_until);
     out.field(",\"failover_limit\":", std::int64_t{g.failover_limit});
+    out.field(",\"failover_backoff\":", g.failover_backoff);
     out.field(",\"maintenance\":", g.maintenance_until != 0);
     out.time_or_null(",\"maintenance_until\":", g.maintenance_until, g.maintenance_until != 0 && g.maintenance_until != maintenance_without_end);
     out.field(",\"protection\":", spelt(protections, g.protection));
@@ -293,6 +297,7 @@ ResourceStatus read_resource(Fields const& in) {
     r.report.message = in.text_or_null("message");
     if (in.has("retry")) r.report.retry_wall_ms = instant_of(in, "retry");
     r.report.stopped = in.has("stopped") && in.flag("stopped");
+    r.report.blocked = in.has("waiting") && in.flag("waiting");
     if (in.has("stale_ms")) r.stale_ms = in.integer("stale_ms");
     return r;
 }
@@ -307,9 +312,11 @@ GroupStatus read_group(Status const& s, Fields const& in) {
     if (wanted != "online" && wanted != "offline") throw Bad(in.path("wanted") + ": online or offline is expected");
     g.wanted_online = wanted == "online";
     g.cause = in.text_or_null("cause");
+    g.note = in.text_or_null("note");
     if (in.has("failovers_in_window")) g.failovers_in_window = in.small("failovers_in_window");
     g.failovers_until = times_of(in, "failovers_count_until");
     if (in.has("failover_limit")) g.failover_limit = in.small("failover_limit");
+    g.failover_backoff = in.has("failover_backoff") && in.flag("failover_backoff");
     if (in.has("maintenance") && in.flag("maintenance")) {
         std::string const until = in.text_or_null("maintenance_until");
         auto const ms = parse_rfc3339(until);
@@ -373,6 +380,7 @@ Status read_status(Fields const& in) {
         s.watchdog_device = watchdog.text("device");
         s.watchdog_ms = watchdog.integer("timeout_ms");
     }
+    if (in.has("facts")) read_facts(in.object("facts"), s);
     if (in.has("warnings")) {
         for (auto const& w : in.array("warnings")) {
             if (!w.is_string()) throw Bad("warnings: strings are expected");
@@ -433,7 +441,9 @@ std::string status_json(Status const& s) {
         {"nodes", std::move(nodes)},
         {"quorum", quorum_json(s)},
         {"warnings", std::move(warnings)},
+        {"diagnosis", diagnosis_json(s)},
     };
+    if (s.facts.known) document["facts"] = facts_json(s);
     json::array fences;
     for (auto const& f : s.fences)
         fences.push_back(json::object{{"name", f.name}, {"node", s.nodes[at(f.node)].name}, {"state", spell(f.state)}, {"message", f.message}, {"tried", f.looked_wall_ms == 0 ? json::value(nullptr) : json::value(rfc3339(f.looked_wall_ms))}});

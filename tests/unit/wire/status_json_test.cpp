@@ -73,15 +73,18 @@ constexpr char const* expected = R"({
  "quorum":{"disk":"/dev/mapper/q","state":"slow","latency_ms":180,"message":"slow","slots":[
   {"node":"alpha","incarnation":"00000000000000ab","beat":9,"state":"seeking","alone_term":5,"stopped_term":5,"newest_term":6,"newest_index":40,
    "written":"2025-11-24T16:00:00.000Z"}]},
- "groups":[{"name":"web","state":"partial-online","owner":"beta","wanted":"online","draining_to":"alpha","cause":"alpha was lost",
-  "failovers_in_window":1,"failovers_count_until":["2025-11-24T17:00:00.000Z"],"failover_limit":2,"maintenance":true,"maintenance_until":"2025-11-24T16:30:00.000Z",
+ "groups":[{"name":"web","state":"partial-online","owner":"beta","wanted":"online","draining_to":"alpha","cause":"alpha was lost","note":"",
+  "failovers_in_window":1,"failovers_count_until":["2025-11-24T17:00:00.000Z"],"failover_limit":2,"failover_backoff":false,"maintenance":true,"maintenance_until":"2025-11-24T16:30:00.000Z",
   "protection":"fence","shared_disk":true,
   "resources":[{"name":"web-ip","type":"ip-address","state":"offline-pending","since":"2025-11-24T16:00:00.123Z","health":"degraded",
-   "restarts_in_window":2,"restarts_count_until":["2025-11-24T16:15:00.000Z","2025-11-24T16:16:00.000Z"],"message":"carrier \"lost\"","retry":"2025-11-24T16:01:00.000Z","stopped":false,"stale_ms":40}]}],
+   "restarts_in_window":2,"restarts_count_until":["2025-11-24T16:15:00.000Z","2025-11-24T16:16:00.000Z"],"message":"carrier \"lost\"","retry":"2025-11-24T16:01:00.000Z","stopped":false,"waiting":false,"stale_ms":40}]}],
  "warnings":["SCHED_RR was not granted"]})";
 
 TEST(StatusJson, IsTheContractsDocument) {
-    EXPECT_EQ(json::parse(status_json(example())), json::parse(expected)) << status_json(example());
+    json::value document = json::parse(status_json(example()));
+    EXPECT_EQ(document.at("diagnosis").at("code"), json::value("changing"));
+    document.as_object().erase("diagnosis");  // diagnosis_test.cpp has its contents.
+    EXPECT_EQ(document, json::parse(expected)) << status_json(example());
 }
 
 TEST(StatusJson, IsReadBackWhole) {

@@ -1,0 +1,49 @@
+// The one diagnosis of a status. `clusterctl status`, `why`, the JSON and the metrics all show its result.
+//
+// It is a pure function of typed facts, and never looks at the wording of a message. It is also the only place that recommends
+// `quorum force` or `quorum init`: see diagnosis_pair.cpp and diagnosis_quorum.cpp for the conditions.
+#pragma once
+
+#include "clusterd/core/cause.hpp"
+#include "clusterd/core/status.hpp"
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+struct StatusFinding {
+    Cause cause = Cause::other;
+    Severity severity = Severity::warning;
+    std::string summary;  // A few words for the headline.
+    std::string message;
+    std::string next;                   // The next step. Only a finding of severity `info` may have none.
+    std::string node, group, resource;  // What it is about, as far as that is known.
+};
+
+// What the findings mean for the service, worst first.
+enum class Impact : std::uint8_t { starting, no_permit, groups_offline, waiting, changing, no_failover, at_risk, none };
+
+struct Diagnosis {
+    Impact impact = Impact::none;
+    Severity severity = Severity::info;
+    std::string headline;
+    std::string_view code;  // The code of the root cause, or "ok", or "changing".
+    // The root cause comes first, and the other findings follow in the order of their causes.
+    std::vector<StatusFinding> findings;
+};
+
+using TimeText = std::function<std::string(std::int64_t wall_ms)>;
+
+// `most_per_cause` limits the findings about groups and resources, of which there may be thousands.
+Diagnosis diagnose(Status const& status, TimeText const& time_text, std::size_t most_per_cause = SIZE_MAX);
+
+bool holds_permit(Status const& status);
+// The group should be online, but it is not, and it is not being started or moved.
+bool is_amiss(GroupStatus const& group);
+// The time since the newest heartbeat on any link; -1 if there never was one.
+std::int64_t last_heartbeat_ms(NodeStatus const& node);
+
+}  // namespace clusterd

@@ -1,0 +1,108 @@
+// Diagnoses the quorum disk or the witness.
+//
+// `quorum init` on a disk that a node wrongly takes for the cluster's would let that node found a second cluster. It is therefore
+// recommended only if this node receives the peer's heartbeats, and neither node has ever stored a decision.
+#include "clusterd/wire/diagnosis_parts.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd::diagnosing {
+namespace {
+
+bool both_nodes_are_new(Findings const& found) {
+    return found.facts.known && found.peer_heard() && !found.facts.has_state && !found.facts.peer_has_state &&
+           !holds_permit(found.status);
+}
+
+std::string init_command(Status const& status, bool overwrite) {
+    std::string const& path = status.quorum.disk;
+    return fmt::format("clusterctl quorum init {} --cluster {}{}{}", path, status.cluster, overwrite ? " --force " + path : "",
+                       is_witness(path) ? " (add the options for the files that <quorum> names)" : "");
+}
+
+// The disk's own error, without the introduction that the finding already has.
+std::string disk_error_text(QuorumStatus const& quorum) {
+    std::string const introduction = "the quorum disk " + quorum.disk + ": ";
+    return quorum.message.substr(quorum.message.starts_with(introduction) ? introduction.size() : 0);
+}
+
+void report_empty_disk(Findings& found) {
+    std::string const& peer = found.peer.name;
+    std::string const what = fmt::format("The {} {} is not initialised", found.third_vote(), found.status.quorum.disk);
+    if (found.facts.peer_reads_disk) {
+        found.add(Cause::quorum_blank, fmt::format("{} as this node sees it, but {} can read its own.", what, peer),
+                  "On this node, the path probably leads to the wrong place. Correct that, and do not initialise it.");
+    } else if (found.facts.has_state || found.facts.peer_has_state) {
+        found.add(
+            Cause::quorum_blank, what + ", although this cluster has used one before. The path is wrong, or it was erased.",
+            "Check the path on both nodes. If the old one is lost, run this while both nodes are up: clusterctl quorum replace");
+    } else if (both_nodes_are_new(found)) {
+        found.add(
+            Cause::quorum_new, what + ", and both nodes are new.",
+            "Check that both nodes reach the same one by this path. Then run on one node: " + init_command(found.status, false));
+    } else {
+        found.add(Cause::quorum_new, fmt::format("{}. It may be new, or {} may be using another one.", what, peer),
+                  fmt::format("Start clusterd on {0} and check the links. When {0} responds, status shows the next step.", peer));
+    }
+    found.all.back().summary = fmt::format("the {} is not initialised", found.third_vote());
+}
+
+void report_earlier_cluster(Findings& found) {
+    found
+        .add(Cause::state_lost,
+             fmt::format("Both nodes have empty state directories, but the {} holds the data of an earlier cluster of this name. "
+                         "This happens after both nodes were reinstalled or restored.",
+                         found.third_vote()),
+             "If no other cluster uses it, stop clusterd on both nodes, run this on one node, and start both again: " +
+                 init_command(found.status, true))
+        .summary = fmt::format("the {} is from an earlier cluster", found.third_vote());
+}
+
+std::string advice_for_failed_disk(Findings const& found) {
+    std::string const& path = found.status.quorum.disk;
+    switch (found.facts.disk_fault) {
+        case DiskFault::unreachable:
+            if (is_witness(path)) return "Check that its web server is running, and that this node can reach the URL in <quorum>.";
+            if (found.facts.has_state) return "Check that the disk is attached to this node, and see the kernel's log.";
+            return "Check the path in <quorum>, and that the disk is attached. If you correct the file, restart clusterd.";
+        case DiskFault::bad_slot:
+            if (!found.peer_heard()) return "Compare the key files of the two nodes, for example with sha256sum.";
+            return "The nodes have the same key, so it is damaged. While both nodes are up, run: clusterctl quorum replace "
+                   "NEW-PATH";
+        case DiskFault::no_vote:
+            if (!found.facts.disk_has_history) return "Check that both nodes are up and can read it.";
+            return "Check the path. If the old one is lost, run this while both nodes are up: clusterctl quorum replace";
+        case DiskFault::other:
+            break;
+    }
+    return "If this lasts, see what it contains: clusterctl quorum show " + path;
+}
+
+void report_failed_disk(Findings& found) {
+    bool const unreachable = found.facts.disk_fault == DiskFault::unreachable;
+    std::string const risk =
+        found.status.role == Role::joined ? " Until it works, losing a node or all links stops everything." : "";
+    found
+        .add(unreachable ? Cause::quorum_unreachable : Cause::quorum_unusable,
+             fmt::format("The {} can't be used: {}.{}", found.third_vote(), disk_error_text(found.status.quorum), risk),
+             advice_for_failed_disk(found))
+        .summary = fmt::format("the {} {}", found.third_vote(), unreachable ? "is unreachable" : "can't be used");
+}
+
+}  // namespace
+
+void examine_quorum(Findings& found) {
+    QuorumStatus const& quorum = found.status.quorum;
+    if (quorum.state == QuorumState::none || !found.facts.disk_checked) return;
+    if (quorum.state == QuorumState::uninitialised) return report_empty_disk(found);
+    bool const failed = quorum.state == QuorumState::failed;
+    bool const used_before = failed ? found.facts.disk_fault == DiskFault::bad_slot : found.facts.disk_has_history;
+    if (used_before && both_nodes_are_new(found)) return report_earlier_cluster(found);
+    if (failed) return report_failed_disk(found);
+    if (quorum.state != QuorumState::slow) return;
+    std::string const what = fmt::format("The {} is slow", found.third_vote());
+    found.add(Cause::quorum_slow, quorum.message.empty() ? what + "." : fmt::format("{}: {}.", what, disk_error_text(quorum)))
+        .summary = fmt::format("the {} is slow", found.third_vote());
+}
+
+}  // namespace clusterd::diagnosing
