@@ -36,6 +36,9 @@ unity_batch(agents/host pool)
 unity_batch(clusterd/wire heartbeat)
 unity_batch(clusterd/link session)
 
+# The diagnosis needs no Boost.JSON, so a change to its texts recompiles little.
+unity_batch(clusterd/wire causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
+
 # Programs that make no DNS queries would otherwise be linked with libresolv.
 unity_batch(clusterd/talk dns_answer dns_client)
 

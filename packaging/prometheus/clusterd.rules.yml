@@ -27,7 +27,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} may run nothing"
-          description: "It has neither its peer nor the quorum disk. clusterctl status on it says what it lacks."
+          description: "Run clusterctl status on that node to see the cause."
 
       - alert: ClusterdTakeoverWouldFail
         expr: max by (cluster, node) (clusterd_node_takeover_lacks) > 0
