@@ -9,6 +9,15 @@ namespace clusterd {
 
 namespace {
 std::string text_of(DecisionId id) { return id.exists() ? std::to_string(id.term) + "." + std::to_string(id.index) : "none"; }
+
+// What shows that the peer is running, although this node has no permit. Empty if nothing does.
+std::string sign_of_life(Status const& s) {
+    NodeStatus const& peer = s.nodes[at(other(s.self))];
+    if (std::any_of(peer.links.begin(), peer.links.end(), [](LinkStatus const& l) { return l.up; })) return "its heartbeats arrive";
+    if (s.facts.peer_writes_slot) return "it writes to the quorum disk";
+    if (s.facts.peer_rejected) return "packets arrive from its address, although this node rejects them";
+    return s.facts.peer_outlived_links ? "it still wrote to the quorum disk after the links failed" : "";
+}
 }  // namespace
 
 std::string Worker::force_preview() {
@@ -24,6 +33,8 @@ std::string Worker::force_preview() {
     text += "What was decided after " + text_of(node_->stored_id()) + " is lost if you go on here: moves, pauses and orders of operators, and the configuration of that time.\n";
     bool const mirrored = std::any_of(spec.groups.begin(), spec.groups.end(), [](GroupSpec const& g) { return std::any_of(g.resources.begin(), g.resources.end(), [](ResourceSpec const& r) { return r.type == "mirror"; }); });
     if (mirrored) text += "So is what says that a mirrored disk's copy here is old: what " + peer + " has written without this node may be lost, too.\n";
+    if (std::string const sign = sign_of_life(s); !sign.empty())
+        text += "WARNING: " + peer + " appears to be running: " + sign + ". Do not force quorum while it runs. 'clusterctl status' shows the cause and the next step.\n";
     text += "Go on only if " + peer + " is switched off, or certainly runs nothing of this cluster and stays cut off: clusterd can't know, and would run everything here.\n";
     if (DecisionPtr const known = node_->decision(); known && has_one_vote(*known))
         text += peer + " went on by itself when this node left, and does so again whenever it is switched on and doesn't hear this one: see that the links are whole first.\n";
@@ -31,10 +42,12 @@ std::string Worker::force_preview() {
 }
 
 Result<Done> Worker::force() {
-    Status const s = node_->status(loop_.now());
+    Status const s = status();
     if (s.permit != PermitSource::none) return Error{"this node has quorum: nothing has to be forced"};
-    if (s.nodes[at(other(self_))].state == NodeState::up) return Error{s.nodes[at(other(self_))].name + " has quorum: nothing has to be forced"};
+    NodeStatus const& peer = s.nodes[at(other(self_))];
     auto const& slot = s.quorum.slots[at(other(self_))];
+    if (peer.state == NodeState::up || peer.state == NodeState::paused || (s.facts.peer_writes_slot && slot && slot->state == Role::alone))
+        return Error{peer.name + " is running and has quorum, so forcing this node would run every group twice. 'clusterctl status' shows why the nodes have not joined"};
     DecisionPtr const known = node_->decision();
     bool const has_vote = known && known->stores[at(self_)] != 0 && known->stores[2] != 0;  // else it can't take over by the disk
     bool const disk_says = has_vote && s.quorum.state == QuorumState::ok && slot && slot->state == Role::alone && node_->stored_id().exists();

@@ -140,6 +140,18 @@ std::map<std::string, std::vector<std::int64_t>, std::less<>> History::times_of(
     return times;
 }
 
+std::int64_t History::stopped_at(std::string const& node) const {
+    std::string_view const stopping = info_of(EventKind::node_stopping).name;
+    std::string_view const seeking = info_of(EventKind::seeking).name;  // The first event of every start.
+    std::string_view const joined = info_of(EventKind::joined).name;
+    for (auto it = events_.rbegin(); it != events_.rend(); ++it) {
+        if (it->node != node) continue;
+        if (it->kind == stopping) return it->time_ms;
+        if (it->kind == seeking || it->kind == joined) break;
+    }
+    return 0;
+}
+
 std::vector<EventRecord> History::own_events(std::size_t limit) const {
     return newest_of(events_, limit, [this](auto const& e) { return e.node == node_; });
 }
