@@ -72,7 +72,7 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
         if (!parsed.spec) return problem("the configuration is not valid:\n" + make_config(*xml, options.config, Standing::proposed).error());
     }
     if (!stored) return std::make_shared<Config const>(Config{hash_config(*xml), *xml, std::move(*parsed.spec)});
-    if (stored->config->xml != *xml) warnings.push_back(options.config + " differs from the committed configuration, which counts (clusterctl show config prints it)");
+    if (stored->config->xml != *xml) warnings.push_back(options.config + " differs from the committed configuration, which stays in effect. To apply the file: clusterctl apply " + options.config);
     return stored->config;
 }
 
@@ -152,7 +152,7 @@ int run(int argc, char** argv) {
     start.warnings.insert(start.warnings.end(), loaded.warnings.begin(), loaded.warnings.end());
 
     StartState& node = start.node;
-    node.seed = load_seed(*options, loaded.decision, start.warnings);
+    node.seed = load_seed(*options, loaded.decision, start.file_warnings);
     Spec const& spec = (loaded.decision ? loaded.decision->config : node.seed)->spec;
     auto const found = node_for_host_name(spec, options->node);
     if (found) node.self = *found;

@@ -57,6 +57,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       metrics_page_(loop, [this] { return snapshot(); }),
       late_window_(loop.now().mono),
       warnings_(std::move(start.warnings)),
+      file_warnings_(std::move(start.file_warnings)),
       resumed_(start.node.resume.has_value()) {
     Spec const& spec = node_->spec();
     name_ = spec.nodes[at(self_)].name;
@@ -161,6 +162,8 @@ Worker::~Worker() = default;
 
 Result<Done> Worker::open() {
     for (auto const& w : warnings_) note(EventKind::start_warning, Severity::warning, w);
+    for (auto const& w : file_warnings_) note(EventKind::start_warning, Severity::warning, w);
+    config_file_ = std::make_unique<ConfigFileWatch>(loop_, options_.config);
     if (!addresses_.empty()) {
         if (!no_gate_.empty()) return Error{no_gate_};
         if (auto const swept = sweep(); !swept) return swept;
@@ -201,6 +204,8 @@ void Worker::handle(Event const& event) {
     if (auto const* changed = std::get_if<event::ResourceChanged>(&event)) on_resource(*changed), pending_stops_.ended(changed->action);
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_->spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok) counts_.disk_cycles.add(now.mono - cycle->started);
+    observations_.see(now.mono, node_->spec().timing, event);
+    if (observations_.take_disk_recovery()) loop_.post([this] { standby_->look(); });  // Otherwise its warning would stay for a minute.
     Effects const effects = node_->step(now, event);
     if (shared_) {
         ResumeState const resume = node_->resume_state();

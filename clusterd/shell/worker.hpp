@@ -19,6 +19,7 @@
 #include "clusterd/shell/alerts.hpp"
 #include "clusterd/shell/client_watch.hpp"
 #include "clusterd/shell/clock_rate.hpp"
+#include "clusterd/shell/config_file_watch.hpp"
 #include "clusterd/shell/fences.hpp"
 #include "clusterd/shell/local_network.hpp"
 #include "clusterd/shell/managed_mounts.hpp"
@@ -32,6 +33,7 @@
 #include "clusterd/shell/stray_addresses.hpp"
 #include "clusterd/shell/loop_asio.hpp"
 #include "clusterd/shell/next_disk.hpp"
+#include "clusterd/shell/observations.hpp"
 #include "clusterd/shell/options.hpp"
 #include "clusterd/store/store.hpp"
 
@@ -52,6 +54,7 @@ struct WorkerStart {
     int guard_fd = -1;
     guard::Shared* shared = nullptr;
     std::vector<std::string> warnings;
+    std::vector<std::string> file_warnings;  // About cluster.xml. They are only logged: status has current ones.
     std::pair<Hash, Telling> read;  // of the stored configuration
 };
 
@@ -88,6 +91,9 @@ private:
     void note_revision();
     std::vector<Lack> node_lacks() const;
     void say_until_when_restarts_count(Now now, Status& s) const;
+    void add_link_status(Now now, Status& s) const;
+    void add_quorum_status(Now now, Status& s) const;
+    void add_node_warnings(Status& s) const;
     std::string clock_rate_concern() const;  // empty: there is none
     void arm_watchdog(WatchdogSpec const& wanted);
     void watchdog_armed(GuardEvent const& e);
@@ -194,6 +200,8 @@ private:
     std::unique_ptr<Interfaces> interfaces_;
     std::unique_ptr<StrayAddresses> strays_;
     std::unique_ptr<ClientWatch> clients_;
+    Observations observations_;
+    std::unique_ptr<ConfigFileWatch> config_file_;
     ClockRate clock_rate_;  // the peer's
     std::unique_ptr<Links> links_;
     std::unique_ptr<Replica> replica_;
@@ -222,6 +230,7 @@ private:
     std::pair<DecisionPtr, bool> strays_reviewed_under_;  // the decision, and whether there was a permit
     LocalNetworks watched_networks_;
     std::vector<std::string> warnings_;
+    std::vector<std::string> file_warnings_;
     std::optional<WatchdogSpec> watchdog_;  // as the guard was told
     int watchdog_seconds_ = 0;  // armed; 0: it isn't
     std::string watchdog_problem_;
