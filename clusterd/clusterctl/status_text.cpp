@@ -1,6 +1,7 @@
 // Lays the status out in 80 columns.
 #include "clusterd/clusterctl/status_text.hpp"
 
+#include "clusterd/clusterctl/watch.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
@@ -36,7 +37,7 @@ std::string nodes_text(Status const& s, Paint const& paint) {
     table.add({{"NODE", Tone::faint}, {"STATE", Tone::faint}, {"LINK", Tone::faint}, {"STATE", Tone::faint}, {"", Tone::faint}});
     for (auto const i : {NodeIndex::a, NodeIndex::b}) {
         NodeStatus const& n = s.nodes[at(i)];
-        std::string_view const state = n.leaving ? std::string_view("leaving") : spell(n.state);
+        std::string_view const state = n.leaving ? "leaving" : i != s.self && s.facts.peer_stopped_wall_ms != 0 ? "stopped" : spell(n.state);
         bool first = true;
         for (auto const& l : n.links) {
             std::string const since = l.up ? "" : l.last_heard_ms < 0 ? "never heard" : for_people(l.last_heard_ms) + " ago";
@@ -65,23 +66,34 @@ std::string devices_text(Status const& s, Paint const& paint) {
     return out;
 }
 
-std::string quorum_text(Status const& s, Paint const& paint) {
+// A slot keeps its last content for ever, so only its age tells whether its node is running.
+std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::int64_t now_ms) {
+    bool const measured = node != s.self && s.facts.peer_slot_age_ms >= 0;
+    std::int64_t const age = measured ? s.facts.peer_slot_age_ms : std::max<std::int64_t>(now_ms - slot.wall_ms, 0);
+    auto const& links = s.nodes[at(node)].links;
+    bool const there = node == s.self || std::any_of(links.begin(), links.end(), [](LinkStatus const& l) { return l.up; });
+    bool const current = there ? age < 1000 : s.facts.peer_writes_slot;
+    std::string const& name = s.nodes[at(node)].name;
+    if (current) return fmt::format("on the disk, {} is {} (written {} ago)", name, spell(slot.state), for_people(age));
+    return fmt::format("on the disk, {} last wrote {} ago (it was {} then)", name, for_people(age), spell(slot.state));
+}
+
+std::string quorum_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
     QuorumStatus const& q = s.quorum;
-    std::string out = paint(Tone::faint, "QUORUM DISK") + "  ";
+    std::string out = paint(Tone::faint, is_witness(q.disk) ? "WITNESS    " : "QUORUM DISK") + "  ";
     if (q.state == QuorumState::none) return out + "none\n" + devices_text(s, paint);
     std::string disk = printable(q.disk);
     if (columns_of(disk) > 42) disk = (paint.utf8 ? "\u2026" : "~") + disk.substr(disk.size() - 41);
-    out += fmt::format("{}  {}", disk, paint(tone_of(spell(q.state)), spell(q.state)));
-    if (q.state == QuorumState::ok || q.state == QuorumState::slow) out += fmt::format("  {} ms", q.latency_ms);
+    std::string_view const state = s.facts.disk_checked ? spell(q.state) : "not read yet";
+    out += fmt::format("{}  {}", disk, paint(tone_of(state), state));
+    bool const readable = q.state == QuorumState::ok || q.state == QuorumState::slow;
+    if (readable && q.latency_ms >= 0) out += fmt::format("  {} ms", q.latency_ms);
     out += '\n' + devices_text(s, paint);
-    // Where this node isn't joined, what stands on the disk is what it waits for.
-    if (s.role == Role::joined) return out;
+    // Where this node isn't joined, what stands on the disk is what it waits for. If the disk can't be read, that is not known.
+    if (s.role == Role::joined || !readable) return out;
     for (auto const i : {NodeIndex::a, NodeIndex::b}) {
         auto const& slot = q.slots[at(i)];
-        if (slot && slot->incarnation != 0) {
-            out += fmt::format("  on the disk, {} is {} (alone term {}, stopped term {})\n", s.nodes[at(i)].name,
-                               spell(slot->state), slot->alone_term, slot->stopped_term);
-        }
+        if (slot && slot->incarnation != 0) out += "  " + wrapped(slot_text(s, i, *slot, now_ms), paint.width, 4) + "\n";
     }
     return out;
 }
@@ -109,7 +121,7 @@ std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms
             std::string const health = r.report.health == Health::none ? "-" : std::string(spell(r.report.health));
             table.add({{"  " + r.name},
                        {r.type, Tone::faint},
-                       cell(spell(r.report.state)),
+                       cell(r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state)),
                        {health, health == "-" ? Tone::faint : tone_of(health)},
                        {local_time(r.report.since_wall_ms, now_ms), Tone::faint}});
         }
@@ -117,41 +129,40 @@ std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms
     return table.text(paint);
 }
 
-// Worst first; past `most` lines the rest is only counted.
-std::string attention_text(std::vector<Concern> const& list, Paint const& paint, std::ptrdiff_t most = PTRDIFF_MAX) {
+// Wraps first, so that no line ends within a colour.
+std::string painted_lines(Paint const& paint, Tone tone, std::string const& text) {
     std::string out;
-    std::size_t told = 0;
-    for (auto const& c : list) {
-        if (std::count(out.begin(), out.end(), '\n') >= most) {
-            return out + paint(Tone::faint, fmt::format("  ... and {} more: clusterctl status", list.size() - told)) + "\n";
-        }
-        ++told;
-        out += paint(c.tone, c.tone == Tone::plain ? "  " : "! ") + wrapped(c.what, paint.width, 2) + "\n";
-        if (!c.todo.empty()) out += (paint.utf8 ? "  \u2192 " : "  > ") + wrapped(c.todo, paint.width, 4) + "\n";
+    for (std::size_t at = 0; at < text.size();) {
+        std::size_t const end = std::min(text.find('\n', at), text.size());
+        out += paint(tone, text.substr(at, end - at)) + "\n";
+        at = end + 1;
     }
     return out;
 }
 
 }  // namespace
 
-std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms, int rows) {
+std::string concern_text(Concern const& c, Paint const& paint) {
+    std::string out = paint(c.tone, c.tone == Tone::plain ? "  " : "! ") + wrapped(c.finding.message, paint.width, 2) + "\n";
+    if (!c.finding.next.empty()) out += (paint.utf8 ? "  \u2192 " : "  > ") + wrapped(c.finding.next, paint.width, 4) + "\n";
+    return out;
+}
+
+std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms, int rows, std::string const& chosen) {
     Paint paint = given;
     if (!paint.terminal) paint.width = 1000;  // and whole lines: a command that is to be run isn't broken in two
     Headline const head = headline(s, now_ms);
-    std::string out = fmt::format("{}: {}\n", paint(Tone::strong, printable(s.cluster)), paint(head.tone, head.text));
+    std::string const top = paint(Tone::strong, printable(s.cluster)) + ": " + painted_lines(paint, head.tone, wrapped(head.text, paint.width, columns_of(s.cluster) + 2));
     std::string const leads = s.leader ? (*s.leader == s.self ? "it leads" : name_or(s, s.leader, "") + " leads") : "nobody leads";
-    out += wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads,
-                               s.decision.term, s.decision.index),
-                   paint.width, 2) +
-           "\n\n";
-    std::string const tables = nodes_text(s, paint) + "\n" + quorum_text(s, paint) + "\n" + groups_text(s, paint, now_ms);
-    auto const list = concerns(s, now_ms);
-    if (list.empty()) return out + tables;
-    std::string const whole = out + tables + "\n" + attention_text(list, paint);
-    auto const lines = [](std::string const& text) { return std::count(text.begin(), text.end(), '\n'); };
-    if (rows == 0 || lines(whole) <= rows) return whole;
-    auto const room = std::max<std::ptrdiff_t>(rows - lines(out) - lines(tables) - 3, 5);
-    return out + attention_text(list, paint, room) + "\n" + tables;
+    std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
+    std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms);
+    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen);
+    std::string root, others;
+    for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);
+    auto const paragraph = [](std::string const& text) { return text.empty() ? text : "\n" + text; };
+    std::string const whole = top + seen + paragraph(pair) + paragraph(groups) + paragraph(root + others);
+    if (rows == 0 || std::count(whole.begin(), whole.end(), '\n') <= rows) return whole;
+    return top + root + paragraph(groups) + paragraph(seen + pair) + paragraph(others);
 }
 
 }  // namespace clusterd::tool

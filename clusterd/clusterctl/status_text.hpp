@@ -2,7 +2,7 @@
 #pragma once
 
 #include "clusterd/clusterctl/terminal.hpp"
-#include "clusterd/core/status.hpp"
+#include "clusterd/wire/diagnosis.hpp"
 
 #include <string>
 #include <vector>
@@ -13,15 +13,17 @@ struct Headline {
     Tone tone = Tone::good;
     std::string text;  // all well | 1 group is not online | ...
 };
-// Something that is not as it should be, and what to do next (may be empty).
+// Something that is not as it should be, and what to do next.
 struct Concern {
     Tone tone = Tone::warn;
-    std::string what, todo;
+    StatusFinding finding;
 };
 
 Headline headline(Status const& status, std::int64_t now_ms);  // with since when it is so, where that is known
 std::vector<Concern> concerns(Status const& status, std::int64_t now_ms);
-// With `rows`: where it needs more of them, what is wrong comes before what runs, since the end will be cut off.
-std::string status_text(Status const& status, Paint const& paint, std::int64_t now_ms, int rows = 0);
+std::string concern_text(Concern const& concern, Paint const& paint);
+// With `rows`: if the text needs more of them, the root cause and the groups come first, because the rest must be scrolled to.
+// The table row of the node, group or resource `chosen` is marked.
+std::string status_text(Status const& status, Paint const& paint, std::int64_t now_ms, int rows = 0, std::string const& chosen = {});
 
 }  // namespace clusterd::tool

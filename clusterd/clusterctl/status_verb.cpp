@@ -54,18 +54,8 @@ public:
     Screen& operator=(Screen const&) = delete;
 
     // Overwrites in place: clearing first would flicker.
-    void draw(std::string const& text, int height) {
-        std::string out = "\x1b[H";
-        auto const lines = static_cast<int>(std::count(text.begin(), text.end(), '\n'));
-        bool const cut = lines > height - 1;
-        int line = 0;
-        for (std::size_t at = 0; at < text.size() && line < height - (cut ? 2 : 1); ++line) {
-            std::size_t const end = std::min(text.find('\n', at), text.size());
-            out += text.substr(at, end - at) + "\x1b[K\n";
-            at = end + 1;
-        }
-        if (cut) out += fmt::format("... {} more lines; a higher window shows them\x1b[K\n", lines - line);
-        out += "\x1b[J";
+    static void draw(std::string const& text, int width) {
+        std::string const out = redrawn(text, width);
         std::fwrite(out.data(), 1, out.size(), stdout);
         std::fflush(stdout);
     }
@@ -81,8 +71,10 @@ public:
         char keys[8] = {};
         ssize_t const n = read(STDIN_FILENO, keys, sizeof keys);
         if (n <= 0) return {true, true};
+        if (keys[0] == ' ') return {true, false, Watch::Key::page_down};
         if (keys[0] != '\x1b') return {true, false, Watch::Key::character, keys[0]};
         if (n >= 3 && keys[1] == '[' && (keys[2] == 'A' || keys[2] == 'B')) return {true, false, keys[2] == 'A' ? Watch::Key::up : Watch::Key::down};
+        if (n >= 3 && keys[1] == '[' && (keys[2] == '5' || keys[2] == '6')) return {true, false, keys[2] == '5' ? Watch::Key::page_up : Watch::Key::page_down};
         return {true, false, Watch::Key::escape};
     }
 
@@ -156,7 +148,14 @@ private:
     std::string text_, said_;
 };
 
-// Until a key is pressed.
+// False: the key is not one that scrolls.
+bool scroll(Viewport& viewport, Watch::Key key) {
+    if (key != Watch::Key::page_up && key != Watch::Key::page_down) return false;
+    viewport.page(key == Watch::Key::page_up ? -1 : 1);
+    return true;
+}
+
+// Until a key is pressed that doesn't scroll.
 void show_why(Screen& screen, Daemon& daemon, std::string const& name) {
     Paint const paint = stdout_paint();
     std::string text;
@@ -169,14 +168,17 @@ void show_why(Screen& screen, Daemon& daemon, std::string const& name) {
     } catch (Stop const& stop) {
         text = wrapped(stop.message, paint.width, 2) + "\n";
     }
-    screen.draw(paint(Tone::faint, "any key: back to the status") + "\n" + text, paint.height);
-    while (!interrupted && !Screen::key_within(1000, -1).any) {
+    for (Viewport viewport; !interrupted;) {
+        screen.draw(paint(Tone::faint, "q: back to the status") + "\n" + viewport.show(text, paint.height - 1), paint.width);
+        Screen::Pressed const pressed = Screen::key_within(1000, -1);
+        if (pressed.any && !scroll(viewport, pressed.key)) return;
     }
 }
 
 int watch_on_terminal(Daemon& daemon, Options const& options) {
     Screen screen;
     Watch watch;
+    Viewport viewport;
     Ordered ordered;
     while (!interrupted) {
         Paint const paint = stdout_paint();  // each time: the window may have changed
@@ -185,17 +187,18 @@ int watch_on_terminal(Daemon& daemon, Options const& options) {
             auto const status = parse_status(daemon.get("/v1/status"));
             if (!status) throw Stop{exit_failed, status.error()};
             watch.show(*status);
-            text = with_line_marked(status_text(*status, paint, wall_now_ms(), paint.height - 4), watch.chosen());
+            text = status_text(*status, paint, wall_now_ms(), paint.height - 2, watch.chosen());
         } catch (Stop const& stop) {
             if (stop.code == exit_interrupted) break;
             text = wrapped(stop.message, paint.width, 2) + "\n";
         }
         std::string const head = paint(Tone::faint, local_date_time(wall_now_ms()).substr(11, 8)) + "  " + paint(Tone::strong, clipped(watch.bar(), paint.width - 11, paint.utf8));
-        screen.draw(head + "\n" + paint(Tone::warn, clipped(ordered.said(), paint.width - 1, paint.utf8)) + "\n" + text, paint.height);
+        screen.draw(head + "\n" + paint(Tone::warn, clipped(ordered.said(), paint.width - 1, paint.utf8)) + "\n" + viewport.show(text, paint.height - 2), paint.width);
         Screen::Pressed const pressed = Screen::key_within(1000, ordered.fd());
         if (!pressed.any) continue;
         if (pressed.ended) break;
         Watch::Order const order = watch.on_key(pressed.key, pressed.character);
+        if (!scroll(viewport, pressed.key)) viewport.follow_mark();
         if (order.what == Watch::Order::What::quit) break;
         if (order.what == Watch::Order::What::run) ordered.begin(options, order.arguments);
         if (order.what == Watch::Order::What::why) show_why(screen, daemon, order.arguments.front());

@@ -13,7 +13,7 @@ namespace clusterd::tool {
 
 class Watch {
 public:
-    enum class Key : std::uint8_t { up, down, character, escape };
+    enum class Key : std::uint8_t { up, down, page_up, page_down, character, escape };
     struct Order {
         enum class What : std::uint8_t { nothing, quit, run, why };
         What what = What::nothing;
@@ -42,6 +42,23 @@ private:
     std::string question_;
     std::vector<std::string> asked_;  // what is done if the answer is yes
 };
+
+// The part of a long text that fits into the window.
+class Viewport {
+public:
+    // At most `rows` lines of `text`. If there are more, the last line tells how many are above and below.
+    std::string show(std::string const& text, int rows);
+    void page(int direction);                     // -1: up; 1: down
+    void follow_mark() { follows_mark_ = true; }  // The next show() scrolls to the line that with_line_marked() has marked.
+
+private:
+    int first_ = 0;
+    int rows_ = 1;
+    bool follows_mark_ = false;
+};
+
+// The output that replaces the screen's content with `text`, without flicker.
+std::string redrawn(std::string const& text, int width);
 
 // The line of `text` that begins with that name, in reverse; escape sequences in it stay what they are.
 std::string with_line_marked(std::string const& text, std::string const& name);

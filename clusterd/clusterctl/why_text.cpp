@@ -1,5 +1,6 @@
 #include "clusterd/clusterctl/why_text.hpp"
 
+#include "clusterd/wire/causes.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/status.hpp"
 
@@ -33,7 +34,7 @@ bool about_pair(EventRecord const& e) {
 
 bool about_failure(EventRecord const& e) {
     using enum EventKind;
-    return is(e, restarted, restarts_used_up, not_stopped, not_killed, retried);
+    return is(e, restarted, restarts_used_up, not_stopped, not_killed, retried, waiting);
 }
 
 GroupStatus const* group_of(Status const& s, std::string const& name) {
@@ -65,7 +66,7 @@ std::string group_now(Status const& s, GroupStatus const& g, std::int64_t now_ms
 }
 
 std::string resource_now(Status const& s, GroupStatus const& g, ResourceStatus const& r, std::int64_t now_ms) {
-    std::string text = fmt::format("{} on {}", spell(r.report.state), owner_of(s, g));
+    std::string text = fmt::format("{} on {}", r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state), owner_of(s, g));
     if (r.report.since_wall_ms > 0) text += " since " + local_time(r.report.since_wall_ms, now_ms);
     if (r.report.health != Health::none) text += fmt::format(", health {}", spell(r.report.health));
     if (!r.report.message.empty()) text += ": " + r.report.message;
@@ -77,7 +78,8 @@ std::string node_now(Status const& s, NodeIndex i) {
     std::string groups;
     for (auto const& g : s.groups)
         if (g.owner == i) groups += (groups.empty() ? "" : ", ") + g.name;
-    std::string text = fmt::format("{}, owner of {}", spell(n.state), groups.empty() ? "nothing" : groups);
+    bool const stopped = i != s.self && s.facts.peer_stopped_wall_ms != 0;
+    std::string text = fmt::format("{}, owner of {}", stopped ? "stopped" : spell(n.state), groups.empty() ? "nothing" : groups);
     if (n.paused) text += ", paused";
     if (n.leaving) text += ", being stopped";
     return text;
@@ -119,14 +121,26 @@ void tell_group(Known const& known, GroupStatus const& g, Why& why) {
     }
 }
 
-bool about(Concern const& c, std::string const& name) {
+bool mentions(std::string const& text, std::string const& name) {
     auto const begins = [](char ch) { return ch == ' ' || ch == ':' || ch == ',' || ch == '\'' || ch == '.' || ch == '('; };
-    for (std::size_t p = c.what.find(name); p != std::string::npos; p = c.what.find(name, p + 1)) {
-        bool const from = p == 0 || begins(c.what[p - 1]);
-        bool const to = p + name.size() == c.what.size() || begins(c.what[p + name.size()]);
+    for (std::size_t p = text.find(name); p != std::string::npos; p = text.find(name, p + 1)) {
+        bool const from = p == 0 || begins(text[p - 1]);
+        bool const to = p + name.size() == text.size() || begins(text[p + name.size()]);
         if (from && to) return true;
     }
     return false;
+}
+
+// `group`: the subject, or the group of the resource that is the subject; null for a node.
+bool about(Status const& s, StatusFinding const& f, std::string const& name, GroupStatus const* group) {
+    bool const has_subject = !f.node.empty() || !f.group.empty();
+    if (!has_subject && mentions(f.message, name)) return true;
+    bool const of_pair = f.cause <= Cause::outdated_replica;
+    if (!group) return f.node == name || (of_pair && !has_subject);
+    bool const hindered = is_amiss(*group) || group->draining_to || !holds_permit(s);
+    if (f.group != group->name) return hindered && of_pair;
+    // A resource that is not online may be waiting for another one of its group.
+    return name == group->name || f.resource.empty() || f.resource == name || (hindered && f.severity == Severity::error);
 }
 
 // To the millisecond, since order is what it is about; with the date where it isn't today's.
@@ -197,13 +211,20 @@ std::optional<Why> find_why(Known known, std::string const& name, std::int64_t n
         }
     }
     keep_last(why.since, most_since);
+    GroupStatus const* const group = why.subject == Subject::node ? nullptr : group_of(s, name);
     for (auto const& c : concerns(s, now_ms))
-        if (about(c, name)) why.concerns.push_back(c);
+        if (about(s, c.finding, name, group)) why.concerns.push_back(c);
     return why;
 }
 
 std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
     std::string out = paint(Tone::strong, printable(why.name)) + ": " + wrapped(why.now, paint.width, columns_of(why.name) + 2) + "\n";
+    // The answer comes first: what is wrong now, and the decision that put it where it is. The history follows.
+    for (auto const& c : why.concerns) out += concern_text(c, paint);
+    if (why.decided) {
+        EventRecord const& e = why.chain[*why.decided];
+        out += wrapped(fmt::format("Last placed at {}: {}", local_time(e.time_ms, now_ms), e.message), paint.width, 2) + "\n";
+    }
     if (!why.chain.empty()) {
         out += "\n" + paint(Tone::faint, "HOW IT CAME THERE") + "\n";
         for (std::size_t i = 0; i < why.chain.size(); ++i) out += event_lines(why.chain[i], why.decided == i, paint, now_ms);
@@ -214,11 +235,6 @@ std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
         for (auto const& e : why.since) out += event_lines(e, false, paint, now_ms);
     }
     if (why.chain.empty() && why.since.empty()) out += "\nNothing about it is recorded any more.\n";
-    if (!why.concerns.empty()) out += "\n" + paint(Tone::faint, "NOT AS IT SHOULD BE") + "\n";
-    for (auto const& c : why.concerns) {
-        out += paint(c.tone, c.tone == Tone::plain ? "  " : "! ") + wrapped(c.what, paint.width, 2) + "\n";
-        if (!c.todo.empty()) out += (paint.utf8 ? "  \u2192 " : "  > ") + wrapped(c.todo, paint.width, 4) + "\n";
-    }
     return out;
 }
 
@@ -230,7 +246,7 @@ std::string why_json(Why const& why) {
         return "[" + all + "]";
     };
     std::string concerns;
-    for (auto const& c : why.concerns) concerns += fmt::format("{}{{\"what\":{},\"todo\":{}}}", concerns.empty() ? "" : ",", json_text(c.what), json_text(c.todo));
+    for (auto const& c : why.concerns) concerns += fmt::format("{}{{\"code\":\"{}\",\"what\":{},\"todo\":{}}}", concerns.empty() ? "" : ",", cause_info(c.finding.cause).code, json_text(c.finding.message), json_text(c.finding.next));
     return fmt::format("{{\"subject\":\"{}\",\"name\":{},\"now\":{},\"chain\":{},\"decided\":{},\"failover\":{},\"since\":{},\"concerns\":[{}]}}\n",
                        words[static_cast<std::size_t>(why.subject)], json_text(why.name), json_text(why.now), list(why.chain),
                        why.decided ? json_text(why.chain[*why.decided].id) : "null", why.took ? failover_json(*why.took) : "null", list(why.since), concerns);

@@ -1,6 +1,8 @@
 // See text.hpp. The only file that knows prometheus-cpp: of it the values and the serializer (docs/adr/0016-prometheus-cpp.md).
 #include "clusterd/metrics/text.hpp"
 
+#include "clusterd/wire/causes.hpp"
+#include "clusterd/wire/diagnosis.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/status.hpp"
 
@@ -143,7 +145,7 @@ void write_groups(std::ostream& out, Snapshot const& s) {
 void write_resources(std::ostream& out, Snapshot const& s) {
     Labels const pair = of_pair(s);
     Samples state("clusterd_resource_state", pair), health("clusterd_resource_health", pair), restarts("clusterd_resource_restarts_in_window", pair),
-        took("clusterd_check_seconds", of_node(s)), results("clusterd_check_results_total", of_node(s));
+        waiting("clusterd_resource_waiting", pair), took("clusterd_check_seconds", of_node(s)), results("clusterd_check_results_total", of_node(s));
     for (GroupStatus const& g : s.status.groups)
         for (ResourceStatus const& r : g.resources) {
             Labels const resource{{"group", g.name}, {"resource", r.name}};
@@ -152,6 +154,7 @@ void write_resources(std::ostream& out, Snapshot const& s) {
             state.state(typed, "state", r.report.state,
                         {ResourceState::offline, ResourceState::online_pending, ResourceState::online, ResourceState::offline_pending, ResourceState::failed, ResourceState::unknown});
             if (r.report.health != Health::none) health.state(resource, "health", r.report.health, {Health::ok, Health::degraded, Health::failed, Health::unknown});
+            waiting.add(resource, r.report.blocked);
             restarts.add(resource, r.report.restarts_in_window);
         }
     for (auto const& [of, check] : s.counts.checks) {
@@ -163,7 +166,19 @@ void write_resources(std::ostream& out, Snapshot const& s) {
             results.add(with, static_cast<double>(check.results[static_cast<std::size_t>(h)]));
         }
     }
-    for (auto const* each : {&state, &health, &restarts, &took, &results}) each->write(out);
+    for (auto const* each : {&state, &health, &waiting, &restarts, &took, &results}) each->write(out);
+}
+
+void write_diagnosis(std::ostream& out, Snapshot const& s) {
+    Diagnosis const diagnosis = diagnose(s.status, rfc3339);
+    Samples root("clusterd_diagnosis", of_node(s)), findings("clusterd_findings", of_node(s));
+    root.add({{"code", std::string(diagnosis.code)}}, 1);
+    for (CauseInfo const& cause : all_causes()) {
+        auto const count = std::count_if(diagnosis.findings.begin(), diagnosis.findings.end(), [&](StatusFinding const& f) { return f.cause == cause.cause; });
+        if (count > 0) findings.add({{"code", std::string(cause.code)}}, static_cast<double>(count));
+    }
+    root.write(out);
+    findings.write(out);
 }
 
 void write_daemon(std::ostream& out, Snapshot const& s) {
@@ -214,12 +229,15 @@ std::vector<Family> const& families() {
         {"clusterd_client_gap_seconds", Kind::histogram, "group", "How long a client of the group had no answer meanwhile, where its checks say what to ask. Counted on the node that measured it."},
         {"clusterd_resource_state", Kind::gauge, "group, resource, type, state", "1 for the state a resource is in on its owner, and 0 for the others."},
         {"clusterd_resource_health", Kind::gauge, "group, resource, health", "1 for what its checks say, and 0 for the others; only while it is checked."},
+        {"clusterd_resource_waiting", Kind::gauge, "group, resource", "1 while the resource waits for a precondition on its owner, such as the carrier of its interface."},
         {"clusterd_resource_restarts_in_window", Kind::gauge, "group, resource", "Restarts that count against the limit now."},
         {"clusterd_check_seconds", Kind::histogram, "node, resource, agent, check", "How long a health check took; check is its place among those of the resource. On the node that has it online."},
         {"clusterd_check_results_total", Kind::counter, "node, resource, agent, check, result", "What health checks said."},
         {"clusterd_events_total", Kind::counter, "node, kind", "This node's own events, by the kinds of docs/events.md."},
         {"clusterd_alerts_total", Kind::counter, "node, outcome", "Alerts that were sent, tries that failed, and alerts that were lost after all tries."},
         {"clusterd_agent_host_ends_total", Kind::counter, "node, host, cause", "Agent hosts that were killed because something hung in them, or ended by themselves."},
+        {"clusterd_diagnosis", Kind::gauge, "node, code", "Always 1: the code of the root cause that clusterctl status names on this node, or ok."},
+        {"clusterd_findings", Kind::gauge, "node, code", "The number of findings with this code in clusterctl status on this node. Codes without a finding are left out."},
         {"clusterd_status_warnings", Kind::gauge, "node", "Warnings in clusterctl status on this node."},
         {"clusterd_worker_starts_total", Kind::counter, "node", "How often the guard started a worker; 1 is the first."},
         {"clusterd_emergency_stops_total", Kind::counter, "node", "Emergency stops on this node."},
@@ -233,6 +251,7 @@ std::string text_of(Snapshot const& snapshot) {
     write_permit_and_disk(out, snapshot);
     write_groups(out, snapshot);
     write_resources(out, snapshot);
+    write_diagnosis(out, snapshot);
     write_daemon(out, snapshot);
     return std::move(out).str();
 }

@@ -115,9 +115,9 @@ TEST(Clusterctl, StatusSaysWhatIsWrongAndWhatToDo) {
         s.groups[0].resources[1].report.message = "exit status 7\x1b[2J";
     });
     std::string const out = run({"status", "--socket", daemon.socket()}).out;
-    EXPECT_THAT(out, StartsWith("shop: 1 of 1 group not online, since 2025-11-24 16:00\n"));
+    EXPECT_THAT(out, StartsWith("shop: 1 of 1 group not online (web-server failed), since 2025-11-24 16:00\n"));
     EXPECT_THAT(out, HasSubstr("beta is down"));
-    EXPECT_THAT(out, HasSubstr("clusterctl quorum init /dev/disk/by-id/scsi-36001405a"));
+    EXPECT_THAT(out, AllOf(HasSubstr("clusterctl quorum replace"), Not(HasSubstr("quorum init")))) << "this cluster has run";
     EXPECT_THAT(out, HasSubstr("web-server failed: exit status 7?[2J"));  // no escape reaches the terminal
     EXPECT_THAT(out, HasSubstr("clusterctl reset web-server"));
 }
@@ -144,8 +144,8 @@ TEST(Clusterctl, StatusTellsASplitFromALostNode) {
         slot.incarnation = 7, slot.wall_ms = now;
         daemon.backend.shown.quorum.slots[1] = slot;
     });
-    EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: this node goes on; beta lives, but no link to it does"));
-    EXPECT_THAT(all(), HasSubstr("! Link"));
+    EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: this node goes on; beta is running, but all links are down"));
+    EXPECT_THAT(all(), HasSubstr("Check the cables"));
     daemon.on_loop([&] {
         Status& s = daemon.backend.shown;
         s.role = Role::seeking, s.permit = PermitSource::none;
@@ -430,6 +430,7 @@ TEST(Clusterctl, QuorumDiskIsMadeOnceAndShown) {
     Ran const made = run({"quorum", "init", disk, "--cluster", "shop"});
     ASSERT_EQ(made.code, 0) << made.err;
     EXPECT_EQ(run({"quorum", "init", disk, "--cluster", "shop"}).code, 5);
+    EXPECT_THAT(run({"quorum", "init", disk, "--cluster", "shop"}).err, AllOf(HasSubstr("only once"), Not(HasSubstr("quorum init")))) << "the cluster may be running";
     EXPECT_EQ(run({"quorum", "init", disk, "--cluster", "shop", "--force", disk}).code, 0);
     Ran const shown = run({"quorum", "show", disk, "--json"});
     EXPECT_EQ(shown.code, 0) << shown.err;

@@ -1,5 +1,6 @@
 // The keys of `status --watch`: nothing is done without a yes, and what is done is about the line that is chosen.
 #include "clusterd/clusterctl/watch.hpp"
+#include "clusterd/clusterctl/status_text.hpp"
 #include "fake_daemon.hpp"
 
 #include <gmock/gmock.h>
@@ -74,6 +75,24 @@ TEST_F(Watching, ALineThatIsGoneTakesItsQuestionAlong) {
     watch.show(status);
     EXPECT_EQ(watch.chosen(), "other");
     EXPECT_EQ(press('y').what, What::nothing);
+}
+
+TEST_F(Watching, ABadStateShowsItsCauseAndTheGroupsInASmallWindow) {
+    status.nodes[1].state = NodeState::down;
+    for (int i = 0; i < 10; ++i) status.warnings.push_back("warning " + std::to_string(i));
+    Viewport viewport;
+    std::string const text = status_text(status, {.terminal = true}, 0, 22, "web");
+    std::string const first = viewport.show(text, 22);
+    EXPECT_EQ(std::count(first.begin(), first.end(), '\n'), 22);
+    EXPECT_THAT(first, ::testing::AllOf(HasSubstr("! beta is down"), HasSubstr("  web-server"), HasSubstr("PgDn")));
+    for (int i = 0; i < 5; ++i) viewport.page(1);
+    EXPECT_THAT(viewport.show(text, 22), HasSubstr("warning 9"));
+    viewport.follow_mark();
+    EXPECT_EQ(viewport.show(text, 22), first);
+}
+
+TEST(WatchScreen, AFullLineKeepsItsLastCharacter) {
+    EXPECT_THAT(redrawn("\x1b[1mabcd\x1b[0m\nabc\n", 4), ::testing::EndsWith("abcd\x1b[0m\nabc\x1b[K"));
 }
 
 TEST(WatchMark, TheChosenLineIsInReverseAndKeepsItsColours) {

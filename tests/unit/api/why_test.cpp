@@ -72,6 +72,16 @@ TEST(Why, AResourceIsToldWithItsOwnFailuresAndWhatToDo) {
     EXPECT_TRUE(ip && ip->since.empty());  // its neighbour's failure isn't its own
 }
 
+TEST(Why, TheAnswerComesBeforeTheHistory) {
+    Known k = power_cut();
+    k.status.groups[0].note = "It fails back when alpha is up.";
+    k.status.groups[0].resources[0].report.blocked = true;
+    k.status.groups[0].resources[0].report.message = "eth0 has no carrier";
+    std::string const text = why_text(*find_why(k, "web", t0 + 3'800'000), {}, t0 + 3'800'000);
+    EXPECT_THAT(text.substr(0, text.find("HOW IT CAME THERE")),
+                AllOf(HasSubstr("web-ip is waiting: eth0 has no carrier"), HasSubstr("It fails back when alpha is up."), HasSubstr("alpha is gone and its permit is over")));
+}
+
 TEST(Why, ANodeIsToldWithWhatBothNodesSayOfIt) {
     auto const why = find_why(power_cut(), "alpha", t0 + 3'800'000);
     ASSERT_TRUE(why);
