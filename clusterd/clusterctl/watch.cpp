@@ -91,7 +91,7 @@ std::string Watch::bar() const {
     if (i->kind == Item::Kind::node) text += i->paused ? "  p end the pause" : "  p pause";
     if (i->kind == Item::Kind::group) text += "  m move";
     if (i->kind != Item::Kind::node) text += "  o online  f offline  r reset";
-    return text + "   up/down choose  q quit";
+    return text + "  up/down  q quit";
 }
 
 std::string Viewport::show(std::string const& text, int rows) {

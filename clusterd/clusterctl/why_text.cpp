@@ -97,10 +97,13 @@ void tell_group(Known const& known, GroupStatus const& g, Why& why) {
     std::int64_t const decided_at = last ? known.events[*last].time_ms : 0;
     bool const by_failure = last && is(known.events[*last], EventKind::failover);
     bool const by_pair = last && is(known.events[*last], EventKind::takeover, EventKind::moves_away);
+    std::int64_t trouble_from = decided_at - before_ms;  // Trouble from before the nodes last joined did not lead to it.
+    for (auto const& e : known.events)
+        if (is(e, EventKind::joined) && e.time_ms < decided_at) trouble_from = std::max(trouble_from, e.time_ms);
     for (std::size_t i = 0; i < known.events.size(); ++i) {
         EventRecord const& e = known.events[i];
         bool const before = last && e.time_ms <= decided_at;
-        bool const led = before && ((by_pair && about_pair(e) && e.time_ms >= decided_at - before_ms) ||
+        bool const led = before && ((by_pair && about_pair(e) && e.time_ms >= trouble_from) ||
                                     (by_failure && concerns_group(e, g) && about_failure(e) && e.time_ms >= decided_at - failures_before_ms));
         if (last && i == *last) {
             why.decided = why.chain.size();

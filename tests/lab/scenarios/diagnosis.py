@@ -119,6 +119,7 @@ def status_of_an_empty_quorum_disk(run):
     for node in both(run):
         diagnosed(run, node, "quorum-blank", "clusterctl quorum replace")
     run.alpha.ctl("quorum", "replace", check=True)
+    run.alpha.ctl("check-standby")
     diagnosed(run, run.alpha, "ok")
     run.lab.baseline = None  # The new disk has a lock file of its own, which the audit would take for a leak.
     run.settled()
