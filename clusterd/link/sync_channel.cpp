@@ -62,6 +62,7 @@ struct SyncChannel::Impl : Session::Owner {
     std::set<std::string> told;  // since the last session: each reason once
     SyncInfo info;
     Instant failing_since = forever;  // Connecting has failed since then, although heartbeats arrive.
+    Instant large_frame_sent = forever;  // The first one of the current session.
     struct Stalls {                   // Consecutive sessions with the same peer that ended early while their link carried heartbeats.
         int count = 0;
         int link = 0;
@@ -111,20 +112,28 @@ struct SyncChannel::Impl : Session::Owner {
 
     // A stalled session ends after `dead` on the side that sends, and after at most 2.5 times that on the other side.
     Duration short_session() const { return 4 * dead; }
+    // A session that only sends small frames lasts in spite of the fault. So the suspicion stays until a large frame has passed, or
+    // until no session has stalled for a while.
     bool stalling() const {
         Instant const now = loop.now().mono;
-        if (stalls.count < stalls_that_tell || (current && now - current->opened() > short_session())) return false;
-        return now - stalls.last < 2 * short_session();
+        if (stalls.count < stalls_that_tell || now - stalls.last > 8 * short_session()) return false;
+        if (!current) return true;
+        bool const large_frame_passed = large_frame_sent != forever && now - large_frame_sent > short_session();
+        return !large_frame_passed && current->link() == stalls.link && current->peer() == stalls.peer;
+    }
+    bool is_large(std::string_view frame) const {
+        int const mtu = ends[static_cast<std::size_t>(current->link())].mtu;
+        return mtu > 0 && frame.size() >= static_cast<std::size_t>(mtu);
     }
     void count_stall(Session const& ended) {
         Instant const now = loop.now().mono;
         Duration const lasted = now - ended.opened();
-        // A session that ends sooner was closed on purpose, not by a timeout.
-        if (lasted < dead / 2 || lasted > short_session() || !heartbeats_on(ended.link())) {
-            if (lasted >= dead / 2) stalls = {};
+        if (lasted < dead / 2) return;  // It was closed on purpose, not by a timeout.
+        bool const again = stalls.count > 0 && stalls.peer == ended.peer() && now - stalls.last <= 8 * short_session();
+        if (!heartbeats_on(ended.link()) || (lasted > short_session() && !(again && stalls.count >= stalls_that_tell))) {
+            stalls = {};
             return;
         }
-        bool const again = stalls.count > 0 && stalls.peer == ended.peer() && now - stalls.last < 2 * short_session();
         stalls = {again ? std::min(stalls.count, stalls_that_tell) + 1 : 1, ended.link(), ended.peer(), now};
         if (stalls.count != stalls_that_tell) return;
         note(Severity::warning, "the sync channel with " + to_text(ends[static_cast<std::size_t>(ended.link())].peer) +
@@ -259,7 +268,7 @@ struct SyncChannel::Impl : Session::Owner {
         }
         current = taken;
         told.clear();
-        failing_since = forever;
+        failing_since = large_frame_sent = forever;
         info.problem.clear();
         ++info.sessions;
         callbacks.up(session.peer());
@@ -268,6 +277,7 @@ struct SyncChannel::Impl : Session::Owner {
     void session_frame(Session& session, std::string_view payload) override {
         if (current.get() != &session) return;
         ++info.frames_received;
+        if (is_large(payload)) stalls = {};
         callbacks.message(payload);
     }
 
@@ -301,6 +311,7 @@ SyncChannel& SyncChannel::operator=(SyncChannel&&) noexcept = default;
 
 bool SyncChannel::send(std::string_view frame) {
     auto const session = impl_->current;
+    if (session && impl_->large_frame_sent == forever && impl_->is_large(frame)) impl_->large_frame_sent = impl_->loop.now().mono;
     if (!session || !session->send(frame)) return false;
     ++impl_->info.frames_sent;
     return true;

@@ -73,17 +73,25 @@ def status_of_a_closed_tcp_port(run):
 
 @scenario(fresh=True)
 def status_of_an_mtu_mismatch(run):
-    """The links drop full-size packets, and a configuration of 2 KB is applied: both nodes name the MTU, and neither blames the
-    firewall or the versions."""
+    """The only working link drops full-size packets, and a configuration of 2 KB is applied: both nodes name the MTU, and neither
+    blames the firewall or the versions. They keep naming it after the group has failed over because of a pulled cable."""
     run.start_both()
-    run.lab.add_faults(["ip daddr { 10.77.0.1, 10.77.0.2, 10.78.0.1, 10.78.0.2 } meta length > 1000 drop"])
+    run.lab.cut(links=(0,))
+    run.lab.add_faults(["ip daddr 10.78.0.0/24 meta length > 1400 drop"])
     write_file(run.alpha, "long.xml", run.lab.xml + f"<!-- {'padding ' * 250} -->\n")
     run.alpha.ctl("apply", "/run/lab/long.xml", "--timeout", "2s", input="")
     for node in both(run):
         text = diagnosed(run, node, "mtu-mismatch", "MTU 1500", "ping -M do -s 1472")
         run.expect("older clusterd" not in text and "Allow TCP" not in text, f"{node.name} also blames something else:\n{text}")
+    run.alpha.plug(0, up=False)
+    with run.client.probe() as probe:
+        probe.wait_served(by="beta", limit=90)
+        probe.hold(10, lambda: all(run.view(node)["diagnosis"]["code"] == "mtu-mismatch" for node in both(run)))
+    run.alpha.plug(0)
     run.lab.heal()
     run.settled()
+    for node in both(run):
+        wait_for("the warning to end", lambda: "MTU" not in node.ctl("status", check=True).stdout, limit=60)
 
 
 @scenario(fresh=True)
