@@ -23,7 +23,9 @@ void examine_config_text(std::string const& path, std::string const& bytes, Conf
     if (!parsed.rewritten.empty()) file.hashes.push_back(hash_config(parsed.rewritten));
     for (auto const& problem : parsed.problems) {
         if (problem.warning) file.advice.push_back(format(problem, path));
-        if (!problem.warning && file.error.empty()) file.error = format(problem, path);
+        if (problem.warning || !file.error.empty()) continue;
+        // The message is left out: it may quote a secret, and read-only users can see the status.
+        file.error = fmt::format("{0} has an error in line {1}, which 'clusterctl check {0}' describes", path, problem.line);
     }
 }
 
@@ -76,6 +78,7 @@ void warn_of_config_file(std::string const& path, ConfigFileState const& file, H
                         " differs from the committed configuration. Changes to the file have no effect until they are applied, "
                         "not even after a restart.",
                     fmt::format("Run 'clusterctl apply {}'. To discard the changes instead: {}", path, restore));
+        return;
     }
     for (auto const& advice : file.advice) status.warn(Cause::config_advice, advice);
     if (!file.error.empty()) status.warn(Cause::config_advice, file.error);

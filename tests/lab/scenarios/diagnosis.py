@@ -255,7 +255,7 @@ def status_of_an_edited_file(run):
     peer's file is then only outdated, and status does not advise applying it."""
     run.start_both()
     write_file(run.alpha, "cluster.xml", run.lab.xml.replace("</cluster>", "<grup/></cluster>"))
-    diagnosed(run, run.alpha, "config-file-invalid", "grup")
+    diagnosed(run, run.alpha, "config-file-invalid", "clusterctl check /run/lab/cluster.xml")
     write_file(run.alpha, "cluster.xml", config.cluster_xml(restart_limit=5))
     diagnosed(run, run.alpha, "config-file-edited", "clusterctl apply /run/lab/cluster.xml")
     run.alpha.terminate()
