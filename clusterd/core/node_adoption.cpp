@@ -67,7 +67,7 @@ void Node::Impl::stop_what_was_taken_over(Decision const* was, Decision const* i
         bool const taken = old != was->groups.end() && d.owner == peer() && (old->second.owner == self() || (old->second.draining_to == self() && !d.draining_to));
         if (!taken || is->id.term <= was->id.term) continue;
         GroupSpec const* const g = find_group(spec(), name);
-        bool const here = g && std::any_of(g->resources.begin(), g->resources.end(), [&](ResourceSpec const& r) { return !is_warm(r) && !reconciler.quiet({r.name}); });
+        bool const here = g && std::any_of(g->resources.begin(), g->resources.end(), [&](ResourceSpec const& r) { return !is_warm(r) && reconciler.may_be_running(r.name); });
         if (!here) continue;
         emergency = true;
         out.push_back(effect::EmergencyStop{name_of(spec(), peer()) + " has taken over"});

@@ -25,6 +25,10 @@ bool Reconciler::quiet(std::set<std::string> const& resources) const {
     });
 }
 
+bool Reconciler::may_be_running(std::string const& resource) const {
+    return !quiet({resource}) && (inherited_ || locals_.at(resource).was_used);
+}
+
 // ---- what is wanted here -------------------------------------------------------------------------------------------------------
 
 bool Reconciler::group_is_mine(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const {

@@ -40,6 +40,8 @@ public:
     void configure(Spec const& spec, Now now) { configure(std::make_shared<Spec const>(spec), now); }
     // Of these nothing does, or may do, anything here. Names it doesn't know do nothing.
     bool quiet(std::set<std::string> const& resources) const;
+    // It is not known to be stopped, and the cluster may have started it. A resource that is only being probed after a boot is not.
+    bool may_be_running(std::string const& resource) const;
     // `making_way`: not wanted, whatever the decision says of their group; another one only with another decision or after configure().
     void reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out);
 
@@ -125,7 +127,7 @@ private:
         bool begun_ahead = false;   // the start under way was ahead when it was ordered
         bool failed_ahead = false;  // that didn't succeed: it starts with its group
         bool stays = false;         // online, and its group is to go: stays_yet()
-        bool was_used = false;      // It has been started or found online by this worker.
+        bool was_used = false;      // It has been started or found online since everything was last proven stopped.
         Waiting waiting;
         Repair repair;
         std::vector<Instant> starting_until;  // The end of each check's start period.

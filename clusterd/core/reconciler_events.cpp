@@ -36,7 +36,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     bool const refused = asked && kind == ActionKind::start && e.state != ResourceState::online;
     bool const found_failed = asked && kind == ActionKind::probe && e.state == ResourceState::failed;
     if (!e.obstacle.empty() && (lost || refused || found_failed) && !l.ahead) return begin_waiting(now, l, refused && e.state == ResourceState::offline, out);
-    // Leftovers from outside the cluster, such as a start job that systemd queued at boot, are cleaned up at no cost.
+    // Leftovers, such as a start job that systemd queued at boot or a unit that an emergency stop has killed, are cleaned up at no cost.
     if (found_failed && e.restart_here && !l.was_used && !inherited_ && !l.hands_off) return set_state(now, l, ResourceState::failed, why, out);
     if (asked && kind == ActionKind::start && (e.state == ResourceState::unknown || e.state == ResourceState::offline)) {
         failed(now, l, why.empty() ? "did not come online" : why, e.restart_here, out);  // what is left of it is cleaned up as of any failure
@@ -110,7 +110,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     bool const starting = now.mono < l.starting_until[i];
     bool const excused = !well && (starting || is_cut_off(l));
     if (excused) l.failed_in_row[i] = l.unknown_in_row[i] = 0;
-    if (excused && starting) l.health[i] = Health::degraded;
+    if (starting && e.result == Health::failed) l.health[i] = Health::degraded;
     bool const all_ok = std::all_of(l.health.begin(), l.health.end(), [](Health h) { return h == Health::ok || h == Health::none; });
     if (all_ok) l.message.clear();
     else if (e.result != Health::ok) l.message = (starting ? "starting; check " + check.type + " has not passed yet: " : "check " + check.type + ": ") + e.message;
@@ -166,7 +166,7 @@ void Reconciler::give_up(Now now, Local& l, std::string const& why, std::string 
 }
 
 void Reconciler::forget_states(Now now, bool proven, std::string const& why, Effects& out) {
-    unseen_ = !proven;
+    unseen_ = inherited_ = !proven;
     for (auto& [name, l] : locals_) {
         run_checks(l, false, out);
         l.action = 0;
@@ -176,7 +176,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.not_before = long_ago;
         l.kills = 0;
         l.not_found_out = 0;
-        l.waiting.rechecking = false;
+        l.waiting.rechecking = l.was_used = false;
         l.repair.cause.clear();
     }
     look_at_all();

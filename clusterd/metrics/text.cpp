@@ -223,7 +223,7 @@ std::vector<Family> const& families() {
         {"clusterd_group_wanted_online", Kind::gauge, "group", "0 where an operator took the group offline."},
         {"clusterd_group_maintenance", Kind::gauge, "group", "1 while the group is in maintenance."},
         {"clusterd_group_failovers_in_window", Kind::gauge, "group", "Failovers by failure that count against the limit now."},
-        {"clusterd_group_failover_limit", Kind::gauge, "group", "With so many failovers within its window, the group stays where it is."},
+        {"clusterd_group_failover_limit", Kind::gauge, "group", "After this many failovers within its window, further ones are delayed, or forbidden if the file sets failover-limit."},
         {"clusterd_failover_seconds", Kind::histogram, "group", "How long moves and failovers took, from their cause until everything was online. Counted on the node that recorded them."},
         {"clusterd_failover_phase_seconds", Kind::histogram, "group, phase", "How long each phase of them took; the phases are those of clusterctl failovers."},
         {"clusterd_client_gap_seconds", Kind::histogram, "group", "How long a client of the group had no answer meanwhile, where its checks say what to ask. Counted on the node that measured it."},

@@ -87,6 +87,18 @@ TEST(Leftovers, AreCleanedUpWithoutCountingARestart) {
     EXPECT_EQ(bench.of("server").restarts_in_window, 0);
 }
 
+TEST(Leftovers, OfAnEmergencyStopCostNoRestart) {
+    Bench bench(spec_of({group("web", {resource("unit")})}));
+    bench.settle();
+    bench.truth["unit"] = ResourceState::failed;
+    bench.forget("the permit ended");
+    EXPECT_FALSE(bench.reconciler.may_be_running("unit"));
+    bench.settle();
+    EXPECT_TRUE(bench.all_online());
+    EXPECT_TRUE(bench.reconciler.may_be_running("unit"));
+    EXPECT_EQ(bench.of("unit").restarts_in_window, 0);
+}
+
 TEST(NoRepair, WithoutTheRightToStart) {
     Bench bench(slowly_starting_web());
     bench.settle();
