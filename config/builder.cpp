@@ -379,6 +379,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
     made.failures = static_cast<int>(given.integer("failures"));
     made.unknown_failures = static_cast<int>(given.integer("unknown-failures"));
     bool const of_the_machine = agent->name == "disk" || agent->name == "load" || agent->name == "pressure";  // These do not wait for a server.
+    made.start_period_adapts = !given.given("start-period");
     made.start_period = given.given("start-period") ? given.duration("start-period") : of_the_machine ? Duration{0} : of.online_timeout;
     if (agent->name == "process" && of.type != "process") {
         problems_.error(e.GetLineNum(),

@@ -293,7 +293,7 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
     if (l.state != s && s == ResourceState::online) l.online_since = now.mono;
     if (l.state != s) l.but.clear(), l.repair.cause.clear();
     if (l.state != s && s == ResourceState::online && l.state != ResourceState::unknown)
-        for (std::size_t i = 0; i < l.starting_until.size(); ++i) l.starting_until[i] = l.spec->health[i].start_period == Duration{0} ? long_ago : now.mono + l.spec->health[i].start_period;
+        for (std::size_t i = 0; i < l.start_periods.size(); ++i) l.start_periods[i].begin(now.mono, l.spec->health[i]);
     if (s == ResourceState::online || s == ResourceState::offline) l.kills = 0;  // it is known again, whoever did it
     l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
     l.state = s;

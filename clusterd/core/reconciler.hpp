@@ -130,7 +130,7 @@ private:
         bool was_used = false;      // It has been started or found online since everything was last proven stopped.
         Waiting waiting;
         Repair repair;
-        std::vector<Instant> starting_until;  // The end of each check's start period.
+        std::vector<StartPeriod> start_periods;  // One for each check.
         Instant gave_up_at = long_ago, logged_at = long_ago;  // The last failure without a restart left, and the last one logged.
     };
     using Locals = std::map<std::string, Local>;

@@ -63,7 +63,7 @@ Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec
         l.health.assign(r.health.size(), Health::none);
         l.failed_in_row.assign(r.health.size(), 0);
         l.unknown_in_row.assign(r.health.size(), 0);
-        l.starting_until.assign(r.health.size(), long_ago);
+        l.start_periods.assign(r.health.size(), {});
         l.checks_run = l.checks_run && !r.health.empty();
     }
     l.spec = &r;

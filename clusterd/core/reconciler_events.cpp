@@ -106,8 +106,8 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     bool const well = e.result == Health::ok || e.result == Health::degraded;
     l.failed_in_row[i] = e.result == Health::failed ? l.failed_in_row[i] + 1 : well ? 0 : l.failed_in_row[i];
     l.unknown_in_row[i] = e.result == Health::unknown ? l.unknown_in_row[i] + 1 : well ? 0 : l.unknown_in_row[i];
-    if (well) l.starting_until[i] = long_ago;
-    bool const starting = now.mono < l.starting_until[i];
+    if (well) l.start_periods[i].passed(now.mono);
+    bool const starting = l.start_periods[i].lasts(now.mono);
     bool const excused = !well && (starting || is_cut_off(l));
     if (excused) l.failed_in_row[i] = l.unknown_in_row[i] = 0;
     if (starting && e.result == Health::failed) l.health[i] = Health::degraded;
@@ -119,7 +119,8 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     bool const unknown_too_often = check.unknown_failures > 0 && l.unknown_in_row[i] >= check.unknown_failures;
     if (!too_often && !unknown_too_often) return;
     // A restart that did not help within a whole start period is not repeated, because the other node may be able to serve.
-    if (l.starting_until[i] != long_ago) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, l.restarts.empty(), out);
+    if (l.start_periods[i].never_passed()) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, l.restarts.empty(), out);
+    if (static_cast<int>(l.restarts.size()) < l.spec->restart.limit) l.start_periods[i].caused_restart();
     int const times = too_often ? l.failed_in_row[i] : l.unknown_in_row[i];
     failed(now, l, "check " + check.type + (too_often ? " failed " : " could not be run ") + std::to_string(times) + " times in a row: " + e.message, true, out);
 }

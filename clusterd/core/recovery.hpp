@@ -1,9 +1,12 @@
-// The state that the reconciler keeps for a resource that waits for a precondition or is repaired in place.
+// The state that the reconciler keeps for a resource that waits for a precondition, is repaired in place, or is starting.
 #pragma once
 
-#include "clusterd/core/time.hpp"
+#include "clusterd/core/spec.hpp"
 
+#include <algorithm>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace clusterd {
@@ -39,6 +42,37 @@ struct Repair {
     std::vector<Instant> recent;  // Within repair_window.
 
     bool pending() const { return !cause.empty(); }
+};
+
+// The time after a start in which the failures of one health check are ignored.
+//
+// If the check itself has caused a restart, the cause may lie in the node, and the full period would delay the failover for minutes.
+// That one restart therefore gets three times as long as the previous start needed. The start after a crash always gets the full
+// period, because a database may have to recover first.
+class StartPeriod {
+public:
+    void begin(Instant now, HealthSpec const& check) {
+        Duration length = check.start_period;
+        if (std::exchange(caused_restart_, false) && check.start_period_adapts && needed_)
+            length = std::min(length, std::max(shortest, 3 * *needed_));
+        began_ = now;
+        until_ = length == Duration{0} ? long_ago : now + length;
+        needed_.reset();
+    }
+    void passed(Instant now) {
+        if (std::exchange(until_, long_ago) != long_ago) needed_ = now - began_;
+    }
+    void caused_restart() { caused_restart_ = true; }
+
+    bool lasts(Instant now) const { return now < until_; }
+    bool never_passed() const { return until_ != long_ago; }
+
+private:
+    static constexpr Duration shortest = std::chrono::seconds(10);
+
+    Instant began_ = long_ago, until_ = long_ago;
+    std::optional<Duration> needed_;  // By the last start, until the check passed.
+    bool caused_restart_ = false;
 };
 
 }  // namespace clusterd

@@ -76,6 +76,7 @@ struct HealthSpec {
     int unknown_failures = 0;  // this many `unknown` in a row do, too; 0 = never
     // After a start, failures are ignored for this long or until the check has passed once.
     Duration start_period{0};
+    bool start_period_adapts = false;  // The file sets none, so it may be shortened after a failure of this check (StartPeriod).
     bool operator==(HealthSpec const&) const = default;
 };
 

@@ -348,10 +348,10 @@ def api_flooded(run):
 
 
 ENDLESS = """  <group name="odd">
-    <dummy name="odd-random"> <health type="exec" command="cat /dev/urandom" every="1s" timeout="900ms" failures="1000"/> </dummy>
-    <dummy name="odd-line"> <health type="exec" command="head -c 100000000000 /dev/zero" every="1s" timeout="900ms" failures="1000"/> </dummy>
-    <dummy name="odd-deaf"> <health type="exec" command="/bin/sh -c 'trap : PIPE; while :; do echo still here; done'" every="1s" timeout="900ms" failures="1000"/> </dummy>
-    <dummy name="odd-silent"> <health type="exec" command="sleep 1000" every="1s" timeout="900ms" failures="1000"/> </dummy>
+    <dummy name="odd-random"> <health type="exec" command="cat /dev/urandom" every="1s" timeout="900ms" failures="1000" start-period="0s"/> </dummy>
+    <dummy name="odd-line"> <health type="exec" command="head -c 100000000000 /dev/zero" every="1s" timeout="900ms" failures="1000" start-period="0s"/> </dummy>
+    <dummy name="odd-deaf"> <health type="exec" command="/bin/sh -c 'trap : PIPE; while :; do echo still here; done'" every="1s" timeout="900ms" failures="1000" start-period="0s"/> </dummy>
+    <dummy name="odd-silent"> <health type="exec" command="sleep 1000" every="1s" timeout="900ms" failures="1000" start-period="0s"/> </dummy>
   </group>
 """
 

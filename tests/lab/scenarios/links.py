@@ -71,7 +71,6 @@ def packet_loss(run):
 @scenario(restart_limit=1)
 def only_heartbeats_pass(run):
     """A firewall drops TCP between the joined nodes: what runs goes on. Then the page of the check is an error on the active node only: it gives up its permit, and the other one takes over by the quorum disk. Without the firewall they join again."""
-    run.lab.write_config(config.cluster_xml().replace('failures="2"', 'failures="2" start-period="0s"'))
     run.start_both()
     unhealthy = os.path.join(run.alpha.directory, "unhealthy")
     run.alpha.run(["nft", "add table inet firewall; add chain inet firewall in { type filter hook input priority 0; }; add rule inet firewall in tcp dport 7780 drop; add rule inet firewall in tcp sport 7780 drop"])

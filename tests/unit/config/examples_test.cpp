@@ -83,6 +83,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
     processes.attributes = {{"min", "2"}};
     processes.every = 5s;
     http.start_period = processes.start_period = server.online_timeout;
+    http.start_period_adapts = processes.start_period_adapts = true;
     server.health = {http, processes};
     ip.repairable = true;
     ip.retry_after = server.retry_after = 2s;

@@ -181,6 +181,7 @@ TEST(Table, DefaultsAreThoseOfTheSpec) {
     plain_health.type = "process";
     plain_health.attributes = {{"min", "1"}};
     plain_health.start_period = resource.online_timeout;
+    plain_health.start_period_adapts = true;
     EXPECT_EQ(health, plain_health);
     ResourceSpec plain;
     plain.name = "p";

@@ -18,7 +18,7 @@ void fail_checks_for(Bench& bench, Duration duration) {
     for (Duration const until = bench.elapsed + duration; bench.elapsed < until; bench.pass(1s)) bench.check("server", Health::failed);
 }
 
-TEST(StartPeriod, FailuresDoNotCountUntilTheCheckHasPassedOnce) {
+TEST(StartPeriods, FailuresDoNotCountUntilTheCheckHasPassedOnce) {
     Bench bench(slowly_starting_web());
     bench.settle();
     fail_checks_for(bench, 6s);
@@ -30,7 +30,7 @@ TEST(StartPeriod, FailuresDoNotCountUntilTheCheckHasPassedOnce) {
     EXPECT_EQ(bench.times("start server"), 2);
 }
 
-TEST(StartPeriod, ARestartThatDidNotHelpIsNotRepeated) {
+TEST(StartPeriods, ARestartThatDidNotHelpIsNotRepeated) {
     Bench bench(slowly_starting_web());
     bench.settle();
     fail_checks_for(bench, 33s);
@@ -41,7 +41,24 @@ TEST(StartPeriod, ARestartThatDidNotHelpIsNotRepeated) {
     EXPECT_EQ(bench.report().failed_groups.at("web"), "server");
 }
 
-TEST(StartPeriod, DoesNotApplyToWhatWasFoundRunning) {
+TEST(StartPeriods, IsShorterAfterTheCheckItselfCausedTheRestartButNotAfterACrash) {
+    for (bool const crash : {false, true}) {
+        Spec s = slowly_starting_web();
+        spec_of(s, "server").health[0].start_period_adapts = true;
+        Bench bench(s);
+        bench.settle();
+        bench.pass(6s);
+        bench.check("server", Health::ok);
+        if (crash) bench.breaks("server");
+        fail_checks_for(bench, 18s);
+        EXPECT_EQ(bench.times("start server"), 2);
+        EXPECT_TRUE(bench.report().failed_groups.empty());
+        fail_checks_for(bench, 6s);
+        EXPECT_EQ(bench.report().failed_groups.empty(), crash);
+    }
+}
+
+TEST(StartPeriods, DoesNotApplyToWhatWasFoundRunning) {
     Bench bench(slowly_starting_web());
     for (char const* name : {"disk", "data", "ip", "server", "docs"}) bench.truth[name] = ResourceState::online;
     bench.settle();
