@@ -82,7 +82,7 @@ def upgrade_packages(office, owner, standby):
 def reboot(node, other):
     node.begin_reboot()
     node.wait_until_off()
-    wait_until_shown(other, "stopped")
+    wait_until_shown(other, "stopped by an operator")
     node.boot()
 
 
@@ -122,6 +122,7 @@ def pull_cable(office, owner, standby):
 def cut_power(office, owner, standby):
     owner.power_cut()
     wait_for("the takeover", lambda: office.owner() is standby, limit=180, every=0.3)
+    wait_for("status to report the lost node", lambda: standby.status()["diagnosis"]["code"] == "peer-down", limit=60, every=0.2)
     wait_until_shown(standby, f"{owner.name} is gone", "failovers")
     owner.boot()
     return PERMIT
