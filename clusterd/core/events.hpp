@@ -119,6 +119,7 @@ struct ResourceChanged {
 };
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };
+struct PreconditionChanged { std::string resource; };  // The state of its interface has changed.
 struct CommandGiven { Command command; };
 struct CommandAbandoned { std::string id; };  // nobody waits for it any more
 struct EmergencyStopped { bool proven = true; std::string message; };  // everything of resources has ended (or can't be proven to)
@@ -134,7 +135,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured,
-                           event::FenceDone, event::FenceOrdered>;
+                           event::FenceDone, event::FenceOrdered, event::PreconditionChanged>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 

@@ -34,6 +34,9 @@ std::string failback_note(PlanView const& view, GroupSpec const& g, GroupDecisio
         return "Group " + g.name + " does not fail back to " + node + " for another " + rounded_wait(left) + ", because " +
                failure->resource + " failed there. If that is fixed, run 'clusterctl reset " + g.name + "'.";
     }
+    if (Duration const hold = view.failback_hold(g); hold > Duration{0})
+        return "Group " + g.name + " does not fail back to " + node + " for another " + rounded_wait(to_ms(hold)) +
+               ", because it has had to leave that node repeatedly." + now;
     if (failback_open(g.failback, view.now.local_minute)) return {};
     return "Group " + g.name + " fails back to " + node + " at " + time_of_day(g.failback.from_minute) + "." + now;
 }

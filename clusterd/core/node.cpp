@@ -87,7 +87,7 @@ std::array<Report const*, 2> Node::Impl::known_reports() const {
 PlanView Node::Impl::plan_view(Now now) const {
     // The planner's configuration is that of the decision it goes on from, whether or not this node has gone over to it yet.
     DecisionPtr const& base = replication.base();
-    return PlanView{base && base->config ? base->config->spec : spec(), known_reports(), self(), joined(), membership.may_take_over(now), now, membership.peer_certainly_stopped(now), &let_go, &released, networks_well()};
+    return PlanView{base && base->config ? base->config->spec : spec(), known_reports(), self(), joined(), membership.may_take_over(now), now, membership.peer_certainly_stopped(now), &let_go, &released, networks_well(), &failback_holds};
 }
 
 std::array<std::uint32_t, 2> Node::Impl::networks_well() const {

@@ -63,6 +63,7 @@ struct Node::Impl {
     std::vector<Answer> answers;        // once the decision under way is committed
     std::vector<Reason> reasons;        // of the decision under way
     DecisionId proposal;                // its id
+    FailbackHolds failback_holds;
     Settled settled;                    // leader: nothing is to be decided
     void drop_answers(Effects& out);    // what was proposed may or may not be decided
     std::set<std::string> from_peer;    // ids of queued commands that came over the sync channel
@@ -206,6 +207,7 @@ struct Node::Impl {
     void on(Now now, event::ResourceChanged const& e, Effects& out);
     void on(Now now, event::HealthResult const& e, Effects& out);
     void on(Now now, event::NetworkState const& e, Effects& out);
+    void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
     void on(Now now, event::CommandGiven const& e, Effects& out);
     void on(Now now, event::CommandAbandoned const& e, Effects& out);
     void on(Now now, event::EmergencyStopped const& e, Effects& out);

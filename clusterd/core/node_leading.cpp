@@ -169,6 +169,7 @@ void Node::Impl::lead(Now now, Effects& out) {
     }
     if (!p.changed) p.next = std::move(d);
     for (auto& r : p.reasons) {
+        if (r.for_obstacle) failback_holds.left_for_obstacle(r.group, now.mono);
         if (r.kind == EventKind::takeover) r.evidence = evidence(now);
         reasons.push_back(std::move(r));
     }

@@ -250,7 +250,7 @@ private:
             if (leaves_for_obstacle(report, g)) leave_obstacle(g, seen, to);
             else fail_over(g, edit(g), to);
         } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
-                   !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
+                   view_.failback_hold(g) == Duration{0} && !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
             drain(g, edit(g), to, Severity::info, "failback: " + name(to) + (g.preferred ? " is preferred and back" : " is back, and the group is to be kept apart"), EventKind::failback);
         }
     }
@@ -292,6 +292,7 @@ private:
         d.away_by_failure = d.away_by_failure || home(g, owner);
         drain(g, d, to, Severity::warning, r->name + " is blocked on " + name(owner) + " (" + view_.reports[at(owner)]->resources.at(r->name).message + ")", EventKind::failover,
               name(to) + " does not have this problem; the move does not count against failover-limit");
+        plan_.reasons.back().for_obstacle = true;
     }
 
     // What its node says of the resource that failed: "web-server: check http failed 2 times in a row: ...; ".

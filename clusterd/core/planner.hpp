@@ -5,6 +5,7 @@
 #pragma once
 
 #include "clusterd/core/events.hpp"
+#include "clusterd/core/failback_hold.hpp"
 #include "clusterd/core/obstacles.hpp"
 
 namespace clusterd {
@@ -20,6 +21,8 @@ struct PlanView {
     // Groups that drain, and may have begun already where they are to go (node_moves.cpp): here, since the peer let them go; there, since this node did.
     std::set<std::string> const *let_go = nullptr, *released = nullptr;
     std::array<std::uint32_t, 2> networks{~0U, ~0U};  // a bit for each that is well there, as the file lists them
+    FailbackHolds const* failback_holds = nullptr;
+    Duration failback_hold(GroupSpec const& g) const { return failback_holds ? failback_holds->remaining(g.name, now.mono) : Duration{0}; }
     NodeFacts facts(NodeIndex n) const { return {reports[at(n)], networks[at(n)]}; }
     // Can `n` be given a group now?
     bool member(NodeIndex n) const { return joined || n == self; }
@@ -31,6 +34,7 @@ struct Reason {
     std::string text;
     EventKind kind = EventKind::note;
     std::string evidence = {};  // what the rule looked at, with its counters
+    bool for_obstacle = false;
 };
 
 struct Plan {

@@ -56,6 +56,7 @@ public:
     void on_health(Now now, event::HealthResult const& e, Effects& out);
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
+    void recheck(Now now, std::string const& resource);  // Its obstacle may have changed.
     void hear(Report const& news);  // What is new in the peer's report.
 
     bool anything_running() const { return sum_.running != 0; }  // or being started, stopped, or not known

@@ -29,7 +29,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     std::string const& why = e.message;
     bool const rechecked = std::exchange(l.waiting.rechecking, false);
     note_obstacle(now, l, e);
-    if (rechecked && e.state != ResourceState::online) return;
+    if (rechecked && e.state != ResourceState::online && (e.state == ResourceState::offline || !e.obstacle.empty())) return;
     if (asked && l.repair.pending()) return take_repair_result(now, l, e, out);
     bool const lost = !asked && l.state == ResourceState::online && (e.state == ResourceState::failed || e.state == ResourceState::offline);
     if (lost && begin_repair(now, l, e, out)) return;
@@ -119,7 +119,7 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     bool const unknown_too_often = check.unknown_failures > 0 && l.unknown_in_row[i] >= check.unknown_failures;
     if (!too_often && !unknown_too_often) return;
     // A restart that did not help within a whole start period is not repeated, because the other node may be able to serve.
-    if (l.start_periods[i].never_passed()) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, l.restarts.empty(), out);
+    if (l.start_periods[i].never_passed()) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, !l.start_periods[i].ran_out_again() && l.restarts.empty(), out);
     if (static_cast<int>(l.restarts.size()) < l.spec->restart.limit) l.start_periods[i].caused_restart();
     int const times = too_often ? l.failed_in_row[i] : l.unknown_in_row[i];
     failed(now, l, "check " + check.type + (too_often ? " failed " : " could not be run ") + std::to_string(times) + " times in a row: " + e.message, true, out);

@@ -125,7 +125,7 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
             if (changed) news_.resources.push_back(&l->spec->name);
             if (l->gave_up && l->spec->affects_group && (!gave_up || l->spec->name < *gave_up)) gave_up = &l->spec->name;
         }
-        if (!gave_up && g.leaves_for && g.leaves_for->told->blocked) gave_up = &g.leaves_for->spec->name;
+        if (g.leaves_for && g.leaves_for->told->blocked) gave_up = &g.leaves_for->spec->name;
         changed = !gave_up && report_.failed_groups.erase(g.spec->name) != 0;
         if (gave_up) put(report_.failed_groups[g.spec->name], *gave_up);
         any = any || changed || !news_.resources.empty();

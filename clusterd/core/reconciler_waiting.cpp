@@ -17,6 +17,13 @@ void Reconciler::hear(Report const& news) {
     }
 }
 
+void Reconciler::recheck(Now now, std::string const& resource) {
+    auto const it = locals_.find(resource);
+    if (it == locals_.end()) return;
+    it->second.waiting.outdated = true;
+    touched(now, it->second);
+}
+
 // Stops and kills do not ask the driver for an obstacle, so their results leave it as it was.
 void Reconciler::note_obstacle(Now now, Local& l, event::ResourceChanged const& e) {
     bool const asked = e.action != 0;
@@ -40,7 +47,9 @@ void Reconciler::begin_waiting(Now now, Local& l, bool untouched, Effects& out) 
 std::string const* Reconciler::shown_obstacle(Local const& l) {
     Waiting const& w = l.waiting;
     bool const online = l.state == ResourceState::online;
-    bool const telling = w.confirmed || w.on_peer || l.needs.children.size() + (l.needs.local != nullptr ? 1 : 0) == 0;
+    // A device may be created by a dependency, so its absence on the standby is not the same problem as on the owner.
+    bool const is_device = l.spec->type == "filesystem" || l.spec->type == "disk" || l.spec->type == "mirror";
+    bool const telling = w.confirmed || (w.on_peer && !is_device) || l.needs.children.size() + (l.needs.local != nullptr ? 1 : 0) == 0;
     if (!w.obstacle.empty() && (online || w.holds_start || (w.standby && telling))) return &w.obstacle;
     return !w.network.empty() && (online || l.wanted || w.standby) ? &w.network : nullptr;
 }
@@ -49,6 +58,7 @@ std::string const* Reconciler::shown_obstacle(Local const& l) {
 Instant Reconciler::next_recheck(Local const& l) {
     Waiting const& w = l.waiting;
     if (l.state != ResourceState::offline || l.action != 0 || l.hands_off) return forever;
+    if (w.outdated) return long_ago;
     if (w.holds_start || (w.standby && w.on_peer)) return w.checked == long_ago ? long_ago : w.checked + recheck_when_urgent;
     return w.standby && shown_obstacle(l) == &w.obstacle ? w.checked + recheck_on_standby : forever;
 }
@@ -57,6 +67,7 @@ void Reconciler::recheck_if_due(Now now, Local& l, Rights const& rights, Effects
     if (!rights.may_run || rights.leaving_now || rights.peer_takes || now.mono < next_recheck(l)) return;
     act(now, l, ActionKind::probe, out);
     l.waiting.rechecking = true;
+    l.waiting.outdated = false;
 }
 
 void Reconciler::log_waiting(Local& l, Effects& out) {

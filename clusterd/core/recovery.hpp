@@ -25,6 +25,7 @@ struct Waiting {
     bool on_peer = false;      // The peer reports this resource as blocked.
     bool standby = false;      // The other node owns the group.
     bool rechecking = false;   // The probe in progress only asks for the obstacle.
+    bool outdated = false;     // The obstacle may have changed since the driver was last asked.
     bool logged = false;       // An event has reported the wait.
     Instant checked = long_ago;
 };
@@ -61,7 +62,10 @@ public:
     }
     void passed(Instant now) {
         if (std::exchange(until_, long_ago) != long_ago) needed_ = now - began_;
+        ran_out_ = false;
     }
+    // Returns whether the previous start period ran out too. The restart in between may have left its window by now.
+    bool ran_out_again() { return std::exchange(ran_out_, true); }
     void caused_restart() { caused_restart_ = true; }
 
     bool lasts(Instant now) const { return now < until_; }
@@ -72,7 +76,7 @@ private:
 
     Instant began_ = long_ago, until_ = long_ago;
     std::optional<Duration> needed_;  // By the last start, until the check passed.
-    bool caused_restart_ = false;
+    bool caused_restart_ = false, ran_out_ = false;
 };
 
 }  // namespace clusterd

@@ -167,7 +167,7 @@ void Connection::one_frame(std::string_view frame, bool whole) {
     }
     if (auto const* welcome = std::get_if<host::Welcome>(&*message)) {
         welcomed_ = welcome->session == session_;
-        return;
+        if (welcome->current) return;
     }
     if (!welcomed_) return;  // meant for the worker before us
     if (std::holds_alternative<host::Pong>(*message)) {

@@ -173,6 +173,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void received(Connection& c, host::Message& message) {
+        if (std::holds_alternative<host::Welcome>(message) && old_host) return old_host();
         if (auto* done = std::get_if<host::ActionDone>(&message))
             action_done(c, *done);
         else if (auto* busy = std::get_if<host::Busy>(&message))
@@ -243,6 +244,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::map<std::string, Hanging> hanging;
     std::function<void(std::string const&, Inspection)> looked;
     std::function<void(std::string const&, std::string const&)> stray;
+    std::function<void()> old_host;
     std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
     std::function<void(std::uint64_t, std::string const&)> alerted;
 
@@ -430,6 +432,9 @@ void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
 void Hosts::look(std::string const& resource, InspectionRequest request) {
     auto const it = impl_->resources.find(resource);
     if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
+}
+void Hosts::on_old_host(std::function<void()> found) {
+    impl_->old_host = std::move(found);
 }
 void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {
     impl_->stray = std::move(stray);

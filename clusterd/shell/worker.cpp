@@ -22,6 +22,7 @@ namespace {
 
 constexpr std::string_view macs_word = "macs";  // a line of the shell's own to the peer: this node's interfaces
 constexpr std::array<std::string_view, 2> peer_words = {"do you store", "this is stored"};  // of core's Word: likewise
+constexpr std::string_view old_hosts_word = "has old agent hosts";
 constexpr std::string_view lets_go_word = "lets go";  // likewise: event::PeerLetsGo. An older clusterd neither says nor reads it
 constexpr Duration alive_pace = std::chrono::milliseconds(900);  // the guard's watchdog wants a sign once a second
 
@@ -76,6 +77,9 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
     managed_mounts_->follow(node_->config(), node_->decision(), false);
+    hosts_->on_old_host([this] {
+        if (!std::exchange(old_hosts_[at(self_)], true) && replica_) replica_->send_aux(old_hosts_word);
+    });
     hosts_->on_stray([this](std::string const& resource, std::string const& message) {
         GroupSpec const* const group = find_by_name(node_->spec(), resource).group;
         record({Severity::error, group ? group->name : "", resource, message, EventKind::stray});
@@ -109,11 +113,12 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                                       [this](Severity s, std::string m) { note(EventKind::link_problem, s, m); }});
     replica_ = std::make_unique<Replica>(
         loop_, spec, self_, start.node.incarnation, start.keys.key,
-        Replica::Callbacks{.up = [this](Incarnation) { peer_reads_additions_ = false; replica_->send_aux(reads_second_format); replica_->send_aux(lets_go_word); send_own_macs(); send_own_addresses(true); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
+        Replica::Callbacks{.up = [this](Incarnation) { peer_reads_additions_ = old_hosts_[at(other(self_))] = false; if (old_hosts_[at(self_)]) replica_->send_aux(old_hosts_word); replica_->send_aux(reads_second_format); replica_->send_aux(lets_go_word); send_own_macs(); send_own_addresses(true); send_own_events(); if (revisions_) replica_->send_aux(revisions_->known()); if (standby_) standby_->peer_up(); if (key_change_) key_change_->peer_up(); if (replica_->up()) happen(event::SyncUp{}); },
                            .down = [this](std::string const&) { if (key_change_) key_change_->peer_down(); happen(event::SyncDown{}); },
                            .message = [this](SyncMessage m) { happen(event::SyncReceived{std::move(m)}); },
                            .aux =
                                [this](std::string const& line) {
+                                   if (line == old_hosts_word) return void(old_hosts_[at(other(self_))] = true);
                                    if (line == reads_second_format) return void(peer_reads_additions_ = true);
                                    if (line == lets_go_word) return happen(event::PeerLetsGo{});
                                    for (std::size_t i = 0; i < peer_words.size(); ++i)
@@ -480,6 +485,10 @@ void Worker::submit(Command command) {
         if (auto const addition = replica_->up() && !peer_reads_additions_ ? addition_to_first_format((*config)->xml) : std::nullopt)
             return do_effect(effect::CommandUpdate{command.id, Outcome::refused, fmt::format("nothing was changed: {0} runs an older clusterd, which cannot read {1}. Upgrade {0} first",
                                                                                              node_->spec().nodes[at(other(self_))].name, *addition)});
+        for (std::size_t n = 0; n < old_hosts_.size(); ++n)
+            if (auto const addition = old_hosts_[n] ? addition_to_first_format((*config)->xml) : std::nullopt)
+                return do_effect(effect::CommandUpdate{command.id, Outcome::refused, fmt::format("nothing was changed: {0} still uses the resource drivers of the previous version, which may not understand {1}. "
+                                                                                                 "First run 'systemctl restart clusterd' on {0}", node_->spec().nodes[n].name, *addition)});
         command.config = *config;
         happen(event::CommandGiven{std::move(command)});
     });

@@ -103,9 +103,10 @@ private:
     void heard(Heartbeat const& heartbeat, int link);
     Result<Done> open_gate();
     Result<Done> sweep();
-    void watch_interfaces();  // this and the next five: worker_addresses.cpp
+    void watch_interfaces();  // this and the next six: worker_addresses.cpp
     void configure_addresses();
     void interfaces_changed();
+    void report_carrier_changes();
     bool belongs_here(AddressKeeper::Address const& address) const;
     void send_own_addresses(bool even_if_unchanged);
     bool take_peer_addresses(std::string const& line);
@@ -211,6 +212,7 @@ private:
     std::unique_ptr<NextDisk> next_disk_;
     std::unique_ptr<KeyChange> key_change_;
     std::unique_ptr<IoThread> emergency_thread_;
+    std::array<bool, 2> old_hosts_{};            // by node: agent hosts of version 0.1.0 have survived an upgrade in place
     bool peer_reads_additions_ = false;          // in this sync session; see config/first_format.hpp
     bool needs_gate_ = false;                    // there is, or was, an address
     bool stop_awaited_ = false;                  // by the core, which asked for it
@@ -226,6 +228,7 @@ private:
     Duration late_worst_{0};
     std::map<std::string, std::string> addresses_;  // ip-address resource -> its address as the gate takes it
     std::vector<AddressKeeper::Address> floating_;
+    std::set<std::string> without_carrier_;  // ip-address resources
     std::vector<NodeAddress> own_addresses_, peer_addresses_;
     std::pair<DecisionPtr, bool> strays_reviewed_under_;  // the decision, and whether there was a permit
     LocalNetworks watched_networks_;

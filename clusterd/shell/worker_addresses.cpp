@@ -5,6 +5,7 @@
 #include "config/interfaces.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -44,7 +45,22 @@ void Worker::configure_addresses() {
     send_own_addresses(false);
 }
 
+// No driver watches an offline address, so the core is told when its interface has changed.
+void Worker::report_carrier_changes() {
+    std::set<std::string> without;
+    for (auto const& a : floating_) {
+        auto const interface = interfaces_->find(a.interface);
+        if (!interface || !interface->enabled || !interface->carrier) without.insert(a.resource);
+    }
+    std::vector<std::string> changed;
+    std::set_symmetric_difference(without.begin(), without.end(), without_carrier_.begin(), without_carrier_.end(),
+                                  std::back_inserter(changed));
+    without_carrier_ = std::move(without);
+    for (std::string& resource : changed) happen(event::PreconditionChanged{std::move(resource)});
+}
+
 void Worker::interfaces_changed() {
+    loop_.post([this] { report_carrier_changes(); });
     if (!floating_.empty()) {
         auto const current = floating_addresses(node_->spec(), self_, *interfaces_);
         auto const same_interface = [](auto const& a, auto const& b) { return a.interface == b.interface; };

@@ -90,6 +90,7 @@ void body(Writer& w, Ping const& m) {
 }
 void body(Writer& w, Welcome const& m) {
     w.u64(m.session);
+    if (m.current) w.boolean(true);
 }
 void body(Writer& w, Busy const& m) {
     w.u64(m.ticket), w.enumeration(m.kind), w.string(m.resource), put(w, m.left);
@@ -199,6 +200,8 @@ void read(Reader& r, Ping& m) {
 }
 void read(Reader& r, Welcome& m) {
     m.session = r.u64();
+    m.current = r.left() != 0;
+    if (m.current && !r.boolean()) r.fail("a host that is not current does not say so");
 }
 void read(Reader& r, Busy& m) {
     m.ticket = r.u64();

@@ -63,6 +63,7 @@ struct Ping {
 // ---- host to worker
 struct Welcome {
     std::uint64_t session = 0;
+    bool current = true;  // False from a host of version 0.1.0, whose frame ends after the session.
 };  // all that follows is meant for that worker
 struct Busy {
     std::uint64_t ticket = 0;

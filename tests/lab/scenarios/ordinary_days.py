@@ -92,6 +92,19 @@ def short_drops_then_a_pulled_cable(run):
 
 
 @scenario(fresh=True)
+def standby_without_carrier(run):
+    """The standby's cable is pulled, in a configuration without `<network>`: status says so, and a move there is refused."""
+    run.start_both()
+    run.beta.plug(0, False)
+    wait_for("the group's note", lambda: "no carrier" in (run.web(run.alpha).get("note") or ""))
+    run.expect(run.alpha.ctl("move", "web").returncode == 5, "the move was not refused")
+    run.beta.plug(0)
+    wait_for("the note to go", lambda: not run.web(run.alpha).get("note"))
+    run.alpha.ctl("move", "web", check=True)
+    run.settled("beta")
+
+
+@scenario(fresh=True)
 def started_before_the_switch(run):
     """Both nodes start without carrier. The group waits and says why, and then starts on the only node that gets its carrier."""
     for node in (run.alpha, run.beta):

@@ -58,6 +58,15 @@ TEST(StartPeriods, IsShorterAfterTheCheckItselfCausedTheRestartButNotAfterACrash
     }
 }
 
+TEST(StartPeriods, LeadToAFailoverEvenIfTheRestartHasLeftItsWindow) {
+    Spec s = slowly_starting_web();
+    spec_of(s, "server").restart.period = 10s;
+    Bench bench(s);
+    bench.settle();
+    fail_checks_for(bench, 66s);
+    EXPECT_EQ(bench.report().failed_groups.size(), 1U);
+}
+
 TEST(StartPeriods, DoesNotApplyToWhatWasFoundRunning) {
     Bench bench(slowly_starting_web());
     for (char const* name : {"disk", "data", "ip", "server", "docs"}) bench.truth[name] = ResourceState::online;

@@ -131,6 +131,42 @@ TEST(Waiting, AnObstacleAboveAnOfflineDependencyDoesNotPreventAFailover) {
     EXPECT_EQ(p.web().owner, b);
 }
 
+TEST(Waiting, AMissingDeviceMovesTheGroupAlthoughTheStandbyHasNoneYet) {
+    auto with = std::make_shared<Config>(*ordinary_config());
+    with->spec.groups[0].resources[2].type = "filesystem";
+    OrdinaryPair p(with);
+    for (NodeIndex n : {a, b}) p.c.block(n, "web-server", true);
+    p.run(10 * s);
+    EXPECT_EQ(p.web().owner, b) << "it moves once, and does not come back";
+}
+
+TEST(Waiting, AFlappingPortDelaysTheFailback) {
+    OrdinaryPair p(ordinary_config(FailbackSpec::Kind::immediate));
+    for (int flap = 0; flap < 2; ++flap) {
+        ASSERT_TRUE(p.web_on(a));
+        p.c.network(a, false);
+        p.run(2 * s);
+        p.c.network(a, true);
+        p.run(3 * s);
+    }
+    EXPECT_TRUE(p.web_on(b));
+    p.run(10 * s);
+    EXPECT_TRUE(p.web_on(a));
+}
+
+TEST(Waiting, AnOptionalResourceDoesNotHoldBackAnotherGroup) {
+    for (char const* node : {"alpha", "beta"}) {
+        auto with = std::make_shared<Config>(*ordinary_config());
+        with->spec.groups[0].resources[2].affects_group = false;
+        with->spec.groups[1].after = "web";
+        OrdinaryPair p(with);
+        p.c.block(a, "web-server", true);
+        p.order(a, Verb::offline, "mail");
+        p.order(a, Verb::move, "mail", node);
+        EXPECT_EQ(p.order(a, Verb::online, "mail"), Outcome::done) << node;
+    }
+}
+
 TEST(Repair, ARemovedAddressIsPutBackUnderItsDependents) {
     OrdinaryPair p;
     auto const before = p.actions_on(a, "web-server");
