@@ -82,7 +82,7 @@ class Runner:
 
     def sim(self, number, hint):
         where = ["--from", hint, "--seeds", "1"] if hint else ["--seeds", str(SEEDS)]
-        noticed, out = self.run("sim_run", where + ["--minutes", str(MINUTES), "--no-shrink", "--no-probes"], number)
+        noticed, out = self.run("sim_run", where + ["--minutes", str(MINUTES), "--no-shrink", "--no-probes", "--no-ordinary-days"], number)
         return first(r"seed (\d+): invariant", out, hint or "1") if noticed else None
 
     def noticed_by(self, name, world, hint=""):

@@ -1,6 +1,6 @@
 // sim_run: seeded runs of two simulated nodes and a quorum disk, each step checked against protocol.md's invariants.
 //
-//   sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--verbose] [--log LINES] [--write-trace FILE]
+//   sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--no-ordinary-days] [--verbose] [--log LINES] [--write-trace FILE]
 //   sim_run --replay FILE-OR-FOLDER
 //
 // Prints what was covered. A seed that breaks an invariant is shrunk and told; exit 1. Exit 2: usage, or a probe never hit.
@@ -27,6 +27,7 @@ struct Options {
     double seconds = 0;  // stop drawing new seeds after this; 0 = no limit
     bool verbose = false, shrink = true, probes = true, go_on = false;  // go on: past the first that fails, of which only the others' first lines are told
     std::string write_trace, replay;
+    bool ordinary_days = true;
     std::size_t log = 60;  // the last lines that are told of a run that fails
 };
 
@@ -51,7 +52,7 @@ char const* const must_happen[] = {"takeover by time", "takeover by stop mark", 
                                    "a start waited for its precondition", "a resource was repaired in place", "waiting was checked for its cost", "a failover was delayed by back-off"};
 
 [[noreturn]] void usage() {
-    std::fprintf(stderr, "usage: sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--verbose] "
+    std::fprintf(stderr, "usage: sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--no-ordinary-days] [--verbose] "
                          "[--log LINES] [--write-trace FILE]\n       sim_run --replay FILE-OR-FOLDER\n");
     std::exit(2);
 }
@@ -63,6 +64,7 @@ Options parse(int count, char** words) {
         if (word == "--verbose") o.verbose = true;
         else if (word == "--no-shrink") o.shrink = false;
         else if (word == "--no-probes") o.probes = false;
+        else if (word == "--no-ordinary-days") o.ordinary_days = false;
         else if (word == "--go-on") o.go_on = true;
         else if (i + 1 >= count) usage();
         else if (word == "--seeds") o.seeds = std::strtoull(words[++i], nullptr, 10);
@@ -142,7 +144,7 @@ int main(int count, char** words) {
         while ((!failed || o.go_on) && (o.seconds <= 0 || elapsed() < o.seconds)) {
             std::uint64_t const seed = next++;
             if (seed >= o.from + o.seeds) return;
-            Scenario const scenario = draw_scenario(seed, o.minutes);
+            Scenario const scenario = draw_scenario(seed, o.minutes, o.ordinary_days);
             Result const result = run(scenario);
             std::lock_guard const lock(mutex);
             ++done;
