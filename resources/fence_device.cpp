@@ -38,6 +38,7 @@ public:
         std::string const action = actions.contains("status") ? "status" : "monitor";
         OneShotResult const result = run("status", action, deadline);
         bool const is_off = action == "status" && result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 2;
+        if (result.succeeded() && actions_ && cuts_only_storage(resource_)) return {ResourceState::online, {}, true};
         if (result.succeeded() || is_off) return {ResourceState::offline, {}, true};
         return {ResourceState::failed, what_happened(action, result), true};
     }

@@ -3,6 +3,7 @@
 // asks for both (clusterd/shell/fences.hpp). Attributes: agent, action, param:NAME and param-file:NAME of <fence>.
 //
 // `start` ends offline instead if the agent has succeeded but may have left the node running, although <fence> doesn't say cuts="storage".
+// With cuts="storage", `probe` ends online if the node has access to the storage (or the agent has no `status`), and offline if not.
 //
 // The agent reads its parameters from its standard input, as the Fence Agent API says, so that no secret is in anybody's list of processes.
 #pragma once

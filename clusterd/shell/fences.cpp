@@ -10,12 +10,15 @@ namespace {
 constexpr std::uint64_t looking = 1;  // the number of an action that only looks; the core's own begin above
 constexpr std::uint64_t switching_on = std::uint64_t{1} << 62;
 constexpr Duration look_timeout = std::chrono::seconds(20);
+constexpr Duration unfencing_retry = std::chrono::seconds(5);
 }  // namespace
 
 Fences::Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks)
     : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)),
       unfencing_(self, {[this](effect::ResourceAction const& e) { hosts_.perform(e); }, callbacks_.refused,
-                        [this](Severity severity, std::string const& text) { callbacks_.note(EventKind::fence_device, severity, text); }}) {}
+                        [this](Severity severity, std::string const& text) { callbacks_.note(EventKind::fence_device, severity, text); },
+                        callbacks_.status,
+                        [this] { unfencing_retry_ = loop_.at(loop_.now().mono + unfencing_retry, [this] { unfencing_.retry(); }); }}) {}
 
 void Fences::configure(Spec const& spec) {
     std::map<std::string, Device> before = std::exchange(devices_, {});
@@ -53,6 +56,7 @@ void Fences::look(std::string const& name) {
 void Fences::perform(effect::Fence const& e) {
     auto const it = devices_.find(e.device);
     if (it == devices_.end()) return callbacks_.done({e.id, e.device, false, "it isn't configured any more"});
+    unfencing_.retry();  // fence_scsi can remove a key only from a node that is registered
     it->second.fencing = e.id;
     it->second.asked = loop_.now().mono;
     it->second.confirmation.reset();
@@ -86,7 +90,7 @@ bool Fences::take(event::ResourceChanged const& e) {
     }
     d.shown.message = e.message;
     if (e.action == looking) {
-        FenceState const now = e.state == ResourceState::offline ? FenceState::ready : FenceState::failed;
+        FenceState const now = e.state == ResourceState::offline || e.state == ResourceState::online ? FenceState::ready : FenceState::failed;
         FenceState const was = std::exchange(d.shown.state, d.fencing != 0 ? FenceState::fencing : now);
         d.shown.looked_wall_ms = loop_.now().wall_ms;
         if (now == was || d.fencing != 0) return true;

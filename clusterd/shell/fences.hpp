@@ -23,6 +23,7 @@ public:
         std::function<void(event::FenceDone)> done;
         std::function<void(EventKind, Severity, std::string)> note;
         std::function<void(event::ResourceChanged)> refused;  // a start that was held back
+        std::function<Status()> status;
     };
     Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks);
 
@@ -53,6 +54,7 @@ private:
     NodeIndex self_;
     Callbacks callbacks_;
     Unfencing unfencing_;
+    Loop::HandlePtr unfencing_retry_;
     Duration permit_{0};
     std::vector<std::string> order_;
     std::map<std::string, Device> devices_;

@@ -1,6 +1,7 @@
 """SCSI behaviour, imitated: Debian's fence_scsi with a mock of sg_persist, and the wait for a quorum disk after a boot."""
 import json
 import os
+import re
 
 from runner import PERMIT_MS, scenario
 from scenarios.fencing import online_on
@@ -13,18 +14,23 @@ key=$(echo "$*" | sed -n 's/.*-S \\([^ ]*\\).*/\\1/p')
 case " $* " in
   *" -k "*) ls keys | sed 's/^/    0x/' ;;
   *" -r "*) [ ! -e reserved ] || echo "    Key=0xff " ;;
-  *" -I "*) touch "keys/$key" ;;
+  *" -I "*) touch "keys/$key"; echo "$key" >> registrations ;;
   *" -R "*) touch reserved ;;
   *" -A "*) rm "keys/$key" ;;
 esac
 """
 KEYS = {"alpha": "a1", "beta": "b2"}
-FENCED_GROUP = "".join(f"""  <fence name="scsi-{name}" node="{name}" agent="/run/lab/fence_scsi">
+SCSI_FENCES = "".join(f"""  <fence name="scsi-{name}" node="{name}" agent="/run/lab/fence_scsi">
     <param name="key" value="{key}"/> <param name="devices" value="/run/lab/data"/>
     <param name="sg_persist_path" value="/run/lab/sg_persist"/> <param name="sg_turs_path" value="/bin/true"/>
   </fence>
-""" for name, key in KEYS.items()) + """  <group name="db" preferred="alpha">
+""" for name, key in KEYS.items())
+FENCED_GROUP = SCSI_FENCES + """  <group name="db" preferred="alpha">
     <disk name="db-disk" device="/run/lab/data" protection="fence"/>
+  </group>
+"""
+PLAIN_GROUP = """  <group name="db" preferred="alpha">
+    <disk name="db-disk" device="/run/lab/data" protection="permit"/>
   </group>
 """
 
@@ -71,6 +77,32 @@ def storage_fenced(run):
     run.settled("beta")
     run.beta.ctl("move", "db", check=True, timeout=60)
     online_on(run, run.alpha, "db")
+
+
+@scenario(fresh=True, extra=PLAIN_GROUP)
+def storage_fence_added(run):
+    """The devices are applied while a disk is online. The owner registers first, so the standby does not lock it out."""
+    keys = install_fence_scsi(run)
+    run.start_both()
+    online_on(run, run.alpha, "db")
+    with open(os.path.join(run.alpha.directory, "cluster.xml")) as file:
+        xml = file.read().replace(PLAIN_GROUP, SCSI_FENCES + PLAIN_GROUP)
+    with open(os.path.join(run.alpha.directory, "next.xml"), "w") as file:
+        file.write(xml)
+    run.alpha.ctl("apply", "--yes", "/run/lab/next.xml", check=True, timeout=120)
+    wait_for("both nodes to be unfenced", lambda: keys() == ["a1", "b2"], limit=60)
+    with open(os.path.join(run.lab.base, "scsi", "registrations")) as file:
+        run.expect(file.readline().strip() == "a1", "the standby registered before the owner")
+    run.lab.baseline.clear()  # The devices have agent hosts of their own, which the audit would count as leaks.
+
+
+@scenario(fresh=True, extra=re.sub('<param name="key"[^>]*>', "", SCSI_FENCES) + PLAIN_GROUP)
+def storage_fence_without_key(run):
+    """Unfencing fails. A group that waits for no fence starts anyway, and the status has a warning."""
+    install_fence_scsi(run)
+    run.start_both()
+    online_on(run, run.alpha, "db")
+    wait_for("the warning", lambda: "could not give this node access" in json.dumps(run.view(run.alpha)), limit=30)
 
 
 def start_as_after_a_boot(run, node):
