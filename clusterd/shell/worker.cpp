@@ -73,7 +73,8 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
     });
     hosts_->identify(self_, start.node.incarnation);
     fences_ = std::make_unique<Fences>(loop_, *hosts_, self_, Fences::Callbacks{[this](event::FenceDone e) { happen(std::move(e)); }, [this](EventKind kind, Severity severity, std::string const& m) { note(kind, severity, m); },
-                                                                              [this](event::ResourceChanged e) { happen(std::move(e)); }});
+                                                                              [this](event::ResourceChanged e) { happen(std::move(e)); },
+                                                                              [this] { return node_->status(loop_.now()); }});
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
     managed_mounts_->follow(node_->config(), node_->decision(), false);
