@@ -77,7 +77,7 @@ private:
     DriverOutcome unless_stray(Instant deadline, bool starting, std::function<DriverOutcome()> const& action) {
         using Kind = StrayMount::Outcome::Kind;
         stray_.unwatch();
-        StrayMount::Outcome const stray = mounted_ ? StrayMount::Outcome{} : stray_.clear(deadline, starting);
+        StrayMount::Outcome const stray = mounted_ ? StrayMount::Outcome{} : stray_.clear(deadline);
         DriverOutcome outcome{ResourceState::offline, {}, true};
         if (stray.kind == Kind::none) outcome = action();
         else if (starting || stray.kind == Kind::writable) outcome = {ResourceState::failed, say(stray.message), false};

@@ -79,7 +79,7 @@ StrayMount::~StrayMount() {
     unwatch();
 }
 
-StrayMount::Outcome StrayMount::clear(Instant deadline, bool starting) {
+StrayMount::Outcome StrayMount::clear(Instant deadline) {
     if (run_dir_.empty()) return {};
     for (Instant const until = std::min(deadline, boot_now() + policy_timeout);; std::this_thread::sleep_for(policy_interval)) {
         MountPolicy const policy = MountPolicy::read(run_dir_, subject_.resource);
@@ -87,13 +87,13 @@ StrayMount::Outcome StrayMount::clear(Instant deadline, bool starting) {
             peer_may_have_written_ = is_shut_down_ = false;
             return {};
         }
-        Outcome outcome = clear_once(policy, deadline, starting);
+        Outcome outcome = clear_once(policy, deadline);
         if (outcome.kind == Outcome::Kind::none || policy.action != MountPolicy::Action::wait || boot_now() >= until)
             return outcome;
     }
 }
 
-StrayMount::Outcome StrayMount::clear_once(MountPolicy const& policy, Instant deadline, bool starting) {
+StrayMount::Outcome StrayMount::clear_once(MountPolicy const& policy, Instant deadline) {
     struct stat node{};
     bool const exists = stat(subject_.device.c_str(), &node) == 0 && S_ISBLK(node.st_mode);
     guard::DeviceNumber const device{major(node.st_rdev), minor(node.st_rdev)};
@@ -111,13 +111,12 @@ StrayMount::Outcome StrayMount::clear_once(MountPolicy const& policy, Instant de
     peer_may_have_written_ = peer_may_have_written_ || policy.action == MountPolicy::Action::shut_down;
     Identity const identity = identify(points, policy.uuid);
     if (identity == Identity::ours) return remove(device, points, peer_may_have_written_, deadline);
-    if (identity == Identity::unproven && starting && !fstab_lists_any(points)) return remove(device, points, false, deadline);
     return reported({Outcome::Kind::harmless,
                      where + (identity == Identity::foreign
                                   ? ". It is not the cluster's filesystem, so it was left alone. Use a device name that means the "
                                     "same disk on both nodes, such as one in /dev/disk/by-id"
-                                  : ". It was left alone, because the owner has not yet confirmed that this is the cluster's "
-                                    "filesystem. Unmount it there")});
+                                  : ". It was left alone, because it is mounted elsewhere and the other node has not confirmed "
+                                    "that it is the cluster's filesystem. If it is, unmount it there")});
 }
 
 // A name such as /dev/sdb1 can mean a local disk on this node, so the name alone proves nothing.
@@ -176,7 +175,7 @@ void StrayMount::run() {
         MountPolicy const policy = MountPolicy::read(run_dir_, subject_.resource);
         bool const tolerated = policy.action == MountPolicy::Action::adopt;
         bool const remains =
-            !tolerated && clear_once(policy, boot_now() + stray_unmount_timeout, false).kind != Outcome::Kind::none;
+            !tolerated && clear_once(policy, boot_now() + stray_unmount_timeout).kind != Outcome::Kind::none;
         std::array<pollfd, 2> fds{{{wake_fd_, POLLIN, 0}, {table, POLLPRI, 0}}};
         poll(fds.data(), fds.size(), tolerated || remains || table < 0 ? stray_recheck_ms : -1);
         stopping = fds[0].revents != 0;

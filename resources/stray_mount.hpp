@@ -37,8 +37,8 @@ public:
     StrayMount(StrayMount const&) = delete;
     StrayMount& operator=(StrayMount const&) = delete;
 
-    // Not while it is watching. `starting`: this node is about to mount the device.
-    Outcome clear(Instant deadline, bool starting);
+    // Not while it is watching.
+    Outcome clear(Instant deadline);
     // From now on a thread calls clear() whenever the mount table changes.
     void watch();
     void unwatch();
@@ -46,7 +46,7 @@ public:
 private:
     enum class Identity : std::uint8_t { ours, foreign, unproven };
 
-    Outcome clear_once(MountPolicy const& policy, Instant deadline, bool starting);
+    Outcome clear_once(MountPolicy const& policy, Instant deadline);
     Outcome remove(guard::DeviceNumber device, std::vector<std::string> const& points, bool shut_down, Instant deadline);
     Identity identify(std::vector<std::string> const& points, std::string const& uuid) const;
     Outcome reported(Outcome outcome);

@@ -156,6 +156,17 @@ TEST_P(StrayMounts, MountElsewhereIsLeftUntilItsUuidIsConfirmed) {
     EXPECT_FALSE(mounted());
 }
 
+TEST_P(StrayMounts, StartFailsAndLeavesAnUnidentifiedMountElsewhereAlone) {
+    mount_by_hand(other);
+    set_policy(Action::unmount);
+    DriverOutcome const started = driver->start(in(60s));
+    EXPECT_EQ(started.state, ResourceState::failed);
+    EXPECT_THAT(started.message, HasSubstr("mounted elsewhere"));
+    EXPECT_EQ(driver->stop(in(60s)).state, ResourceState::offline);
+    EXPECT_THAT(mount_points_of({device->major_number, device->minor_number}), testing::ElementsAre(other));
+    EXPECT_TRUE(std::filesystem::is_empty(guard.records)) << "an emergency stop would shut it down";
+}
+
 TEST_P(StrayMounts, LocalDiskWithTheSameNameIsNeverTouched) {
     mount_by_hand(point);
     set_policy(Action::shut_down, "01234567-89ab-cdef-0123-456789abcdef");
