@@ -59,11 +59,16 @@ class Filesystem final : public Driver {
 public:
     Filesystem(ResourceSpec const& resource, DriverContext context)
         : resource_(resource), context_(std::move(context)), attributes_(resource_.attributes),
-          stray_({resource_.name, attributes_.text("device"), attributes_.text("mount"), [this](Instant deadline) { return end(deadline, holders_have); }, context_.report_stray}) {
+          stray_({resource_.name, attributes_.text("device"), attributes_.text("mount"), [this](Instant deadline) { return end(deadline, holders_have); }, context_.report_stray,
+                  [this](DeviceNumber device) { return adopt(device); }}) {
         path_ = attributes_.text("device");
         point_ = attributes_.text("mount");
         while (point_.size() > 1 && point_.ends_with('/')) point_.pop_back();
         read_only_ = has_option("ro");
+    }
+    ~Filesystem() override {  // Each of the two threads uses the other's object.
+        stray_.unwatch();
+        watch_.reset();
     }
 
     DriverOutcome probe(Instant deadline) override { return unless_stray(deadline, false, [this] { return find_out(); }); }
@@ -82,8 +87,18 @@ private:
         if (stray.kind == Kind::none) outcome = action();
         else if (starting || stray.kind == Kind::writable) outcome = {ResourceState::failed, say(stray.message), false};
         online_ = outcome.state == ResourceState::online;
-        if (outcome.state == ResourceState::offline) stray_.watch();
+        stray_.watch(outcome.state == ResourceState::offline);
         return outcome;
+    }
+
+    // Called on the thread of stray_, which never runs during an action.
+    bool adopt(DeviceNumber device) {
+        if (!own(device, false)) return false;
+        watch_.reset();  // The loss of the previous mount must be reported before this one, and the loss of this one after it.
+        online_ = true;
+        context_.changed({ResourceState::online, {}, true});
+        watch(device);
+        return true;
     }
 
     DriverOutcome find_out() {
@@ -251,7 +266,10 @@ private:
         mounted_ = device;
         watch_.reset();
         watch_ = std::make_unique<MountWatch>(device, point_, read_only_,
-                                              [this](std::string const& what) { context_.changed(failed(what)); });
+                                              [this](std::string const& what) {
+                                                  stray_.note_failure();
+                                                  context_.changed(failed(what));
+                                              });
     }
 
     struct Holders {

@@ -54,6 +54,12 @@ std::string uuid_on_device(std::string const& path) {
     return identify_disk(bytes).uuid;
 }
 
+std::optional<guard::DeviceNumber> block_device_number(std::string const& path) {
+    struct stat node{};
+    if (stat(path.c_str(), &node) != 0 || !S_ISBLK(node.st_mode)) return {};
+    return guard::DeviceNumber{major(node.st_rdev), minor(node.st_rdev)};
+}
+
 bool fstab_lists_any(std::vector<std::string> const& points) {
     std::vector<FstabEntry> const fstab = read_fstab();
     return std::any_of(fstab.begin(), fstab.end(), [&](FstabEntry const& entry) {
@@ -94,12 +100,10 @@ StrayMount::Outcome StrayMount::clear(Instant deadline) {
 }
 
 StrayMount::Outcome StrayMount::clear_once(MountPolicy const& policy, Instant deadline) {
-    struct stat node{};
-    bool const exists = stat(subject_.device.c_str(), &node) == 0 && S_ISBLK(node.st_mode);
-    guard::DeviceNumber const device{major(node.st_rdev), minor(node.st_rdev)};
+    auto const device = block_device_number(subject_.device);
     // The guard's record is made before a mount and removed after the unmount, so the mount is looked for on both sides of it.
-    bool const unrecorded = exists && guard::is_mounted(device) && !guard_has_record_of(run_dir_, subject_.resource, device);
-    std::vector<std::string> const points = unrecorded ? mount_points_of(device) : std::vector<std::string>{};
+    bool const unrecorded = device && guard::is_mounted(*device) && !guard_has_record_of(run_dir_, subject_.resource, *device);
+    std::vector<std::string> const points = unrecorded ? mount_points_of(*device) : std::vector<std::string>{};
     if (points.empty()) {
         peer_may_have_written_ = is_shut_down_ = false;
         last_report_.clear();
@@ -110,7 +114,7 @@ StrayMount::Outcome StrayMount::clear_once(MountPolicy const& policy, Instant de
     if (policy.action == MountPolicy::Action::wait) return {Outcome::Kind::writable, where};
     peer_may_have_written_ = peer_may_have_written_ || policy.action == MountPolicy::Action::shut_down;
     Identity const identity = identify(points, policy.uuid);
-    if (identity == Identity::ours) return remove(device, points, peer_may_have_written_, deadline);
+    if (identity == Identity::ours) return remove(*device, points, peer_may_have_written_, deadline);
     return reported({Outcome::Kind::harmless,
                      where + (identity == Identity::foreign
                                   ? ". It is not the cluster's filesystem, so it was left alone. Use a device name that means the "
@@ -155,10 +159,23 @@ StrayMount::Outcome StrayMount::reported(Outcome outcome) {
     return outcome;
 }
 
-void StrayMount::watch() {
+std::optional<guard::DeviceNumber> StrayMount::device_at_point() const {
+    auto const device = block_device_number(subject_.device);
+    if (!device) return {};
+    std::vector<std::string> const points = mount_points_of(*device);
+    return std::find(points.begin(), points.end(), plain_path(subject_.point)) != points.end() ? device : std::nullopt;
+}
+
+void StrayMount::watch(bool offline) {
     if (run_dir_.empty() || thread_.joinable()) return;
     wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (wake_fd_ >= 0) thread_ = std::thread([this] { run(); });
+    was_unmounted_ = false;
+    bool const was_at_point = !offline && device_at_point();
+    if (wake_fd_ >= 0) thread_ = std::thread([this, offline, was_at_point] { run(offline, was_at_point); });
+}
+
+void StrayMount::note_failure() {
+    if (!device_at_point()) was_unmounted_ = true;
 }
 
 void StrayMount::unwatch() {
@@ -169,13 +186,23 @@ void StrayMount::unwatch() {
 }
 
 // A mount that is tolerated now has to go when the policy changes, so it is checked again for as long as it exists.
-void StrayMount::run() {
+// Only a new mount is adopted, so that one which has failed, for example by becoming read-only, is not reported online again.
+void StrayMount::run(bool offline, bool was_at_point) {
     int const table = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
     for (bool stopping = false; !stopping;) {
+        if (was_unmounted_.exchange(false)) was_at_point = false;
+        auto const at_point = device_at_point();
         MountPolicy const policy = MountPolicy::read(run_dir_, subject_.resource);
         bool const tolerated = policy.action == MountPolicy::Action::adopt;
+        if (tolerated && at_point && !was_at_point && identify({plain_path(subject_.point)}, policy.uuid) == Identity::ours) {
+            was_at_point = subject_.adopt(*at_point);
+            offline = offline && !was_at_point;
+        } else {
+            was_at_point = at_point.has_value();
+        }
         bool const remains =
-            !tolerated && clear_once(policy, boot_now() + stray_unmount_timeout).kind != Outcome::Kind::none;
+            offline && !tolerated && clear_once(policy, boot_now() + stray_unmount_timeout).kind != Outcome::Kind::none;
+        if (offline && !tolerated && !remains) was_at_point = false;
         std::array<pollfd, 2> fds{{{wake_fd_, POLLIN, 0}, {table, POLLPRI, 0}}};
         poll(fds.data(), fds.size(), tolerated || remains || table < 0 ? stray_recheck_ms : -1);
         stopping = fds[0].revents != 0;

@@ -8,7 +8,9 @@
 #include "resources/driver.hpp"
 #include "resources/mount_policy.hpp"
 
+#include <atomic>
 #include <functional>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -21,6 +23,7 @@ public:
         std::string resource, device, point;
         std::function<DriverOutcome(Instant deadline)> unmount;  // wherever it is mounted; offline on success
         std::function<void(std::string)> report;
+        std::function<bool(guard::DeviceNumber)> adopt;  // makes the mount at `point` the cluster's; true on success
     };
     struct Outcome {
         enum class Kind : std::uint8_t {
@@ -39,9 +42,12 @@ public:
 
     // Not while it is watching.
     Outcome clear(Instant deadline);
-    // From now on a thread calls clear() whenever the mount table changes.
-    void watch();
+    // From now on a thread adopts a new mount at the configured point if the policy allows that. While the resource is `offline`,
+    // the thread also removes stray mounts.
+    void watch(bool offline);
     void unwatch();
+    // From any thread. If the mount is gone, the next one counts as new even if the thread did not see the gap between them.
+    void note_failure();
 
 private:
     enum class Identity : std::uint8_t { ours, foreign, unproven };
@@ -50,7 +56,8 @@ private:
     Outcome remove(guard::DeviceNumber device, std::vector<std::string> const& points, bool shut_down, Instant deadline);
     Identity identify(std::vector<std::string> const& points, std::string const& uuid) const;
     Outcome reported(Outcome outcome);
-    void run();
+    std::optional<guard::DeviceNumber> device_at_point() const;
+    void run(bool offline, bool was_at_point);
 
     Subject const subject_;
     std::string const run_dir_;  // empty outside the daemon
@@ -58,6 +65,7 @@ private:
     bool peer_may_have_written_ = false;
     bool is_shut_down_ = false;
     std::string last_report_;
+    std::atomic<bool> was_unmounted_{false};
     int wake_fd_ = -1;
     std::thread thread_;
 };

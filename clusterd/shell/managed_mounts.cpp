@@ -17,6 +17,8 @@ namespace {
 
 // A peer that is serving sends its decision well within this time.
 constexpr Duration first_decision_timeout = std::chrono::seconds(3);
+// A mount made at the very end of a maintenance may reach the driver later than the new policy does.
+constexpr Duration adoption_grace = std::chrono::seconds(5);
 // The package's removal scripts delete the files that begin with unit_files::drop_in_prefix.
 constexpr char mount_drop_in_name[] = "zzz-clusterd-owner-of-filesystem.conf";
 
@@ -94,11 +96,26 @@ ManagedMounts::ManagedMounts(Loop& loop, NodeIndex self, std::string run_dir, De
 void ManagedMounts::follow(ConfigPtr const& config, DecisionPtr const& decision, bool has_permit) {
     if (config == config_ && decision == decision_ && has_permit == has_permit_) return;
     bool const reconfigured = std::exchange(config_, config) != config;
+    if (decision_ && decision && decision != decision_) note_ended_maintenance(*decision);
     decision_ = decision;
     has_permit_ = has_permit;
     if (decision_) stored_.reset();
     write_policies();
     if (reconfigured) update_drop_ins();
+}
+
+void ManagedMounts::note_ended_maintenance(Decision const& next) {
+    for (auto const& [name, before] : decision_->groups) {
+        auto const after = next.groups.find(name);
+        if (after == next.groups.end() || after->second.owner != self_) {
+            grace_.erase(name);
+        } else if (before.owner == self_ && before.maintenance_until != 0 && after->second.maintenance_until == 0) {
+            grace_[name] = loop_.at(loop_.now().mono + adoption_grace, [this, group = name] {
+                auto const expired = grace_.extract(group);
+                write_policies();
+            });
+        }
+    }
 }
 
 void ManagedMounts::identify(Readiness const& peer) {
@@ -124,7 +141,8 @@ MountPolicy::Action ManagedMounts::action_for(GroupSpec const& group, ResourceSp
     // A peer that has handed over its vote cannot start anything before it has met this node again.
     bool const peer_has_left = has_one_vote(*newest) && newest->stores[at(self_)] != 0;
     if (!decision_ || !has_permit_) return peer_has_left ? Action::unmount : if_peer_may_have_it;
-    if (state.owner == self_) return state.maintenance_until != 0 && !state.draining_to ? Action::adopt : Action::unmount;
+    bool const by_hand = state.maintenance_until != 0 || grace_.contains(group.name);
+    if (state.owner == self_) return by_hand && !state.draining_to ? Action::adopt : Action::unmount;
     bool const offline = (!state.wanted_online || state.held_offline.contains(filesystem.name)) && state.maintenance_until == 0;
     return offline || peer_has_left ? Action::unmount : if_peer_may_have_it;
 }

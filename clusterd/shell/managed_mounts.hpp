@@ -25,6 +25,7 @@ public:
 
 private:
     MountPolicy::Action action_for(GroupSpec const& group, ResourceSpec const& filesystem) const;
+    void note_ended_maintenance(Decision const& next);
     void write_policies();
     void update_drop_ins();
 
@@ -35,10 +36,11 @@ private:
     ConfigPtr config_;
     DecisionPtr decision_;
     bool has_permit_ = false;
-    std::map<std::string, std::string> uuids_;     // by device
-    std::map<std::string, MountPolicy> policies_;  // by resource, as written
-    Loop::HandlePtr first_wait_;                   // set while a new node waits for its first decision
-    std::unique_ptr<IoThread> thread_;             // for /etc, which may hang; null until it is needed
+    std::map<std::string, std::string> uuids_;      // by device
+    std::map<std::string, MountPolicy> policies_;   // by resource, as written
+    Loop::HandlePtr first_wait_;                    // set while a new node waits for its first decision
+    std::map<std::string, Loop::HandlePtr> grace_;  // by group; set for a short time after its maintenance has ended
+    std::unique_ptr<IoThread> thread_;              // for /etc, which may hang; null until it is needed
 };
 
 // The name of the systemd unit that stands for this path, without a suffix, as `systemd-escape --path` prints it.

@@ -56,8 +56,17 @@ protected:
             world.told.push_back({ResourceState::offline, message});
             world.came.notify_all();
         };
-        driver = make_filesystem_driver(
-            resource, {.guard = guard, .events = guard.hub, .changed = [](DriverOutcome const&) {}, .report_stray = report});
+        auto const changed = [this](DriverOutcome const& outcome) {
+            std::lock_guard const lock(world.mutex);
+            last_change = outcome.state;
+            world.came.notify_all();
+        };
+        driver =
+            make_filesystem_driver(resource, {.guard = guard, .events = guard.hub, .changed = changed, .report_stray = report});
+    }
+    bool reports(ResourceState state) {
+        std::unique_lock lock(world.mutex);
+        return world.came.wait_for(lock, 20s, [&] { return last_change == state; });
     }
     void set_policy(Action action, std::string uuid = "") const { MountPolicy{action, std::move(uuid)}.write(world.dir, "data"); }
     void mount_by_hand(std::string const& at) const {
@@ -77,6 +86,7 @@ protected:
     std::string const point = world.dir + "/mnt", other = world.dir + "/other place";
     RecordingGuard guard;
     std::unique_ptr<LoopDevice> device;
+    ResourceState last_change = ResourceState::unknown;  // guarded by world.mutex
     DriverPtr driver;
 };
 INSTANTIATE_TEST_SUITE_P(Of, StrayMounts, testing::Values("ext4", "xfs"), [](auto const& p) { return std::string(p.param); });
@@ -142,6 +152,26 @@ TEST_P(StrayMounts, MountDuringMaintenanceIsAdoptedAndStaysAfterwards) {
     make_driver_anew();
     EXPECT_EQ(driver->probe(in(60s)).state, ResourceState::online);
     EXPECT_FALSE(world.has_told());
+}
+
+TEST_P(StrayMounts, MountDuringMaintenanceIsAdoptedWithoutAProbe) {
+    set_policy(Action::adopt);
+    ASSERT_EQ(driver->probe(in(60s)).state, ResourceState::offline);
+    mount_by_hand(point);
+    ASSERT_TRUE(reports(ResourceState::online));
+    set_policy(Action::unmount);
+    make_driver_anew();
+    EXPECT_EQ(driver->probe(in(60s)).state, ResourceState::online);
+    EXPECT_FALSE(world.has_told());
+}
+
+TEST_P(StrayMounts, MountAfterAnUnmountDuringMaintenanceIsAdoptedWithoutAProbe) {
+    set_policy(Action::adopt);
+    ASSERT_EQ(driver->start(in(60s)).state, ResourceState::online);
+    ASSERT_EQ(umount2(point.c_str(), MNT_DETACH), 0);
+    ASSERT_TRUE(reports(ResourceState::failed));
+    mount_by_hand(point);
+    EXPECT_TRUE(reports(ResourceState::online));
 }
 
 TEST_P(StrayMounts, MountElsewhereIsLeftUntilItsUuidIsConfirmed) {

@@ -124,6 +124,21 @@ TEST_F(StrayMountPolicy, MaintenanceExemptsOnlyTheOwner) {
     EXPECT_EQ(action_on(NodeIndex::b), Action::shut_down);
 }
 
+TEST_F(StrayMountPolicy, OwnerAdoptsForAShortTimeAfterMaintenance) {
+    ManagedMounts mounts(loop, NodeIndex::a, dir / "run", std::make_shared<Decision const>(decision));
+    auto const follow = [&](bool has_permit) {
+        mounts.follow(std::make_shared<Config const>(config), std::make_shared<Decision const>(decision), has_permit);
+        return written().action;
+    };
+    state.maintenance_until = maintenance_without_end;
+    EXPECT_EQ(follow(true), Action::adopt);
+    state.maintenance_until = 0;
+    EXPECT_EQ(follow(true), Action::adopt);
+    EXPECT_EQ(follow(false), Action::shut_down);
+    EXPECT_EQ(follow(true), Action::adopt);
+    EXPECT_TRUE(loop.run_until([this] { return written().action == Action::unmount; }));
+}
+
 TEST_F(StrayMountPolicy, NewNodeWaitsAndTakesTheUuidOnlyFromTheOwner) {
     ManagedMounts mounts(loop, NodeIndex::a, dir / "run", nullptr);
     mounts.follow(std::make_shared<Config const>(config), nullptr, false);
