@@ -77,7 +77,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
                                                                               [this] { return node_->status(loop_.now()); }});
     managed_units_ = std::make_unique<ManagedUnits>(loop_, self_, options_.run_dir);
     managed_mounts_ = std::make_unique<ManagedMounts>(loop_, self_, options_.run_dir, store_->loaded().decision);
-    managed_mounts_->follow(node_->config(), node_->decision(), false);
+    managed_mounts_->follow(node_->config(), node_->decision(), node_->permit_end() > loop_.now().mono);
     hosts_->on_old_host([this] {
         if (!std::exchange(old_hosts_[at(self_)], true) && replica_) replica_->send_aux(old_hosts_word);
     });
