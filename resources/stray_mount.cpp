@@ -167,29 +167,50 @@ std::optional<guard::DeviceNumber> StrayMount::device_at_point() const {
 }
 
 void StrayMount::watch(bool offline) {
-    if (run_dir_.empty() || thread_.joinable()) return;
-    wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    was_unmounted_ = false;
-    bool const was_at_point = !offline && device_at_point();
-    if (wake_fd_ >= 0) thread_ = std::thread([this, offline, was_at_point] { run(offline, was_at_point); });
+    if (run_dir_.empty()) return;
+    std::lock_guard const lock(mutex_);
+    watching_ = true;
+    if (offline || !device_at_point()) start_thread(offline);
 }
 
 void StrayMount::note_failure() {
-    if (!device_at_point()) was_unmounted_ = true;
+    std::lock_guard const lock(mutex_);
+    if (!watching_ || device_at_point()) return;
+    was_unmounted_ = true;
+    start_thread(false);
+}
+
+// The caller holds mutex_.
+void StrayMount::start_thread(bool offline) {
+    if (wake_fd_ >= 0) return;
+    if (thread_.joinable()) thread_.join();
+    wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (wake_fd_ >= 0) thread_ = std::thread([this, offline] { run(offline); });
 }
 
 void StrayMount::unwatch() {
-    if (!thread_.joinable()) return;
-    eventfd_write(wake_fd_, 1);
-    thread_.join();
+    {
+        std::lock_guard const lock(mutex_);
+        watching_ = false;
+        if (wake_fd_ >= 0) eventfd_write(wake_fd_, 1);
+    }
+    if (thread_.joinable()) thread_.join();
+}
+
+// True if the thread is to end, which it does while the cluster's mount is in place.
+bool StrayMount::retire(bool has_own_mount) {
+    std::lock_guard const lock(mutex_);
+    if (watching_ && (!has_own_mount || was_unmounted_)) return false;
     close(std::exchange(wake_fd_, -1));
+    return true;
 }
 
 // A mount that is tolerated now has to go when the policy changes, so it is checked again for as long as it exists.
 // Only a new mount is adopted, so that one which has failed, for example by becoming read-only, is not reported online again.
-void StrayMount::run(bool offline, bool was_at_point) {
+void StrayMount::run(bool offline) {
     int const table = open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC);
-    for (bool stopping = false; !stopping;) {
+    bool was_at_point = false;
+    do {
         if (was_unmounted_.exchange(false)) was_at_point = false;
         auto const at_point = device_at_point();
         MountPolicy const policy = MountPolicy::read(run_dir_, subject_.resource);
@@ -197,6 +218,7 @@ void StrayMount::run(bool offline, bool was_at_point) {
         if (tolerated && at_point && !was_at_point && identify({plain_path(subject_.point)}, policy.uuid) == Identity::ours) {
             was_at_point = subject_.adopt(*at_point);
             offline = offline && !was_at_point;
+            if (was_at_point && retire(true)) break;
         } else {
             was_at_point = at_point.has_value();
         }
@@ -205,8 +227,7 @@ void StrayMount::run(bool offline, bool was_at_point) {
         if (offline && !tolerated && !remains) was_at_point = false;
         std::array<pollfd, 2> fds{{{wake_fd_, POLLIN, 0}, {table, POLLPRI, 0}}};
         poll(fds.data(), fds.size(), tolerated || remains || table < 0 ? stray_recheck_ms : -1);
-        stopping = fds[0].revents != 0;
-    }
+    } while (!retire(false));
     if (table >= 0) close(table);
 }
 

@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -57,7 +58,9 @@ private:
     Identity identify(std::vector<std::string> const& points, std::string const& uuid) const;
     Outcome reported(Outcome outcome);
     std::optional<guard::DeviceNumber> device_at_point() const;
-    void run(bool offline, bool was_at_point);
+    void start_thread(bool offline);
+    bool retire(bool has_own_mount);
+    void run(bool offline);
 
     Subject const subject_;
     std::string const run_dir_;  // empty outside the daemon
@@ -66,7 +69,9 @@ private:
     bool is_shut_down_ = false;
     std::string last_report_;
     std::atomic<bool> was_unmounted_{false};
-    int wake_fd_ = -1;
+    std::mutex mutex_;  // guards the following members
+    bool watching_ = false;
+    int wake_fd_ = -1;  // open while the thread runs
     std::thread thread_;
 };
 
