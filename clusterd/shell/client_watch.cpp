@@ -74,7 +74,7 @@ void ClientWatch::came(std::string const& resource) {
     if (resource == asked.where.resource || resource == asked.gone_first) asked.gone.reset();
 }
 
-void ClientWatch::over(FailoverRecord const& record, bool alone) {
+void ClientWatch::over(FailoverRecord const& record, bool alone, bool cut_off) {
     auto const group = asked_.find(record.group);
     if (record.from.empty() || record.id.empty() || group == asked_.end()) return;
     auto const to = socket_address(group->second.where.address, group->second.where.port);
@@ -89,8 +89,9 @@ void ClientWatch::over(FailoverRecord const& record, bool alone) {
     q->to = *to;
     q->online = now.mono;
     if (record.from == self_) {
-        if (!group->second.gone) return;
-        q->gone = *group->second.gone;
+        auto const gone = std::exchange(group->second.gone, {});
+        if (!gone || cut_off) return;
+        q->gone = *gone;
     } else if (record.to == self_ && alone) {
         q->gone = now.mono - std::chrono::milliseconds(std::clamp<std::int64_t>(now.wall_ms - record.start_wall_ms, 0, longest_ms));
     } else {

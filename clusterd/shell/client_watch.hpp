@@ -35,7 +35,8 @@ public:
     void gone(std::string const& resource);  // it failed here, or is being taken offline
     void came(std::string const& resource);  // it is online here
     // It is over. `alone`: the other node is lost, so it can't ask.
-    void over(FailoverRecord const& record, bool alone);
+    // `cut_off`: this node has lost the group's network, so it would measure its own outage.
+    void over(FailoverRecord const& record, bool alone, bool cut_off = false);
 
 private:
     struct Question;

@@ -469,7 +469,9 @@ void Worker::do_effect(effect::RecordFailover const& e) {
     FailoverRecord const r = e.mine ? history_->add(e.record) : e.record;
     if (e.mine) counts_.recorded(r);
     if (e.mine && replica_->up()) replica_->send(sync::History{r});
-    if (e.mine || history_->take(r)) clients_->over(r, node_->resume_state().role == Role::alone);
+    bool const cut_off = std::count(networks_well_.begin(), networks_well_.end(), 0) != 0 ||
+                         std::any_of(floating_.begin(), floating_.end(), [&](auto const& a) { return a.group == r.group && without_carrier_.contains(a.resource); });
+    if (e.mine || history_->take(r)) clients_->over(r, node_->resume_state().role == Role::alone, cut_off);
 }
 
 void Worker::do_effect(effect::Left const&) {

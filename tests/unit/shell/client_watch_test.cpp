@@ -116,6 +116,18 @@ TEST(ClientWatch, WhatCameBackHereWasNotGoneSinceItsFirstFailure) {
     EXPECT_FALSE(w.answer) << "it never went";
 }
 
+TEST(ClientWatch, ANodeWithoutItsNetworkMeasuresNothingNowOrLater) {
+    World w;
+    w.serve();
+    ClientWatch watch = w.make("alpha");
+    watch.configure(w.spec);
+    watch.gone("web-server");
+    watch.over(w.record("alpha", "beta"), false, true);
+    watch.over(w.record("alpha", "beta"), false);
+    w.run(200ms);
+    EXPECT_FALSE(w.answer);
+}
+
 TEST(ClientWatch, APeersLineIsReadOrRefused) {
     ClientAnswer const a{"F-alpha-3", 12, 285};
     EXPECT_EQ(parse_client_answer(to_line(a)), a);
