@@ -75,6 +75,8 @@ enum class Cause : std::uint8_t {
     config_file_edited,
     config_advice,
     history_unwritable,
+    stray_found,
+    restart_needed,
     metrics_port,
     alerts_failing,
     start_warning,

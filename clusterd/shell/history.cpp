@@ -140,6 +140,13 @@ std::map<std::string, std::vector<std::int64_t>, std::less<>> History::times_of(
     return times;
 }
 
+EventRecord const* History::newest_error(EventKind kind, std::int64_t since_ms) const {
+    auto const found = std::find_if(events_.rbegin(), events_.rend(), [&, name = info_of(kind).name](EventRecord const& e) {
+        return e.time_ms >= since_ms && e.kind == name && e.severity == "error";
+    });
+    return found == events_.rend() ? nullptr : &*found;
+}
+
 std::int64_t History::stopped_at(std::string const& node) const {
     std::string_view const stopping = info_of(EventKind::node_stopping).name;
     std::string_view const seeking = info_of(EventKind::seeking).name;  // The first event of every start.

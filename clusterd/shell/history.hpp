@@ -35,6 +35,8 @@ public:
     std::string last_error() const;
     // When events of this kind happened to each resource, on the node of that name; oldest first.
     std::map<std::string, std::vector<std::int64_t>, std::less<>> times_of(EventKind kind, std::string const& node) const;
+    // The newest event of this kind since that time whose severity is error, or null.
+    EventRecord const* newest_error(EventKind kind, std::int64_t since_ms) const;
     // When that node began a clean stop, if it has not started since as far as this node knows; otherwise 0.
     std::int64_t stopped_at(std::string const& node) const;
     // This node's own newest events, for a peer that was away.

@@ -117,9 +117,11 @@ void Worker::add_quorum_status(Now now, Status& s) const {
 }
 
 void Worker::add_node_warnings(Status& s) const {
+    if (EventRecord const* const stray = history_->newest_error(EventKind::stray, loop_.now().wall_ms - to_ms(std::chrono::hours(1))))
+        s.warn(Cause::stray_found, "On " + stray->node + ": " + stray->message, "This warning ends an hour after the event.");
     for (std::size_t n = 0; n < old_hosts_.size(); ++n)
         if (old_hosts_[n])
-            s.warn(Cause::start_warning, s.nodes[n].name + " was upgraded in place, and still uses the resource drivers of the previous version.",
+            s.warn(Cause::restart_needed, s.nodes[n].name + " was upgraded in place, and still uses the resource drivers of the previous version.",
                    "Run 'systemctl restart clusterd' on " + s.nodes[n].name + " before its next reboot. Its groups move to the other node.");
     for (auto& w : fences_->problems()) s.warn(Cause::fence_device, std::move(w));
     if (!watchdog_problem_.empty()) {

@@ -94,6 +94,8 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "Correct the file, then apply it with 'clusterctl apply'."},
     {Cause::history_unwritable, "history-unwritable", Severity::warning, "events can't be saved",
      "Free some space in the state directory, or repair its filesystem."},
+    {Cause::stray_found, "stray-found", Severity::warning, "a resource was used outside the cluster", ""},
+    {Cause::restart_needed, "restart-needed", Severity::warning, "clusterd needs a restart to finish its upgrade", ""},
     {Cause::metrics_port, "metrics-port", Severity::warning, "metrics are not served",
      "Free the port, or change <metrics>. The port is tried again every minute."},
     {Cause::alerts_failing, "alerts-failing", Severity::warning, "alerts are not delivered",

@@ -85,6 +85,7 @@ def stray_mount_on_the_standby(run):
     run.beta.run([*mount, "/run/other"], check=True)
     wait_for_stray_event(run, "mounted at /run/other outside the cluster. It was shut down and unmounted")
     run.expect(not is_mounted(run.beta, "/run/other"), "it is still mounted")
+    run.expect("stray-found" in [each["code"] for each in run.view(run.alpha)["diagnosis"]["findings"]], "status does not warn")
     run.step("before clusterd starts, as by fstab")
     run.expect(run.beta.terminate() == 0, "clusterd did not exit with 0")
     run.beta.run([*mount, "/run/data"], check=True)
