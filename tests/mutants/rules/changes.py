@@ -54,7 +54,7 @@ mutant("called-off-and-counted", "a failover that came to nothing counts against
 mutant("taken-over-amid-a-move", "a node that was paused while a group was to move away goes on to stop it slowly, though the other took it over",
        (ADOPTION, "bool const taken = «old != was->groups.end()» &&", "old != was->groups.end() && !old->second.draining_to"))
 mutant("warm-taken-for-two-owners", "a node stops everything because the other took over what may run on both",
-       (ADOPTION, "return «!is_warm(r)» && !reconciler.quiet", "true"))
+       (ADOPTION, "return «!is_warm(r)» && reconciler.may_be_running", "true"))
 mutant("warm-group-started-again", "a node that waits for what is warm to start on the next owner starts again what has stopped meanwhile",
        (RECONCILER, "l->stays = stays && «(l->state == ResourceState::online || l->state == ResourceState::unknown)»;", "true"),
        (AHEAD, "now.mono >= g.stays_until || «!std::all_of(g.members.begin(), g.members.end(), serves)») g.stays_until", "false"))
@@ -111,7 +111,7 @@ mutant("joined-with-whom-is-forgotten", "a worker that goes on takes whom the on
 mutant("found-takeover-ends-later", "a leader that reads that its groups were taken over stops them with its next decision only",
        (ADOPTION, "replication.base_unproven() && «found != found_before»", "false"))
 mutant("unheard-goes-for-a-restart", "where only heartbeats pass, a node gives up its permit for a group that it is about to start again",
-       (DEPARTURE, "«here.failed_groups.contains(g.name)» && possible_there", "!runs"))
+       (DEPARTURE, "if (on_its_way || «possible_there») failed", "(!runs && possible_now(g, d, peer()))"))
 mutant("short-sessions-are-talk", "a sync channel that breaks as soon as it is used counts as one that stands",
        (NODE, "return sync_up && «brief_sessions < 3»;", "true"))
 mutant("unheard-waits-though-heard", "a node that gave up its permit for want of talk stays away for a minute, though it is heard again",

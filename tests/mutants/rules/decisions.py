@@ -55,7 +55,7 @@ mutant("moved-before-it-stopped", "a group is given to the other node before it 
 mutant("moved-in-the-draft", "a report under the last decision counts for what the next one says",
        (LEADING, "if (changed) «d.id = next;»", ";"))
 mutant("unknown-reported-as-stopped", "a resource whose state isn't known is reported as stopped",
-       (REPORTED, "put(e.stopped, «l->state == ResourceState::offline» && l->action == 0);", "(l->state == ResourceState::offline || l->state == ResourceState::unknown)"))
+       (REPORTED, "put(e.stopped, «l->state == ResourceState::offline» && is_idle(*l));", "(l->state == ResourceState::offline || l->state == ResourceState::unknown)"))
 mutant("started-while-something-ends", "a start asks only for the permit, not for a committed decision of this term",
        (RECONCILER, "l.waits.empty()) && needs_met(l) && «rights.may_start» && now.mono >= l.start_after", "rights.may_run"))
 mutant("started-before-what-it-needs", "a resource is started before what it depends on is online",

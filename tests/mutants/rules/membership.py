@@ -89,7 +89,7 @@ mutant("stop-mark-while-running", "the slot says stopped while something runs",
 mutant("stop-mark-with-a-permit", "the slot says stopped while the permit holds",
        (ARBITRATION, "!around.anything_running && «!permitted(now)» ?", "true"))
 mutant("stop-mark-while-not-found-out", "what isn't found out yet counts as not running",
-       (REPORTED, "[](Local const* l) { return «active(l->state)» || l->action != 0; }),", "l->state == ResourceState::online"))
+       (REPORTED, "[](Local const* l) { return «active(l->state)» || !is_idle(*l); }),", "l->state == ResourceState::online"))
 mutant("stop-mark-names-a-term-only-seen", "the mark names the highest term seen, not one it was joined or alone in",
        (ARBITRATION, "!permitted(now) ? «std::max(was_in_, told_alone_)» : 0;", "wanted_.highest"))
 mutant("stop-mark-forgets-a-lost-claim", "who claimed the disk and lost leaves a mark that doesn't count",
