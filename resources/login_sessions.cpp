@@ -45,7 +45,9 @@ bool opens_sessions(std::string const& script) {
 
 }  // namespace
 
-bool ocf_agent_opens_sessions(std::string const& path) { return opens_sessions(beginning_of(path)); }
+bool ocf_agent_opens_sessions(std::string const& path) {
+    return opens_sessions(beginning_of(path));
+}
 
 bool command_opens_sessions(std::string const& command) {
     std::string program;

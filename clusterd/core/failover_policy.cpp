@@ -65,8 +65,8 @@ std::string placement_note(PlanView const& view, Decision const& decision, Group
     if (!d.wanted_online || d.draining_to || !possible_now(group, decision, standby)) return {};
     std::string const& node = name_of(view.spec, standby);
     if (ResourceSpec const* r = blocked_only_on(view.spec, group, d, view.facts(standby), view.facts(d.owner)))
-        return "Group " + group.name + " cannot move to " + node + " now. " + describe_obstacle(view.spec, *r, view.facts(standby)) +
-               ".";
+        return "Group " + group.name + " cannot move to " + node + " now. " +
+               describe_obstacle(view.spec, *r, view.facts(standby)) + ".";
     std::int64_t const next = next_failover_ms(group, d);
     if (next != no_more_failovers && next > view.now.wall_ms)
         return "Group " + group.name + " has failed over repeatedly, so a failed resource does not move it for another " +

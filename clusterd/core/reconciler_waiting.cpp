@@ -29,7 +29,8 @@ void Reconciler::note_obstacle(Now now, Local& l, event::ResourceChanged const& 
     bool const asked = e.action != 0;
     if (asked && (l.kind == ActionKind::stop || l.kind == ActionKind::kill)) return;
     Waiting& w = l.waiting;
-    bool const in_use = l.state == ResourceState::online || e.state == ResourceState::online || (asked && l.kind == ActionKind::start);
+    bool const in_use =
+        l.state == ResourceState::online || e.state == ResourceState::online || (asked && l.kind == ActionKind::start);
     w.obstacle = e.obstacle;
     w.checked = now.mono;
     w.confirmed = !w.obstacle.empty() && (w.confirmed || in_use);
@@ -49,7 +50,8 @@ std::string const* Reconciler::shown_obstacle(Local const& l) {
     bool const online = l.state == ResourceState::online;
     // A device may be created by a dependency, so its absence on the standby is not the same problem as on the owner.
     bool const is_device = l.spec->type == "filesystem" || l.spec->type == "disk" || l.spec->type == "mirror";
-    bool const telling = w.confirmed || (w.on_peer && !is_device) || l.needs.children.size() + (l.needs.local != nullptr ? 1 : 0) == 0;
+    bool const telling =
+        w.confirmed || (w.on_peer && !is_device) || l.needs.children.size() + (l.needs.local != nullptr ? 1 : 0) == 0;
     if (!w.obstacle.empty() && (online || w.holds_start || (w.standby && telling))) return &w.obstacle;
     return !w.network.empty() && (online || l.wanted || w.standby) ? &w.network : nullptr;
 }
@@ -96,8 +98,10 @@ bool Reconciler::weigh_obstacles(Now now, Group& g, Rights const& rights, GroupD
     }
     bool const movable = any && owner && rights.joined && !d->draining_to && d->maintenance_until == 0;
     Local const* const cause = movable ? better_on_peer(g, rights, *d) : nullptr;
-    if (cause == nullptr) g.leave_at = forever;
-    else if (g.leave_at == forever) g.leave_at = now.mono + g.spec->ride_out;
+    if (cause == nullptr)
+        g.leave_at = forever;
+    else if (g.leave_at == forever)
+        g.leave_at = now.mono + g.spec->ride_out;
     g.leaves_for = cause != nullptr && now.mono >= g.leave_at ? cause : nullptr;
     return any;
 }

@@ -47,9 +47,9 @@ struct Repair {
 
 // The time after a start in which the failures of one health check are ignored.
 //
-// If the check itself has caused a restart, the cause may lie in the node, and the full period would delay the failover for minutes.
-// That one restart therefore gets three times as long as the previous start needed. The start after a crash always gets the full
-// period, because a database may have to recover first.
+// If the check itself has caused a restart, the cause may lie in the node, and the full period would delay the failover for
+// minutes. That one restart therefore gets three times as long as the previous start needed. The start after a crash always gets
+// the full period, because a database may have to recover first.
 class StartPeriod {
 public:
     void begin(Instant now, HealthSpec const& check) {

@@ -9,8 +9,10 @@ std::string Cluster::obstacle(NodeIndex n, std::string const& resource) const {
 
 // An address stays online without its carrier. Anything else dies with its precondition. Nobody watches what is offline.
 void Cluster::block(NodeIndex n, std::string const& resource, bool blocked) {
-    if (blocked) conditions.blocked[at(n)].insert(resource);
-    else conditions.blocked[at(n)].erase(resource);
+    if (blocked)
+        conditions.blocked[at(n)].insert(resource);
+    else
+        conditions.blocked[at(n)].erase(resource);
     note(std::string(name_of(n)) + ": " + resource + (blocked ? " is blocked" : " is no longer blocked"));
     Machine& m = machine(n);
     auto const found = m.running.find(resource);

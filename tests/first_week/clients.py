@@ -106,11 +106,13 @@ class Samba(Client):
 
     def write(self, number):
         socket.create_connection((self.address, 445), timeout=CONNECT_TIMEOUT).close()
-        run(["smbclient", "--no-pass", "--configfile=/dev/null", f"//{self.address}/files", "--command=ls"], timeout=RESPONSE_TIMEOUT)
+        run(["smbclient", "--no-pass", "--configfile=/dev/null", f"//{self.address}/files", "--command=ls"],
+            timeout=RESPONSE_TIMEOUT)
 
     def lost_rows(self):
         return []
 
 
 def start_clients():
-    return {"web": Web("10.79.0.100"), "shop": MariaDB("10.79.0.101"), "books": PostgreSQL("10.79.0.102"), "files": Samba("10.79.0.103")}
+    return {"web": Web("10.79.0.100"), "shop": MariaDB("10.79.0.101"), "books": PostgreSQL("10.79.0.102"),
+            "files": Samba("10.79.0.103")}

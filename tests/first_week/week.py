@@ -91,7 +91,8 @@ def keep_running(office):
     while True:
         for node in office.nodes.values():
             print(f"{node.name}: nsenter --all --root --wd --target {node.init[0]}", flush=True)
-        down = wait_for("a reboot", lambda: [node for node in office.nodes.values() if not node.on()], limit=float("inf"), every=0.5)
+        down = wait_for("a reboot", lambda: [node for node in office.nodes.values() if not node.on()], limit=float("inf"),
+                        every=0.5)
         for node in down:
             node.wait_until_off()
             node.boot()

@@ -1,5 +1,5 @@
-"""Conditions outside a resource are not failures of the resource: a switch restarts, the network is reloaded, a server starts slowly,
-or a backend is down for both nodes."""
+"""Conditions outside a resource are not failures of the resource: a switch restarts, the network is reloaded, a server starts
+slowly, or a backend is down for both nodes."""
 import json
 import os
 
@@ -70,8 +70,8 @@ def switch_restarted_without_network_element(run):
 
 @scenario(fresh=True, failover_limit=0, failback="immediate")
 def short_drops_then_a_pulled_cable(run):
-    """Short carrier drops are ridden out. A pulled cable moves the group even with failover-limit="0", and the group fails back when the
-    cable is plugged in again."""
+    """Short carrier drops are ridden out. A pulled cable moves the group even with failover-limit="0", and the group fails back
+    when the cable is plugged in again."""
     run.lab.write_config(with_ride_out(config.cluster_xml(**run.scenario.options)))
     run.start_both()
     with run.watching() as probe:
@@ -164,7 +164,8 @@ def typo_on_both_nodes(run):
 
 @scenario(fresh=True)
 def full_size_packets_are_dropped(run):
-    """The only link drops full-size packets, so a new configuration cannot be replicated. A pulled service cable still moves the group."""
+    """The only link drops full-size packets, so a new configuration cannot be replicated. A pulled service cable still
+    moves the group."""
     xml = config.cluster_xml()
     for host in (1, 2):
         xml = xml.replace(f' <link address="{config.SERVICE_NET}.{host}"/>', "")

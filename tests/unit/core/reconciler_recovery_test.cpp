@@ -15,7 +15,8 @@ Spec slowly_starting_web() {
 }
 
 void fail_checks_for(Bench& bench, Duration duration) {
-    for (Duration const until = bench.elapsed + duration; bench.elapsed < until; bench.pass(1s)) bench.check("server", Health::failed);
+    for (Duration const until = bench.elapsed + duration; bench.elapsed < until; bench.pass(1s))
+        bench.check("server", Health::failed);
 }
 
 TEST(StartPeriods, FailuresDoNotCountUntilTheCheckHasPassedOnce) {
