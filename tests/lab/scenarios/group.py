@@ -50,6 +50,7 @@ def address_removed_by_hand(run):
 def health_check_fails(run):
     """The page of the check is an error on the active node only: one restart there, which doesn't help, then the group fails over."""
     run.start_both()
+    wait_for("the check's start period to end", lambda: any(each["health"] == "ok" for each in run.web(run.alpha)["resources"]))
     unhealthy = os.path.join(run.alpha.directory, "unhealthy")
     with run.watching() as probe:
         with open(unhealthy, "w"):
