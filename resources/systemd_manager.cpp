@@ -193,16 +193,31 @@ UnitRelations SystemdManager::relations(std::string const& unit) {
             texts(*path, "Triggers"), accepts != 0};
 }
 
+// One call returns both. Read separately, the state from the middle of a restart and the absence of a job after it would look like a unit that
+// has stopped.
+bool SystemdManager::read_state_and_job(UnitState& state) {
+    sd_bus_message* raw = nullptr;
+    if (sd_bus_call_method(bus_, service, manager_path, manager, "ListUnitsByNames", nullptr, &raw, "as", 1, state.id.c_str()) < 0) return false;
+    Message const reply(raw);
+    char const *load = nullptr, *active = nullptr, *sub = nullptr;
+    std::uint32_t job = 0;
+    if (sd_bus_message_enter_container(raw, 'a', "(ssssssouso)") < 0 ||
+        sd_bus_message_read(raw, "(ssssssouso)", nullptr, nullptr, &load, &active, &sub, nullptr, nullptr, &job, nullptr, nullptr) <= 0)
+        return false;
+    state.load = load;
+    state.active = active;
+    state.sub = sub;
+    state.job = job != 0;
+    return true;
+}
+
 Result<UnitState> SystemdManager::state(std::string const& unit) {
     auto const path = path_of(unit);
     if (!path) return Error{path.error()};
     UnitState s;
     s.id = text(*path, unit_interface, "Id");
     if (s.id.empty()) s.id = unit;
-    s.load = text(*path, unit_interface, "LoadState");
-    s.active = text(*path, unit_interface, "ActiveState");
-    if (s.active.empty()) return Error{fmt::format("unit {}: systemd doesn't say in which state it is", unit)};
-    s.sub = text(*path, unit_interface, "SubState");
+    if (!read_state_and_job(s)) return Error{fmt::format("unit {}: systemd doesn't say in which state it is", unit)};
     s.file = text(*path, unit_interface, "UnitFileState");
     if (s.load == "loaded" && !s.id.ends_with(".service")) {
         s.result = text(*path, s.id.ends_with(".timer") ? timer_interface : socket_interface, "Result");
@@ -213,12 +228,6 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
         s.slice = text(*path, service_interface, "Slice");
         s.main_code = number(*path, service_interface, "ExecMainCode");
         s.main_status = number(*path, service_interface, "ExecMainStatus");
-    }
-    s.job = has_job(*path);
-    // Each property is a call of its own. A restart that finished between two of them must not look like a unit that has stopped.
-    if (!s.job && !s.runs()) {
-        std::string const now = text(*path, unit_interface, "ActiveState");
-        if (now == "active") s.active = now;
     }
     return s;
 }

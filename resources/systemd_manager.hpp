@@ -80,6 +80,7 @@ private:
     Result<Done> job_result(char const* member, std::string const& unit, Result<std::string> const& job);
     void signal_main_process(std::string const& unit, int signal);
     bool has_job(std::string const& path);
+    bool read_state_and_job(UnitState& state);
     std::string text(std::string const& path, char const* interface, char const* member);
     std::vector<std::string> texts(std::string const& path, char const* member);
     std::vector<std::string> start_programs(std::string const& path);

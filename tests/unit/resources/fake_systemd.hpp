@@ -182,6 +182,13 @@ private:
             std::lock_guard lock(s->mutex);
             if (s->shutting_down && std::string(mode) != "ignore-dependencies") return sd_bus_reply_method_return(m, "o", "/org/freedesktop/systemd1/job/7");
         }
+        if (member == "ListUnitsByNames") {
+            std::lock_guard lock(s->mutex);
+            ++s->jobs_seen_;
+            s->looked_.notify_all();
+            return sd_bus_reply_method_return(m, "a(ssssssouso)", 1, "web.service", "", s->is["LoadState"].c_str(), s->is["ActiveState"].c_str(),
+                                              s->is["SubState"].c_str(), "", unit_path, s->job_ || s->shutting_down ? 8u : 0u, "", "/");
+        }
         if (member == "LoadUnit") return sd_bus_reply_method_return(m, "o", unit_path);
         if (member != "StartUnit" && member != "StopUnit") return sd_bus_reply_method_return(m, nullptr);
         s->begin_job(member);
@@ -193,11 +200,7 @@ private:
         if (sd_bus_message_read(m, "ss", &interface, &property) < 0) return -EINVAL;
         std::string const name = property;
         std::lock_guard lock(s->mutex);
-        if (name == "Job") {
-            ++s->jobs_seen_;
-            s->looked_.notify_all();
-            return sd_bus_reply_method_return(m, "v", "(uo)", s->job_ || s->shutting_down ? 8u : 0u, "/");
-        }
+        if (name == "Job") return sd_bus_reply_method_return(m, "v", "(uo)", s->job_ || s->shutting_down ? 8u : 0u, "/");
         if (name == "ExecMainCode") return sd_bus_reply_method_return(m, "v", "i", s->main_code);
         if (name == "ExecMainStatus") return sd_bus_reply_method_return(m, "v", "i", s->main_status);
         return sd_bus_reply_method_return(m, "v", "s", s->is[name].c_str());
