@@ -1,8 +1,8 @@
 # Mutants: one copy of the core with every mutant of rules/ in it, and the worlds that must notice them linked against it.
 set(planted ${CMAKE_CURRENT_BINARY_DIR}/planted)
-file(GLOB core_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/core/*)
+file(GLOB_RECURSE core_files CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/core/*)
 file(GLOB rule_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/rules/*.py)
-list(TRANSFORM core_files REPLACE ".*/" "${planted}/clusterd/core/" OUTPUT_VARIABLE copies)
+list(TRANSFORM core_files REPLACE ".*/clusterd/core/" "${planted}/clusterd/core/" OUTPUT_VARIABLE copies)
 add_custom_command(
   OUTPUT ${planted}/done
   BYPRODUCTS ${copies}   # written only where they change: a changed list of names compiles nothing

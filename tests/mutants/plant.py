@@ -5,6 +5,7 @@ Each edit of rules/ becomes a choice at run time: `(clusterd::mutant == 7 ? (ins
 An edit whose text is gone is left out here and reported by mutants.py: a changed rule must not break the build.
 """
 import os
+import re
 import sys
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -18,15 +19,29 @@ class Edit:
         self.number, self.begin, self.end, self.instead = number, begin, end, instead
 
 
+def pattern_of(code):
+    """A regular expression for these tokens, with any white space between them."""
+    return r"\s*".join(re.escape(token) for token in re.findall(r"\w+|\S", code))
+
+
 def locate(text, marked):
-    """(begin, end) of the part in «», or None unless the text around it occurs exactly once."""
+    """(begin, end) of the part in «», or None unless the text around it occurs exactly once. White space does not matter."""
     before, rest = marked.split("«")
     what, after = rest.split("»")
-    whole = before + what + after
-    if text.count(whole) != 1:
-        return None
-    begin = text.index(whole) + len(before)
-    return begin, begin + len(what)
+    pattern = (pattern_of(before) + r"\s*" if before.strip() else "") + "(" + pattern_of(what) + r")\s*" + pattern_of(after)
+    found = list(re.finditer(pattern, text))
+    return found[0].span(1) if len(found) == 1 else None
+
+
+def core_files(top):
+    """The paths below clusterd/core, by the name of the file. A rule names its file without the folder."""
+    core = os.path.join(top, "clusterd/core")
+    return {name: os.path.relpath(os.path.join(folder, name), core) for folder, _, names in os.walk(core) for name in names}
+
+
+def read_core(source, path):
+    with open(os.path.join(source, "clusterd/core", path), encoding="utf-8") as f:
+        return f.read()
 
 
 def edits_of(file, text):
@@ -42,10 +57,10 @@ def edits_of(file, text):
 def gone(source, name):
     """The edits of a mutant whose text isn't in the core any more, or is there more than once."""
     missing = []
+    files = core_files(source)
     for where, marked, _ in rules.MUTANTS[name][1]:
-        with open(os.path.join(source, "clusterd/core", where), encoding="utf-8") as f:
-            if not locate(f.read(), marked):
-                missing.append("%s: %s" % (where, marked.strip()))
+        if where not in files or not locate(read_core(source, files[where]), marked):
+            missing.append("%s: %s" % (where, marked.strip()))
     return missing
 
 
@@ -90,14 +105,15 @@ def write_if_changed(path, text):
 
 def main():
     source, out = sys.argv[1:3]
-    files = os.listdir(os.path.join(source, "clusterd/core"))
+    files = core_files(source)
     there = os.path.join(out, "clusterd/core")
-    for file in set(os.listdir(there) if os.path.isdir(there) else []) - set(files):
-        os.remove(os.path.join(there, file))
-    for file in files:
-        with open(os.path.join(source, "clusterd/core", file), encoding="utf-8") as f:
-            text = f.read()
-        write_if_changed(os.path.join(there, file), DECLARATION + render(text, 0, len(text), edits_of(file, text)))
+    for path in set(core_files(out).values()) - set(files.values()):
+        os.remove(os.path.join(there, path))
+    for name, path in files.items():
+        text = read_core(source, path)
+        if name.endswith((".cpp", ".hpp")):
+            text = DECLARATION + render(text, 0, len(text), edits_of(name, text))
+        write_if_changed(os.path.join(there, path), text)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,11 @@
-"""Who has a permit: grants, the quorum disk, terms, takeover and rejoin."""
-from rules.listing import ARBITRATION, DEPARTURE, MEMBERSHIP, NODE, PLANNER, REJOIN, REPLICATION, REPORTED, mutant
+"""Mutants of core/membership: permits, the quorum disk, terms, takeover, rejoin, commits and fencing."""
+from rules.listing import mutant
+
+MEMBERSHIP = "membership.cpp"
+REJOIN = "rejoin.cpp"
+ARBITRATION = "arbitration.cpp"
+REPLICATION = "replication.cpp"
+FENCING = "fencing.cpp"
 
 # ---- the permit ----------------------------------------------------------------------------------------------------------------
 
@@ -35,10 +41,6 @@ mutant("two-heartbeats-of-one-moment", "two heartbeats may have the same send ti
        (MEMBERSHIP, "now.mono >= next_heartbeat_) && «now.mono > last_sent_») {", "true"))
 mutant("alone-beyond-its-permit", "a node stays alone when its permit has ended",
        (MEMBERSHIP, "if («!permitted(now)») seek(now, \"its permit ended", "false"))
-mutant("worker-doesn't-stop-anything", "the worker forgets the emergency stop at permit end - K",
-       (NODE, "bool const due = «end > long_ago» && now.mono", "false"))
-mutant("runs-until-the-very-end", "resources are still started within the last K of the permit",
-       (NODE, "return !emergency && now.mono < «membership.permit_end() - spec().timing.kill»;", "membership.permit_end()"))
 mutant("permit-given-back-in-silence", "guard and gate aren't told that the permit is given up",
        (MEMBERSHIP, "permit_end_ = long_ago;\n    «out.push_back(effect::Permit{long_ago});»", "static_cast<void>(out);"))
 
@@ -88,16 +90,12 @@ mutant("stop-mark-while-running", "the slot says stopped while something runs",
        (ARBITRATION, "s.stopped_term = «role_ == Role::seeking && !around.anything_running && !permitted(now)» ?", "role_ == Role::seeking"))
 mutant("stop-mark-with-a-permit", "the slot says stopped while the permit holds",
        (ARBITRATION, "!around.anything_running && «!permitted(now)» ?", "true"))
-mutant("stop-mark-while-not-found-out", "what isn't found out yet counts as not running",
-       (REPORTED, "[](Local const* l) { return «active(l->state)» || !is_idle(*l); }),", "l->state == ResourceState::online"))
 mutant("stop-mark-names-a-term-only-seen", "the mark names the highest term seen, not one it was joined or alone in",
        (ARBITRATION, "!permitted(now) ? «std::max(was_in_, told_alone_)» : 0;", "wanted_.highest"))
 mutant("stop-mark-forgets-a-lost-claim", "who claimed the disk and lost leaves a mark that doesn't count",
        (ARBITRATION, "!permitted(now) ? «std::max(was_in_, told_alone_)» : 0;", "was_in_"))
 mutant("claim-looks-like-a-stop-mark", "the write that claims the disk says that all is stopped",
        (ARBITRATION, "«f.mine.stopped_term = 0;»", ""))
-mutant("leaves-without-a-mark", "a joined node that is stopped doesn't tell the disk so",
-       (DEPARTURE, "if («!spec().quorum_disk || votes[2] == 0 || !membership.disk_answers(now)») {", "true"))
 mutant("stop-mark-names-an-incarnation", "the mark counts for the peer's incarnation, whatever the term",
        (MEMBERSHIP, "peer_slot_.stopped_term > 0 && «peer_slot_.stopped_term >= peer_slot_.alone_term &&\n                        peer_slot_.stopped_term >= last_joined_»;",
         "peer_slot_.incarnation == peer_incarnation_"))
@@ -110,16 +108,13 @@ mutant("last-joined-term-forgotten", "a new process doesn't know in which term i
 
 # ---- terms and arbitration -----------------------------------------------------------------------------------------------------------
 
-mutant("terms-without-parity", "both nodes may choose the same term",
-       ("ids.hpp", "return «leader_of(next) == n ? next : next + 1»;", "(static_cast<void>(n), next)"),
-       ("ids.hpp", "«constexpr Term next_term»", "inline Term next_term"))
 mutant("term-chosen-before-the-read", "the term is chosen before step 1 has read anything, and kept though a higher one appears",
        (ARBITRATION, "«if (accepting_ != 0) return;»", "if (accepting_ != 0) return;\n        if (claim_ == 0) choose_claim();"),
        (ARBITRATION, "if (claim_ != 0 && «(written || claim_ > foreign_)») return;", "(static_cast<void>(written), true)"))
 mutant("claim-not-stored-first", "`alone` is written before its term is stored",
-       (ARBITRATION, "choose_claim();\n            «if (durable_.highest < claim_ || durable_.alone < claim_) return;»", ""))
+       (ARBITRATION, "Step::two) { choose_claim(); «if (durable_.highest < claim_ || durable_.alone < claim_) return;»", ""))
 mutant("claim-neither-stored-nor-learned", "`alone` is written before its term is stored, and a new process doesn't learn it from its slot",
-       (ARBITRATION, "choose_claim();\n            «if (durable_.highest < claim_ || durable_.alone < claim_) return;»", ""),
+       (ARBITRATION, "Step::two) { choose_claim(); «if (durable_.highest < claim_ || durable_.alone < claim_) return;»", ""),
        (ARBITRATION, "«alone_term_ = std::max(alone_term_, done.own.alone_term);»", ""),
        (ARBITRATION, "see_term(«std::max({done.own.alone_term, done.own.stopped_term, done.peer.alone_term, done.peer.stopped_term})»);",
         "std::max({done.peer.alone_term, done.peer.stopped_term})"))
@@ -154,8 +149,6 @@ mutant("takeover-without-slot-wait", "takes over without waiting for what the pe
        (MEMBERSHIP, "return «std::max(by_link, takeover_slot_seen_ + P_drift())»;", "by_link"))
 mutant("takeover-without-link-wait", "takes over without waiting for what the peer may hold from this node's grants",
        (MEMBERSHIP, "Instant const by_link = «r_last_ + P_drift()»;", "alone_since_"))
-mutant("takeover-at-once", "the planner takes over as soon as it is alone",
-       (PLANNER, "if (!able(g, self) || !(let_go || «permits_are_over(g)»)) return;", "true"))
 
 # ---- rejoin --------------------------------------------------------------------------------------------------------------------------
 
@@ -176,7 +169,6 @@ mutant("both-offer", "the node with the older decision offers as well",
        (REJOIN, "return «around.newest > peer_.newest || (around.newest == peer_.newest && first)»;", "(static_cast<void>(first), true)"))
 mutant("blank-store-offers", "a node with a blank store makes an offer",
        (REJOIN, "if («!can_be_joined_again()») return false;", "false"))
-
 mutant("peer-awaited-for-ever", "as long as the peer is heard the disk isn't asked, also where it never joins",
        (REJOIN, "return «std::min(heard_until, until)»;", "(static_cast<void>(until), heard_until)"))
 mutant("claims-too-late-for-what-runs", "it waits for a peer that is heard again and never joins, until a claim can't save what runs here",
@@ -199,3 +191,117 @@ mutant("claim-of-an-old-look", "a claim that was long in storing is written with
        (ARBITRATION, "if («now.mono - looked_ > 2 * around.timing.heartbeat») f.step", "false"))
 mutant("forced-beside-a-peer-with-quorum", "an operator's force is carried out though the peer is heard to have quorum by then",
        (MEMBERSHIP, "if («forcing_ && h.role != Role::seeking && !by_my_offer») {", "false"))
+
+# ---- decisions -------------------------------------------------------------------------------------------------------------------------
+
+mutant("started-before-committed", "alone, it acts on a decision that only its own store holds",
+       (REPLICATION, "id_of(stored_) >= proposed_->id && «(membership.by_itself() || membership.confirmed_on_disk() >= proposed_->id)») commit", "true"))
+mutant("committed-at-one-store", "a leader acts on a decision as soon as it has stored it itself",
+       (REPLICATION, "if («alone_ && proposed_ && id_of(stored_) >= proposed_->id && (membership.by_itself() || membership.confirmed_on_disk() >= proposed_->id)») commit",
+        "proposed_ && id_of(stored_) >= proposed_->id"))
+mutant("follower-acts-before-it-stored", "a follower acts on a decision before it has stored it",
+       (REPLICATION, "if (m.decision->id > id_of(to_store_)) «to_store_ = m.decision;»", "{ to_store_ = acting_ = m.decision; confirmed_ = true; }"))
+mutant("leader-sends-before-it-stored", "the follower gets a decision before the leader has stored it",
+       (REPLICATION, "bool const due = proposed_ && «id_of(stored_) >= proposed_->id» && sent_", "true"))
+mutant("newest-on-disk-not-learned", "a new leader that is alone doesn't learn the disk's newest decision",
+       (REPLICATION, "«if (e.newest && e.newest->id > id_of(base_)) base_ = e.newest;»", ""))
+mutant("newest-of-follower-not-learned", "a new leader that is joined doesn't learn the follower's newest decision",
+       (REPLICATION, "«if (follower_.decision && follower_.decision->id > id_of(base_)) base_ = follower_.decision;\n    if (follower_.stored > id_of(base_)) return;»", ""))
+mutant("leads-without-learning", "a new leader that is joined decides before the follower has said what it has",
+       (REPLICATION, "leading_ == 0 || learned_ || «follower_.term != leading_») return;", "false"))
+mutant("older-term's-decision-stored", "a decision of a term that is over is stored all the same",
+       (REPLICATION, "if («id_of(to_store_) != asked_ && to_store_->id.term != membership.term()») to_store_", "false"))
+mutant("decision-of-another-term-stored", "a follower stores a decision of a term that it isn't joined in",
+       (REPLICATION, "!membership.leads() && «m.term == membership.term()» && m.decision", "true"),
+       (REPLICATION, "if («id_of(to_store_) != asked_ && to_store_->id.term != membership.term()») to_store_", "false"))
+mutant("follower-gets-the-first-decision-before-the-disk", "a new pair's first decision goes to the follower before it is on the disk",
+       (REPLICATION, "bool const disk_first = «membership.around.seed_disk && !membership.seeded()»;", "false"))
+
+# ---- moves, starts and stops -------------------------------------------------------------------------------------------------------------
+
+mutant("forced-decisions-not-on-the-disk", "what a forced node decided isn't brought to the disk once that is back",
+       (REPLICATION, "return «lacks_it ? base_ : nullptr»;", "nullptr"))
+mutant("force-ends-before-the-disk-knows", "the first cycle ends the force, whatever was decided meanwhile",
+       (ARBITRATION, "if (!disk_is_a_vote() || «confirmed_ < around.newest» ||", "false"))
+mutant("force-ends-with-a-longer-permit", "the disk says so from now on, while the permit still lasts longer than it gives",
+       (ARBITRATION, "|| «done.started + P() < permit_end_») return;", "false"))
+mutant("operator's-word-ends-with-the-force", "once the disk is back the node forgets that the operator said that the peer is off",
+       (ARBITRATION, "forced_ = false;\n    «off_in_ = stint_;»", ""))
+mutant("own-offer-taken-for-a-right", "a forced node stops everything when the peer takes its own offer too late",
+       (MEMBERSHIP, "(forced_ && «!by_my_offer») ||", "true"))
+mutant("fences-who-was-stopped", "always=\"yes\": a node that was stopped cleanly is switched off",
+       ("fencing.cpp", "bool const always = «v.lost» &&", "true"))
+mutant("fences-for-nothing", "a lost node is switched off for a group that this node wouldn't start anyway",
+       ("fencing.cpp", "return «!v.leaving && !v.acting->paused[at(other(v.peer))]» && d !=", "true"))
+mutant("storage-fence-shortens-the-permit", "a device that cuts only storage is asked, and believed, while the peer's permit may still hold",
+       ("fencing.cpp", "if («storage && now.mono <= v.alone_since + v.spec.timing.permit_with_drift()») return;", "false"))
+mutant("forced-for-good", "a forced node that was frozen beyond its permit goes on as forced",
+       (MEMBERSHIP, "heartbeat_owed_ = true;\n    «forcing_ = forced_ = false;»", "forcing_ = false;"))
+
+# ---- fencing -------------------------------------------------------------------------------------------------------------------
+
+mutant("fenced-in-another-time-as-alone", "a device's late word counts although this node lost its right in between",
+       (MEMBERSHIP, "permitted(now) && «alone_since_ == asked_as_alone_since») off_in_", "true"),
+       (FENCING, "if («v.alone_since != asked_since_») {", "false"))
+mutant("power-cut-of-who-is-heard", "a peer that is heard is switched off before it could stop by itself and say so",
+       (FENCING, "if («!ordered_ && now.mono < v.patient_until») return;", "false"))
+mutant("once-off-always-off", "that the peer was off counts in each later time as alone",
+       (MEMBERSHIP, "return marked || forced_ || «off_in_ == stint_»;", "off_in_ != 0"))
+
+# ---- what can't be stopped -----------------------------------------------------------------------------------------------------
+
+mutant("abstaining-node-takes-an-offer", "a node that gave up its permit takes the peer's offer while its group is still its own",
+       (REJOIN, "t > alone_term_ && «!around.abstains» && !peer_is", "true"), (REJOIN, "if (around.abstains || «peer_.abstains» || peer_is_of_another_cluster() || peer_incarnation_", "false"))
+mutant("peer-waits-for-one-that-abstains", "with an echo it waits for the link, though the peer takes no offer",
+       (REJOIN, "if (peer_incarnation_ == 0 || around.abstains || «peer_.abstains» || peer_is_of", "false"))
+mutant("claims-what-it-cannot-use", "a node that can start nothing wins the quorum disk, and keeps the other one from serving",
+       (MEMBERSHIP, "disk_is_a_vote() && «around.can_start» && !around.abstains", "true"))
+
+# ---- a worker that goes on, a disk that was put in, and policy ------------------------------------------------------------------
+
+mutant("standby-that-goes-on-goes-first", "a standby whose worker was started again, and hears nobody, takes itself for the fitter one",
+       (MEMBERSHIP, "if («heard_ == long_ago») return !around.owns_groups;", "false"))
+mutant("old-copy-believed-beside-the-peer", "by its own store nobody else can run anything, though the peer is heard to have quorum, or to know more",
+       (ARBITRATION, "if (peer_heard(now)) return «peer_.role == Role::seeking && (peer_.newest <= around.newest || peer_is_of_another_cluster())»;", "true"))
+mutant("old-copy-believed-beside-the-disk", "by its own store nobody else can run anything, though the disk knows of later decisions",
+       (ARBITRATION, "if («disk_ok_ && std::max(own_slot_.newest, shown_.newest) > around.newest») return false;", "false"))
+mutant("only-vote-takes-over-at-once", "the only vote doesn't wait for permits that it gave",
+       (MEMBERSHIP, "if (only_vote()) return «by_link»;", "long_ago"))
+mutant("unnamed-area-kept", "what lies in an area but wasn't named in time keeps the area from being used again",
+       (REPLICATION, "blocked_.clear();\n    «membership.around.disk_newest = {};»", ""))
+
+# ---- another configuration while the cluster runs -------------------------------------------------------------------------------
+
+mutant("decides-below-a-later-term", "a node alone decides on top of what the other one decided in a later term",
+       (REPLICATION, "if («e.newest && e.newest->id.term > leading_» && !membership.forced())", "false"))
+
+# ---- a machine that stands still, and a peer that hears nothing of this node but heartbeats ----------------------------------------
+
+mutant("standstill-not-noticed", "a machine that was paused doesn't notice it by the peer's clock",
+       (MEMBERSHIP, "if («lost == Duration{0}») return;", "true"))
+mutant("standstill-by-the-receipt", "the peer's clock is taken to be ahead by what a packet that was late says",
+       ("peer_clock.hpp", "Duration const most = «h.sent - h.echoed»;", "h.sent - h.now"))
+mutant("rest-of-a-standstill-untold", "what shows last of a pause stays in the permit, where it is less than a heartbeat",
+       ("peer_clock.hpp", "else if («known_ && !awake_» && least", "false"))
+mutant("standstill-of-long-ago-counts", "a pause that shows only when the peer is heard again ends a permit that the disk gave since",
+       (MEMBERSHIP, "if («permit_end_ - P() > std::max(last_echo_, newest_echoed_)») return void(doubted_at_", "false"))
+mutant("echo-of-before-a-standstill-grants", "a grant that echoes what was sent before a pause counts from then, by the clock that stood still",
+       (MEMBERSHIP, "h.echo.sent > now.mono || «h.echo.sent <= peer_clock_.asleep()») return;", "false"))
+mutant("joins-with-what-was-taken-over", "a node that was paused joins a peer that was started again, and goes on with what that took over",
+       (REJOIN, "if («permitted(now) && joined_with_ != peer_incarnation_» && peer_.newest.term", "false"))
+mutant("joins-with-a-doubted-permit", "a node that was paused while the disk gave its permit joins the other one, and goes on with what that took over",
+       (MEMBERSHIP, "if («permit_is_doubted(now)» && h.newest.term > around.newest.term)", "false"))
+mutant("joined-with-whom-is-forgotten", "a worker that goes on takes whom the one before it heard last for the one whose permit it has",
+       (MEMBERSHIP, "joined_with_ = «resume.role == Role::joined || resume.joined_with == 0» ? ", "true"))
+mutant("unheard-waits-for-an-answer", "where only heartbeats pass, what both have stored never counts",
+       (REPLICATION, "!= Role::joined || «membership.around.can_talk» || id_of(stored_)", "true"))
+mutant("any-heartbeat-commits", "where only heartbeats pass, a leader commits whatever the follower says it has stored",
+       (REPLICATION, "sync::DecisionStored{term, «follower.newest»}", "id_of(stored_)"))
+mutant("any-heartbeat-confirms", "where only heartbeats pass, a leader's new worker acts on what only its own store has",
+       (REPLICATION, "if («follower.newest == id_of(acting_)») confirmed_", "true"))
+mutant("unheard-begins-a-move", "where only heartbeats pass, a node stops what serves for a move that can't go on",
+       (REPLICATION, "|| «needs_another(*stored_, *acting_)»)) return;", "false"))
+mutant("hands-nothing-down", "a node that can store nothing stays for ever for a decision that it found in its store",
+       (REPLICATION, "if («membership.around.hands_down» && membership.disk_votes()) return acting_;", "false"))
+mutant("joined-hands-nothing-down", "a joined node's slot never names what it hands down",
+       (ARBITRATION, "&& !«handing_down_due()»)", "false"))
