@@ -8,6 +8,7 @@
 #pragma once
 
 #include "clusterd/core/node.hpp"
+#include "clusterd/simulation/digest.hpp"
 #include "clusterd/simulation/random.hpp"
 
 #include <deque>
@@ -331,6 +332,7 @@ struct Cluster {
     Memory memory;
     Ns now = 0;
     std::uint64_t steps = 0;
+    Digest digest;
     bool logging = false;
     std::size_t log_limit = 60;
     std::deque<std::string> log;

@@ -279,6 +279,7 @@ void Cluster::step(Machine& m, Event const& event) {
     Now const t = now_at(m.self);
     m.in_step = true;
     Effects const effects = m.node->step(t, event);
+    digest.add_step(now, m.self, effects);
     m.resume = m.node->resume_state();  // in the guard's memory before anything is done
     m.has_resume = true;
     Role const before = memory.role[at(m.self)];

@@ -386,7 +386,7 @@ Result run(Scenario const& scenario, std::size_t log_lines) {
     }
     result.simulated = c.now;
     result.steps = c.steps;
-    result.digest = c.random.next();
+    result.digest = c.digest.value() ^ c.random.next();
     result.probes = std::move(c.memory.probes);
     result.log = std::move(c.log);
     return result;
