@@ -30,6 +30,7 @@ find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 pkg_check_modules(NLROUTE REQUIRED IMPORTED_TARGET libnl-route-3.0)
 if(NOT CLUSTERD_CORE_ONLY)
   pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
+  pkg_check_modules(MOUNT REQUIRED IMPORTED_TARGET mount)
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.75)
   pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl libcrypto)
@@ -38,10 +39,10 @@ if(NOT CLUSTERD_CORE_ONLY)
   find_package(CLI11 2.1 REQUIRED)
 endif()
 
-# room(NAME FOLDER [LINKS...]): a static library of every *.cpp in FOLDER but main.cpp. A folder without sources is headers only.
+# room(NAME FOLDER [LINKS...]): a static library of every *.cpp below FOLDER but main.cpp. A folder without sources is headers only.
 function(room name folder)
-  file(GLOB sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
-  list(FILTER sources EXCLUDE REGEX "/(main|loop_asio)\\.cpp$")
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/${folder}/*.cpp)
+  list(FILTER sources EXCLUDE REGEX "/main\\.cpp$")
   if(sources)
     unity_sources(sources ${name} ${sources})
     add_library(${name} STATIC ${sources})
@@ -60,24 +61,27 @@ room(config config core PkgConfig::TINYXML2 fmt::fmt)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
 
 if(NOT CLUSTERD_CORE_ONLY)
-  room(link clusterd/link wire address PkgConfig::SODIUM)
-  room(talk clusterd/talk config fmt::fmt resolv ${CMAKE_DL_LIBS})   # libcurl is loaded where something is asked by HTTP
-  room(quorum clusterd/quorum wire talk PkgConfig::SODIUM Threads::Threads)
-  room(store clusterd/store wire Threads::Threads)
-  room(gate clusterd/gate core fmt::fmt PkgConfig::MNL)
-  room(guardclient clusterd/guard/client fmt::fmt)
-  room(hosts clusterd/hosts wire config guardclient)
-  room(metrics clusterd/metrics wire Boost::headers PkgConfig::PROMETHEUS Threads::Threads)
-  room(api clusterd/api wire config Boost::headers Threads::Threads)
-  add_library(loop STATIC clusterd/shell/loop_asio.cpp)      # by itself: tests of rooms need a loop, not the whole shell
-  target_include_directories(loop PUBLIC ${PROJECT_SOURCE_DIR})
-  target_link_libraries(loop PRIVATE Boost::headers Threads::Threads)
-  room(address clusterd/address config PkgConfig::NLROUTE fmt::fmt Threads::Threads)
-  room(resources resources config guardclient address talk PkgConfig::SYSTEMD ${SGUTILS} fmt::fmt Threads::Threads)
-  room(agents agents config wire guardclient address resources talk PkgConfig::SODIUM fmt::fmt Threads::Threads resolv)
-  room(agenthost agents/host resources agents wire)
-  room(shell clusterd/shell loop core wire config link quorum store gate address hosts api metrics PkgConfig::SODIUM PkgConfig::SYSTEMD fmt::fmt Threads::Threads)
-  target_compile_definitions(shell PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
+  # The platform layer.
+  room(os clusterd/platform/os config PkgConfig::SYSTEMD PkgConfig::MOUNT fmt::fmt Threads::Threads)
+  room(loop clusterd/platform/loop os Boost::headers Threads::Threads)
+  room(net clusterd/platform/net os PkgConfig::NLROUTE resolv ${CMAKE_DL_LIBS})   # libcurl is loaded when it is first needed
+  room(guardclient clusterd/platform/guard os)
+
+  # Adapters, resources and agents. None of them uses another.
+  room(link clusterd/adapters/link wire net)
+  room(quorum clusterd/adapters/quorum wire net)
+  room(store clusterd/adapters/store wire os)
+  room(gate clusterd/adapters/gate net PkgConfig::MNL)
+  room(hosts clusterd/adapters/hosts wire guardclient)
+  room(metrics clusterd/adapters/metrics wire os Boost::headers PkgConfig::PROMETHEUS)
+  room(api clusterd/adapters/api wire os Boost::headers)
+  room(resources resources guardclient net ${SGUTILS})
+  room(agents agents wire guardclient net)
+
+  # Programs.
+  room(agenthost clusterd/programs/agent resources agents wire)
+  room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
+  target_compile_definitions(worker PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
 
   # program(NAME FOLDER DESTINATION [LINKS...])
   function(program name folder destination)
@@ -85,25 +89,26 @@ if(NOT CLUSTERD_CORE_ONLY)
       add_executable(${name} ${folder}/main.cpp)
       target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
       target_link_libraries(${name} PRIVATE ${ARGN})
+      target_link_options(${name} PRIVATE -Wl,--as-needed)
       set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
       install(TARGETS ${name} RUNTIME DESTINATION ${destination})
     endif()
   endfunction()
-  program(clusterd-worker clusterd/shell libexec/clusterd shell)   # only the guard starts it
-  program(clusterd-disk clusterd/disk libexec/clusterd quorum -Wl,--as-needed)   # only the worker starts it
-  program(cluster-agent agents/host libexec/clusterd agenthost)
-  room(remote clusterd/remote Boost::headers PkgConfig::SSL Threads::Threads)
-  program(clusterd-remote clusterd/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
+  program(clusterd-worker clusterd/programs/worker libexec/clusterd worker)   # only the guard starts it
+  program(clusterd-disk clusterd/programs/disk libexec/clusterd quorum)   # only the worker starts it
+  program(cluster-agent clusterd/programs/agent libexec/clusterd agenthost)
+  room(remote clusterd/programs/remote Boost::headers PkgConfig::SSL Threads::Threads)
+  program(clusterd-remote clusterd/programs/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
   if(CMAKE_BUILD_TYPE STREQUAL Release)
     # Beast, coroutines and TLS make this the slowest file to compile, and the program only forwards requests.
     target_compile_options(remote PRIVATE -O1)
     target_compile_options(clusterd-remote PRIVATE -O1)
   endif()
-  room(clusterctlverbs clusterd/clusterctl wire config quorum simulation talk Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
+  room(clusterctlverbs clusterd/programs/clusterctl wire config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
-  program(clusterctl clusterd/clusterctl bin clusterctlverbs)   # for everybody who may look
-  if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/guard/CMakeLists.txt)
-    add_subdirectory(clusterd/guard)   # the executable `clusterd`: libc only, so it has rules of its own
+  program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
+  if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)
+    add_subdirectory(clusterd/programs/guard)   # the executable `clusterd`: libc only, so it has rules of its own
   endif()
 endif()
 

@@ -1,9 +1,9 @@
 // See arp.hpp.
 #include "agents/arp.hpp"
 
-#include "clusterd/address/neighbours.hpp"
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
+#include "clusterd/platform/net/neighbours.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
 

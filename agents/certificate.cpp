@@ -3,8 +3,8 @@
 
 #include "agents/curl.hpp"
 #include "agents/text.hpp"
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #include "agents/curl.hpp"
 
 #include "agents/text.hpp"
-#include "clusterd/talk/connection.hpp"
+#include "clusterd/platform/net/connection.hpp"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 
 #include "agents/agent.hpp"
 
-#include "clusterd/talk/curl_library.hpp"
+#include "clusterd/platform/net/curl_library.hpp"
 
 #include <memory>
 #include <string>

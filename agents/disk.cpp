@@ -1,8 +1,8 @@
 // See disk.hpp.
 #include "agents/disk.hpp"
 
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 // See dns.hpp.
 #include "agents/dns.hpp"
 
-#include "clusterd/talk/dns_client.hpp"
+#include "clusterd/platform/net/dns_client.hpp"
 #include "config/values.hpp"
-#include "resources/attributes.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -4,8 +4,8 @@
 #include "agents/plugin.hpp"
 #include "agents/program.hpp"
 #include "config/words.hpp"
-#include "resources/attributes.hpp"
-#include "resources/secret_file.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 

@@ -3,9 +3,9 @@
 
 #include "agents/curl.hpp"
 #include "agents/http_answer.hpp"
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
-#include "resources/secret_file.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <unistd.h>
 #include <algorithm>

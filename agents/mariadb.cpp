@@ -4,10 +4,10 @@
 #include "agents/mariadb_packets.hpp"
 #include "agents/mariadb_password.hpp"
 #include "agents/text.hpp"
-#include "clusterd/talk/connection.hpp"
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
-#include "resources/secret_file.hpp"
+#include "clusterd/platform/net/connection.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 

@@ -1,9 +1,9 @@
 // See nfs.hpp.
 #include "agents/nfs.hpp"
 
-#include "clusterd/talk/connection.hpp"
+#include "clusterd/platform/net/connection.hpp"
 #include "agents/rpc.hpp"
-#include "resources/attributes.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 

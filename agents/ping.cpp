@@ -1,10 +1,10 @@
 // See ping.hpp.
 #include "agents/ping.hpp"
 
-#include "clusterd/talk/connection.hpp"
-#include "clusterd/wire/echo.hpp"
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
+#include "clusterd/platform/net/connection.hpp"
+#include "clusterd/platform/net/echo.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
 

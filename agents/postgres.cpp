@@ -1,13 +1,13 @@
 // See postgres.hpp.
 #include "agents/postgres.hpp"
 
-#include "clusterd/talk/connection.hpp"
+#include "clusterd/platform/net/connection.hpp"
 #include "agents/postgres_answer.hpp"
 #include "agents/scram.hpp"
 #include "agents/text.hpp"
-#include "resources/attributes.hpp"
-#include "resources/clock.hpp"
-#include "resources/secret_file.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 #include <sodium.h>

@@ -1,7 +1,7 @@
 // See pressure.hpp.
 #include "agents/pressure.hpp"
 
-#include "resources/attributes.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // Counts a resource's processes. See process.hpp.
 #include "agents/process.hpp"
 
-#include "clusterd/guard/client/client.hpp"
-#include "resources/attributes.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 

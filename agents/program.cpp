@@ -2,9 +2,9 @@
 #include "agents/program.hpp"
 
 #include "agents/plugin.hpp"
-#include "clusterd/guard/client/client.hpp"
-#include "resources/clock.hpp"
-#include "resources/guard_events.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/guard/guard_events.hpp"
 
 #include <fmt/format.h>
 

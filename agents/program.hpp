@@ -1,7 +1,7 @@
 // Runs a check's program through the guard, to its end or the check's deadline, and keeps what it wrote. For the agents exec and smb.
 #pragma once
 
-#include "clusterd/core/time.hpp"
+#include "clusterd/core/model/time.hpp"
 
 #include <sys/types.h>
 #include <memory>

@@ -1,11 +1,11 @@
 // See redis.hpp.
 #include "agents/redis.hpp"
 
-#include "clusterd/talk/connection.hpp"
+#include "clusterd/platform/net/connection.hpp"
 #include "agents/redis_answer.hpp"
 #include "agents/text.hpp"
-#include "resources/attributes.hpp"
-#include "resources/secret_file.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // A call of a Sun RPC program's NULL procedure and its reply (RFC 5531), as bytes on a TCP connection. For the agent nfs; pure.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -3,7 +3,7 @@
 // The password is taken as it is, without SASLprep: the same for ASCII, and for most of what people type.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <string>
 #include <string_view>

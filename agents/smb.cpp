@@ -1,12 +1,12 @@
 // See smb.hpp.
 #include "agents/smb.hpp"
 
-#include "clusterd/talk/connection.hpp"
+#include "clusterd/platform/net/connection.hpp"
 #include "agents/program.hpp"
 #include "agents/smb_answer.hpp"
 #include "agents/text.hpp"
-#include "resources/attributes.hpp"
-#include "resources/secret_file.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 

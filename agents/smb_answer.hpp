@@ -1,7 +1,7 @@
 // SMB2's NEGOTIATE as bytes on a TCP connection ([MS-SMB2] 2.2.3, 2.2.4), and what smbclient says of a share. For the agent smb; pure.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <array>
 #include <cstdint>

@@ -1,10 +1,10 @@
 // Connects and asks. See tcp.hpp.
 #include "agents/tcp.hpp"
 
-#include "clusterd/talk/connection.hpp"
+#include "clusterd/platform/net/connection.hpp"
 #include "agents/text.hpp"
 #include "config/words.hpp"
-#include "resources/attributes.hpp"
+#include "config/attributes.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // See unit.hpp.
 #include "agents/unit.hpp"
 
-#include "resources/attributes.hpp"
-#include "resources/systemd_manager.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/systemd_manager.hpp"
 
 #include <fmt/format.h>
 

@@ -418,7 +418,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
     of.health.push_back(std::move(made));
 }
 
-// Kept beside the resource's own attributes: param:NAME and param-file:NAME (resources/ocf.hpp).
+// Kept beside the resource's own attributes: param:NAME and param-file:NAME (resources/commands/ocf.hpp).
 void SpecBuilder::param(Element const& e, ResourceSpec& of) {
     ElementAttributes const given(e, {&element("param").attributes}, problems_);
     children(e, {});

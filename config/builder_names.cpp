@@ -1,5 +1,5 @@
 // See builder.hpp: what is to be said of <network-name> and <route>, beyond what each attribute may be.
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "config/builder.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // See builder.hpp: the rules for interfaces that are left out or given per node, and for link-local addresses.
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "config/builder.hpp"
 #include "config/interfaces.hpp"
 

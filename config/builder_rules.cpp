@@ -1,7 +1,7 @@
 // See builder.hpp: what no single element can tell. Names, references, cycles, addresses, timing.
-#include "clusterd/core/names.hpp"
-#include "clusterd/core/protection.hpp"
-#include "clusterd/core/warm.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/protection.hpp"
+#include "clusterd/core/model/warm.hpp"
 #include "config/builder.hpp"
 #include "config/depends.hpp"
 #include "config/interfaces.hpp"

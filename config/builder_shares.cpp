@@ -1,5 +1,5 @@
 // See builder.hpp: what is to be said of <file-share>, beyond what each attribute may be.
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "config/builder.hpp"
 #include "config/shares.hpp"
 

@@ -1,7 +1,7 @@
 // Where a client of a group would ask. For what measures how long clients had no answer: the worker after each failover, and `clusterctl drill`.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <cstdint>
 #include <optional>

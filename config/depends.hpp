@@ -1,8 +1,8 @@
 // The expressions of `depends`, and cycles among names. Inside config/ only.
 #pragma once
 
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <map>
 

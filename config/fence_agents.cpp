@@ -1,8 +1,8 @@
 // See fence_agents.hpp.
 #include "config/fence_agents.hpp"
 
-#include "clusterd/core/fence_kind.hpp"
-#include "clusterd/core/protection.hpp"
+#include "clusterd/core/model/fence_kind.hpp"
+#include "clusterd/core/model/protection.hpp"
 #include "config/values.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>

@@ -1,7 +1,7 @@
 // What clusterd knows about the agents of the package fence-agents without running them. Pure.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <string>
 #include <vector>

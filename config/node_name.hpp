@@ -2,7 +2,7 @@
 // configuration has the fully qualified name, or the other way round.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 namespace clusterd {
 

@@ -1,6 +1,6 @@
 // The agents of resource-agents that create something other than processes in the resource's cgroup. The guard cannot stop that
 // when the permit expires; only the agent's own stop action can, and a node that hangs does not run it. See advice.hpp.
-#include "clusterd/core/protection.hpp"
+#include "clusterd/core/model/protection.hpp"
 #include "config/advice.hpp"
 
 namespace clusterd {

@@ -1,7 +1,7 @@
 // See ocf_metadata.hpp.
 #include "config/ocf_metadata.hpp"
 
-#include "clusterd/core/fence_kind.hpp"
+#include "clusterd/core/model/fence_kind.hpp"
 #include "config/nearest.hpp"
 #include "config/values.hpp"
 

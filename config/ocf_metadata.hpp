@@ -2,8 +2,8 @@
 // `clusterctl check`, where the agent is installed on its machine, and by the driver, for how often and how long it is monitored. Pure; any bytes give meta-data or a reason.
 #pragma once
 
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <set>
 #include <string>

@@ -4,7 +4,7 @@
 // needs no root and no daemon. Any bytes give a Spec or problems; limits (below) are enforced before anything recurses.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 #include "config/telling.hpp"
 
 #include <optional>
@@ -24,7 +24,7 @@ inline constexpr std::size_t config_max_links = 8;
 inline constexpr std::size_t config_max_groups = 2048;
 inline constexpr std::size_t config_max_resources = 16384;  // in all groups
 inline constexpr std::size_t config_max_checks = 64;         // of one resource
-// Of what a node can have at a time: the guard keeps a table of each (clusterd/guard/guard.hpp).
+// Of what a node can have at a time: the guard keeps a table of each (clusterd/programs/guard/guard.hpp).
 inline constexpr std::size_t config_max_addresses = 256, config_max_services = 256, config_max_filesystems = 128;
 inline constexpr std::size_t config_max_problems = 200;    // told in full; the rest is counted
 

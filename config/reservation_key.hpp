@@ -1,5 +1,5 @@
 // The keys by which a shared disk tells this pair's claims from each other and from strangers'. The worker makes one for its node
-// (clusterd/hosts), the disk driver one of that for each claim; what `sg_persist --read-keys` prints can be read by eye. Pure.
+// (clusterd/adapters/hosts), the disk driver one of that for each claim; what `sg_persist --read-keys` prints can be read by eye. Pure.
 //
 //   0x 5f3a91 0a 77c2 01e4
 //      |      |  |    a claim's own number: no two claims share a key, so an order that was given for one can't hit the next
@@ -8,7 +8,7 @@
 //      of the names of cluster and nodes
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <cstdint>
 

@@ -1,8 +1,8 @@
-// Parses the contents of password, header and environment files. resources/secret_file.hpp reads them and limits them to 64 KiB.
+// Parses the contents of password, header and environment files. clusterd/platform/os/secret_file.hpp reads them and limits them to 64 KiB.
 // Pure. An error continues the file's name, and never repeats its contents.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <string>
 #include <string_view>

@@ -4,7 +4,7 @@
 // All of it ends up in another program's configuration file, so nothing that could end a line or a quoted word gets through.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <map>
 #include <optional>

@@ -3,7 +3,7 @@
 // Made with the Spec by parse_config(); the worker reads it anew whenever another configuration counts.
 #pragma once
 
-#include "clusterd/core/events.hpp"
+#include "clusterd/core/model/events.hpp"
 
 #include <string>
 #include <vector>

@@ -4,7 +4,7 @@
 // cluster.xsd against it. A new type is one more block in types_resources.cpp, its element in cluster.xsd, and its driver.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <string>
 #include <string_view>

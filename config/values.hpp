@@ -2,8 +2,8 @@
 // read attributes again: what config/ accepted, these parse. Pure; any bytes give a value or an error that says what is allowed.
 #pragma once
 
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <array>
 #include <optional>

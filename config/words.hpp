@@ -5,7 +5,7 @@
 // themselves. Any bytes give words or an error.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <string>
 #include <string_view>

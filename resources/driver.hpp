@@ -7,8 +7,8 @@
 // that it can be ended when driver, host and worker are gone.
 #pragma once
 
-#include "clusterd/core/report.hpp"
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/report.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <array>
 #include <cstdint>

@@ -1,8 +1,8 @@
 // The invariants of protocol.md, checked in true time at each change, and the probes that prove the rare cases happened.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/change.hpp"
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/names.hpp"
 
 namespace clusterd::sim {
 

@@ -1,7 +1,7 @@
 // Virtual time: the queue of what is to come, the nodes' clocks, and the log.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 
 #include <cmath>
 #include <cstdio>

@@ -7,7 +7,7 @@
 // Each change is checked against protocol.md's invariants in true time (checks.cpp); a breach throws Violation.
 #pragma once
 
-#include "clusterd/core/node.hpp"
+#include "clusterd/core/node/node.hpp"
 #include "clusterd/simulation/digest.hpp"
 #include "clusterd/simulation/random.hpp"
 

@@ -1,8 +1,8 @@
 // Another configuration comes to count while all else goes on: what must hold when a node goes over to it.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/change.hpp"
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/names.hpp"
 
 namespace clusterd::sim {
 

@@ -4,7 +4,7 @@
 // It leaves out all text for people, so rewording a message does not change it.
 #pragma once
 
-#include "clusterd/core/events.hpp"
+#include "clusterd/core/model/events.hpp"
 
 #include <cstdint>
 

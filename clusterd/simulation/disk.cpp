@@ -2,7 +2,7 @@
 // process's write that still lands before the next process's first one.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/disk_id.hpp"
+#include "clusterd/core/model/disk_id.hpp"
 
 #include <utility>
 

@@ -1,8 +1,8 @@
 // A machine: power, the worker that may crash or freeze, and the state store. Its guard: guard.cpp.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/fence_kind.hpp"
-#include "clusterd/core/protection.hpp"
+#include "clusterd/core/model/fence_kind.hpp"
+#include "clusterd/core/model/protection.hpp"
 
 #include <cstdlib>
 #include <utility>

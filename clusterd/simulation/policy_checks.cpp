@@ -2,8 +2,8 @@
 // committed; run.cpp asks for the operators' last words at the end.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/failover_policy.hpp"
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/model/names.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "clusterd/simulation/rehearsal.hpp"
 
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 
 #include <algorithm>
 #include <cmath>

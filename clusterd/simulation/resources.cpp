@@ -1,7 +1,7 @@
 // What really runs on a machine: each resource with its host, which does one action after another, slowly, badly or not at all.
 #include "clusterd/simulation/cluster.hpp"
 
-#include "clusterd/core/fencing.hpp"
+#include "clusterd/core/membership/fencing.hpp"
 
 #include <utility>
 

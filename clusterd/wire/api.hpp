@@ -1,8 +1,8 @@
 // The JSON of the local API besides the status: commands and what became of them, events, failovers, timing. Both sides use it.
 #pragma once
 
-#include "clusterd/core/events.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <optional>
 #include <string>

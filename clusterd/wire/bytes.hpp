@@ -5,9 +5,9 @@
 // that so many elements can fit into what is left.
 #pragma once
 
-#include "clusterd/core/ids.hpp"
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/time.hpp"
+#include "clusterd/core/model/ids.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/time.hpp"
 
 #include <array>
 #include <concepts>

@@ -114,7 +114,7 @@ constexpr bool causes_are_in_order() {
     }
     return cause_table.back().cause == Cause::resource_message;
 }
-static_assert(causes_are_in_order(), "The table needs one row for each cause, in the order of core/cause.hpp.");
+static_assert(causes_are_in_order(), "The table needs one row for each cause, in the order of core/model/cause.hpp.");
 
 }  // namespace
 

@@ -1,8 +1,8 @@
 // The catalogue of causes: each one's code in the JSON and the metrics, and the texts to use if a finding has none of its own.
 #pragma once
 
-#include "clusterd/core/cause.hpp"
-#include "clusterd/core/events.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/events.hpp"
 
 #include <span>
 #include <string_view>

@@ -1,8 +1,8 @@
 // The name of a configuration: BLAKE2b-256 of its XML, byte for byte. Decisions on the wire and on disk carry only this.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/spec.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <string>
 #include <string_view>

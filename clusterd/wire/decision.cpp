@@ -1,4 +1,4 @@
-// See decision.hpp. Layout: "CDEC" u8 version, then the fields in the order of core/decision.hpp; lists with a u32 count.
+// See decision.hpp. Layout: "CDEC" u8 version, then the fields in the order of core/model/decision.hpp; lists with a u32 count.
 // Version 2 has the resources that make way and the groups in maintenance behind it all, version 3 the configuration's origin and what
 // comes back unless it is confirmed behind these, version 4 the copies of mirrored disks that are old; without any of it, the lower version is written,
 // which an older clusterd reads.

@@ -2,8 +2,8 @@
 // only as its hash (hash_config); whoever decodes finds the configuration under that name.
 #pragma once
 
-#include "clusterd/core/decision.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/decision.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <string>
 #include <string_view>

@@ -4,8 +4,8 @@
 // `quorum force` or `quorum init`: see diagnosis_pair.cpp and diagnosis_quorum.cpp for the conditions.
 #pragma once
 
-#include "clusterd/core/cause.hpp"
-#include "clusterd/core/status.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/status.hpp"
 
 #include <cstdint>
 #include <functional>

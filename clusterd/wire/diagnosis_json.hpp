@@ -1,7 +1,7 @@
 // The members "diagnosis" and "facts" of the status document. Only status.cpp includes this.
 #pragma once
 
-#include "clusterd/core/status.hpp"
+#include "clusterd/core/model/status.hpp"
 #include "clusterd/wire/json_fields.hpp"
 
 namespace clusterd {

@@ -2,7 +2,7 @@
 // holds against this table.
 #pragma once
 
-#include "clusterd/core/event_kind.hpp"
+#include "clusterd/core/model/event_kind.hpp"
 
 #include <optional>
 #include <span>
@@ -11,7 +11,7 @@
 
 namespace clusterd {
 
-// Kinds that only the shell tells of, beside those of core/event_kind.hpp, where their numbers are taken.
+// Kinds that only the shell tells of, beside those of core/model/event_kind.hpp, where their numbers are taken.
 inline constexpr EventKind alerts_fail{69}, metrics_port{70};
 
 struct EventKindInfo {

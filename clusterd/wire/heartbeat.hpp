@@ -5,8 +5,8 @@
 // nothing of it can be changed. Used by link/ only.
 #pragma once
 
-#include "clusterd/core/heartbeat.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/heartbeat.hpp"
+#include "clusterd/core/model/result.hpp"
 #include "clusterd/wire/key.hpp"
 
 #include <string>

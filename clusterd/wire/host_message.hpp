@@ -1,12 +1,12 @@
 // The frames between the worker and an agent host (cluster-agent): what is asked, what came of it.
 //
-// One frame is one SOCK_SEQPACKET message: magic, version, type, length, body. clusterd/hosts writes the first half and reads the
-// second, agents/host the other way round. decode() refuses what isn't exactly one well-formed frame, and never crashes.
+// One frame is one SOCK_SEQPACKET message: magic, version, type, length, body. clusterd/adapters/hosts writes the first half and reads the
+// second, clusterd/programs/agent the other way round. decode() refuses what isn't exactly one well-formed frame, and never crashes.
 #pragma once
 
-#include "clusterd/core/events.hpp"
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/readiness.hpp"
 
 #include <array>

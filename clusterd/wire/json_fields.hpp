@@ -2,7 +2,7 @@
 // sees Boost.JSON.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <boost/json.hpp>
 

@@ -2,7 +2,7 @@
 // 0600, and anything else is refused before the daemon does anything.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <array>
 #include <cstdint>
@@ -15,7 +15,7 @@ struct Key {
     bool operator==(Key const&) const = default;
 };
 
-// The keys of a node. Only while the cluster's key is being changed (shell/key_change.hpp) there are two: `key` seals, and both open.
+// The keys of a node. Only while the cluster's key is being changed (programs/worker/key_change.hpp) there are two: `key` seals, and both open.
 enum class KeyStage : std::uint8_t {
     one,       // `other` means nothing
     prepared,  // `other` is the next key

@@ -2,7 +2,7 @@
 // them in the clear: a key is named by eight bytes that are derived from it, and a new one travels sealed to a box of this process of the peer's.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 #include "clusterd/wire/key.hpp"
 
 #include <array>

@@ -2,7 +2,7 @@
 // both lists to warn before a node's own address becomes a floating one.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <cstddef>
 #include <string>

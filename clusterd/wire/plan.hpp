@@ -1,8 +1,8 @@
 // The answer to `clusterctl plan`: what would happen, and how long it would take, as JSON. The daemon writes it, the tool reads it.
 #pragma once
 
-#include "clusterd/core/forecast.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/node/forecast.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <optional>
 #include <string>

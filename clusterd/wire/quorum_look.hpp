@@ -1,9 +1,9 @@
 // "Do both nodes read this disk?": what clusterctl asks a daemon, and one node's daemon the other's, before another quorum disk counts. And what each answers.
 #pragma once
 
-#include "clusterd/core/ids.hpp"
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/ids.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
 
 #include <string>
 #include <string_view>

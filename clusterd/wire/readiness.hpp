@@ -1,7 +1,7 @@
 // What keeps a node from running what it stands by for, as it says so itself: told to the other node and to clusterctl check-standby.
 #pragma once
 
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <cstdint>
 #include <optional>

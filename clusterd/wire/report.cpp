@@ -1,4 +1,4 @@
-// See report.hpp. Layout: "CREP" u8 version, then the fields in the order of core/report.hpp; lists with a u32 count.
+// See report.hpp. Layout: "CREP" u8 version, then the fields in the order of core/model/report.hpp; lists with a u32 count.
 #include "clusterd/wire/report.hpp"
 
 #include "clusterd/wire/bytes.hpp"

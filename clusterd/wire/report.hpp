@@ -1,8 +1,8 @@
 // A report as bytes, for the sync channel.
 #pragma once
 
-#include "clusterd/core/report.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/report.hpp"
+#include "clusterd/core/model/result.hpp"
 
 #include <string>
 #include <string_view>

@@ -2,8 +2,8 @@
 // taken for a free one. Used by quorum/ (the daemon's thread, `quorum show`).
 #pragma once
 
-#include "clusterd/core/heartbeat.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/heartbeat.hpp"
+#include "clusterd/core/model/result.hpp"
 #include "clusterd/wire/key.hpp"
 
 #include <string>

@@ -3,8 +3,8 @@
 // The API writes it, clusterctl reads it back. Fields beyond the contract may be added, none renamed: scripts rely on them.
 #pragma once
 
-#include "clusterd/core/result.hpp"
-#include "clusterd/core/status.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/status.hpp"
 
 #include <optional>
 #include <string>

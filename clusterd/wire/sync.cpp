@@ -1,4 +1,4 @@
-// See sync.hpp. Layout: "CSYN" u8 version, u8 kind (the alternative's place in SyncMessage), then the fields of core/events.hpp.
+// See sync.hpp. Layout: "CSYN" u8 version, u8 kind (the alternative's place in SyncMessage), then the fields of core/model/events.hpp.
 #include "clusterd/wire/sync.hpp"
 
 #include "clusterd/wire/bytes.hpp"

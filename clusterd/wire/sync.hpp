@@ -2,8 +2,8 @@
 // link/replica sends the XML ahead where the peer may not have it.
 #pragma once
 
-#include "clusterd/core/events.hpp"
-#include "clusterd/core/result.hpp"
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/result.hpp"
 #include "clusterd/wire/decision.hpp"
 
 #include <optional>

@@ -3,20 +3,20 @@
 # Most are here because they define a file-local name that another file of the folder defines too. If a new file causes a
 # "redefinition" or "ambiguous" error, prefer a more specific name in that file to a new entry here.
 
-unity_batch(clusterd/core protection reconciler_report reconciler_warm group_order)
-unity_batch(clusterd/address neighbours routes)
-unity_batch(clusterd/clusterctl check_verb concerns fence_verb new_quorum_disk rehearse_verb remote_request show_verb status_text)
-unity_batch(clusterd/clusterctl drill_verb client_gap)
-unity_batch(clusterd/clusterctl mirror_verb)
-unity_batch(clusterd/clusterctl child_program failure habits input_file name_advice node_report output report_verb restart_plan
-            restart_verb status_of_one tar_archive usage)
-unity_batch(clusterd/gate netlink)
-unity_batch(clusterd/guard mount_stop requests)
-unity_batch(clusterd/quorum disk_process disk_file)
-unity_batch(clusterd/quorum init session reseal)
-unity_batch(clusterd/quorum witness)
-unity_batch(clusterd/shell key_change log next_disk revisions)
-unity_batch(clusterd/shell standby)
+unity_batch(clusterd/platform/net neighbours routes)
+unity_batch(clusterd/programs/clusterctl check_verb concerns fence_verb new_quorum_disk rehearse_verb remote_request
+            show_verb status_text)
+unity_batch(clusterd/programs/clusterctl drill_verb client_gap)
+unity_batch(clusterd/programs/clusterctl mirror_verb)
+unity_batch(clusterd/programs/clusterctl child_program failure habits input_file name_advice node_report output
+            report_verb restart_plan restart_verb status_of_one tar_archive usage)
+unity_batch(clusterd/adapters/gate netlink)
+unity_batch(clusterd/programs/guard mount_stop requests)
+unity_batch(clusterd/adapters/quorum disk_process disk_file)
+unity_batch(clusterd/adapters/quorum init session reseal)
+unity_batch(clusterd/adapters/quorum witness)
+unity_batch(clusterd/programs/worker key_change log next_disk revisions)
+unity_batch(clusterd/programs/worker standby)
 unity_batch(clusterd/wire api key_news readiness)
 unity_batch(clusterd/wire decision event_kinds host_message)
 unity_batch(clusterd/wire report)
@@ -25,34 +25,38 @@ unity_batch(clusterd/wire slot)
 unity_batch(config scan secrets shares types)
 unity_batch(config types_agents)
 unity_batch(config types_resources)
-unity_batch(resources kernel_export print_queue reservation samba_words scsi_reservation service systemd_manager)
-unity_batch(resources samba_share status_watch)
-unity_batch(resources filesystem)
-unity_batch(resources process)
+unity_batch(resources/shares kernel_export print_queue samba_words)
+unity_batch(resources/storage reservation scsi_reservation)
+unity_batch(resources/shares samba_share)
+unity_batch(resources/storage filesystem)
+unity_batch(resources/commands process)
 unity_batch(agents disk program redis_answer scram smb_answer)
-unity_batch(agents/host pool)
+unity_batch(clusterd/programs/agent pool)
 
 # The lab replaces these two objects to build a worker with another protocol version, so each must be an object by itself.
 unity_batch(clusterd/wire heartbeat)
-unity_batch(clusterd/link session)
+unity_batch(clusterd/adapters/link session)
 
 # The diagnosis needs no Boost.JSON, so a change to its texts recompiles little.
 unity_batch(clusterd/wire causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
 
-# Programs that make no DNS queries would otherwise be linked with libresolv.
-unity_batch(clusterd/talk dns_answer dns_client)
+# These keep libraries out of the programs that do not need them: libsystemd, libnl and libresolv.
+unity_batch(clusterd/platform/os systemd_manager)
+unity_batch(clusterd/platform/net netlink subnets)
+unity_batch(clusterd/platform/net dns_answer dns_client)
 
 # All users of CLI11 form one batch, so that CLI11 is compiled once.
-unity_batch(clusterd/clusterctl command_line complete syntax)
+unity_batch(clusterd/programs/clusterctl command_line complete syntax)
 
 # Tests in namespace `policy` cannot share a batch with tests in namespace `sim`.
-unity_batch(tests/unit/core change_test commands_test fencing_test forecast_test group_order_test mirrors_test names_test
-            operations_test reconciler_failures_test reconciler_glances_test)
-unity_batch(tests/unit/core planner_failover_test planner_test reconciler_recovery_test reconciler_care_test reconciler_checks_test reconciler_test timeline_test)
+unity_batch(tests/unit/core change_test commands_test fencing_test forecast_test group_order_test mirrors_test
+            names_test operations_test reconciler_failures_test reconciler_glances_test)
+unity_batch(tests/unit/core planner_failover_test planner_test reconciler_recovery_test reconciler_care_test
+            reconciler_checks_test reconciler_test timeline_test)
 unity_batch(tests/unit/core called_off_test pace_test peer_clock_test protection_test purity_test replication_test)
 unity_batch(tests/unit/api report_test restart_test typed_commands_test)
 unity_batch(tests/unit/link sync_channel_test)
 unity_batch(tests/unit/resources nfs_export_test ocf_test)
-unity_batch(tests/unit/shell key_change_test next_disk_test)
+unity_batch(tests/unit/worker key_change_test next_disk_test)
 unity_batch(tests/unit/wire heartbeat_test)
 unity_batch(tests/unit/wire slot_test)

@@ -2,7 +2,7 @@
 // table that configurations are checked against, clusterd(8) from what `clusterd --help` says. So none of them can be behind the code.
 //
 //   man-pages DIRECTORY CLUSTERD EXAMPLE     where to; the program; a configuration to show
-#include "clusterd/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/tool.hpp"
 #include "config/types.hpp"
 #include "config/values.hpp"
 #include "packaging/man/roff.hpp"

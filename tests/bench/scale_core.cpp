@@ -1,6 +1,6 @@
 // What the core and its formats cost with N resources: two whole nodes in one process and virtual time, where everything asked for is done within
 // milliseconds, and the CPU time of each step is measured. Called by tests/bench/scale; `scale_core N...` prints a line of JSON for each N.
-#include "clusterd/core/node.hpp"
+#include "clusterd/core/node/node.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/decision.hpp"
 #include "clusterd/wire/report.hpp"

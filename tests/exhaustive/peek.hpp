@@ -4,7 +4,7 @@
 // is renamed breaks the build; one that is added, and that decides anything, has to be added here and in small_world.cpp.
 #pragma once
 
-#include "clusterd/core/membership.hpp"
+#include "clusterd/core/membership/membership.hpp"
 
 namespace clusterd::exhaustive {
 

@@ -5,7 +5,7 @@
 // (main.cpp) copies it at every branch and prunes by fingerprint().
 #pragma once
 
-#include "clusterd/core/membership.hpp"
+#include "clusterd/core/membership/membership.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -8,18 +8,18 @@ if(CLUSTERD_CORE_ONLY)
   set(sources
       agents/http_answer agents/plugin agents/postgres_answer agents/redis_answer agents/rpc agents/scram agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password
-      clusterd/address/neighbours clusterd/address/netlink clusterd/api/request clusterd/link/address clusterd/link/session
-      clusterd/quorum/disk_file clusterd/quorum/reseal clusterd/quorum/session clusterd/quorum/signatures clusterd/quorum/witness_answer
-      clusterd/quorum/s3_error clusterd/store/record clusterd/talk/dns_answer
-      resources/disk_identity resources/dns_update resources/fence_agent resources/nfs_words resources/print_words
-      resources/samba_words resources/scsi_answer resources/server_settings resources/mirror_words)
+      clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
+      clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
+      clusterd/adapters/quorum/s3_error clusterd/adapters/store/record clusterd/platform/net/dns_answer
+      resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
+      resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/storage/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})
   target_link_libraries(parsers PUBLIC config wire PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
-  target_link_libraries(parsers INTERFACE agents address api link quorum resources store talk)
+  target_link_libraries(parsers INTERFACE agents api link net quorum resources store)
 endif()
 
 if(CLUSTERD_FUZZ)

@@ -1,7 +1,7 @@
 // Everything the API and clusterctl read from the other side of the socket, with any bytes: no input may crash or hang them.
 //
 // libFuzzer's entry point. The first byte picks the reader; for targets the second the method.
-#include "clusterd/api/request.hpp"
+#include "clusterd/adapters/api/request.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"

@@ -1,7 +1,7 @@
 // Any bytes as a device that `quorum init` looks at and the daemon opens: a device of any size and content is told or refused.
 // The first two bytes are the device's length in blocks, the rest its beginning.
-#include "clusterd/quorum/session.hpp"
-#include "clusterd/quorum/signatures.hpp"
+#include "clusterd/adapters/quorum/session.hpp"
+#include "clusterd/adapters/quorum/signatures.hpp"
 
 #include <algorithm>
 #include <cstdlib>

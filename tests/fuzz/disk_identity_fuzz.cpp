@@ -1,5 +1,5 @@
 // Any bytes as the first ones of a disk: a UUID or none, never a crash.
-#include "resources/disk_identity.hpp"
+#include "resources/storage/disk_identity.hpp"
 
 #include <cstdlib>
 

@@ -1,5 +1,5 @@
 // Any bytes as what a DNS server answers: read or refused, never a crash, and addresses only of the kind that was asked for.
-#include "clusterd/talk/dns_answer.hpp"
+#include "clusterd/platform/net/dns_answer.hpp"
 
 #include <cstdlib>
 

@@ -1,5 +1,5 @@
 // Any bytes as what nsupdate says, as a TSIG key file and as a name: read or refused, never a crash; no line of a script is anything but ours.
-#include "resources/dns_update.hpp"
+#include "resources/network/dns_update.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // Any output of a fence agent is read without a crash, and no parameter text can add an action to an agent's input.
-#include "resources/fence_agent.hpp"
+#include "resources/commands/fence_agent.hpp"
 
 #include <cstdlib>
 

@@ -1,6 +1,6 @@
 // Any bytes as what other machines answer to our own questions: ARP, neighbour advertisements, echo replies.
-#include "clusterd/address/neighbours.hpp"
-#include "clusterd/wire/echo.hpp"
+#include "clusterd/platform/net/neighbours.hpp"
+#include "clusterd/platform/net/echo.hpp"
 
 #include <sys/socket.h>
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // Any bytes as a disk's answers about its reservations: some or none, never a crash.
-#include "resources/scsi_reservation.hpp"
+#include "resources/storage/scsi_reservation.hpp"
 
 #include <algorithm>
 #include <cstdlib>

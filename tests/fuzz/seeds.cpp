@@ -1,7 +1,7 @@
 // Writes one valid input (or a few) per binary format into FOLDER/NAME/, so that fuzzing and the replay start inside it. Run by hand
 // after a format's version changed: ninja -C build/release fuzz_seeds && build/release/bin/fuzz_seeds tests/fuzz/seeds
 // The seeds of text formats are written by hand. Nothing random goes in, so an unchanged format gives unchanged files.
-#include "clusterd/store/record.hpp"
+#include "clusterd/adapters/store/record.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/decision.hpp"
 #include "clusterd/wire/disk.hpp"

@@ -1,8 +1,8 @@
 // Any bytes as what testparm, smbstatus, smbcontrol and etab say, and as a share's attributes: read or refused, never a crash; and nothing that is
 // accepted as an option can end its line.
 #include "config/shares.hpp"
-#include "resources/nfs_words.hpp"
-#include "resources/samba_words.hpp"
+#include "resources/shares/nfs_words.hpp"
+#include "resources/shares/samba_words.hpp"
 
 #include <algorithm>
 #include <cstdlib>

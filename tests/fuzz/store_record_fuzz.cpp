@@ -1,5 +1,5 @@
 // Any bytes as the state store's files, as they are and with the checksums made right: what is taken can be written and read again.
-#include "clusterd/store/record.hpp"
+#include "clusterd/adapters/store/record.hpp"
 
 #include <cstdlib>
 

@@ -2,7 +2,7 @@
 //   even: what a stranger sends to the port, byte for byte
 //   odd: where and how a middleman changes what two honest ends say to each other
 // Nothing crashes, a stranger never gets a session, and no changed frame is delivered.
-#include "clusterd/link/session.hpp"
+#include "clusterd/adapters/link/session.hpp"
 
 #include <fcntl.h>
 #include <sys/socket.h>

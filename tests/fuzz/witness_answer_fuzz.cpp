@@ -1,7 +1,7 @@
 // Any bytes as a web server's answer for an object of the witness: never a crash, never kept beyond the limits, and an ETag that is taken can
 // be sent back in a header without ending it.
-#include "clusterd/quorum/s3_error.hpp"
-#include "clusterd/quorum/witness_answer.hpp"
+#include "clusterd/adapters/quorum/s3_error.hpp"
+#include "clusterd/adapters/quorum/witness_answer.hpp"
 
 #include <algorithm>
 #include <cstdlib>

@@ -1,7 +1,7 @@
 // What the guard is, what it refuses at its start, and what hosts and worker can ask of it.
 #include "tests/guard/world.hpp"
 
-#include "clusterd/guard/protocol.hpp"
+#include "clusterd/platform/guard/protocol.hpp"
 #include "tests/paths.hpp"
 
 #include <fcntl.h>

@@ -1,10 +1,10 @@
 // The drivers that run processes, on the real guard: what they say of a start, an exit, a stop, and of a host that died between.
 #include "tests/guard/world.hpp"
 
-#include "resources/clock.hpp"
-#include "resources/guard_events.hpp"
-#include "resources/process.hpp"
-#include "resources/script.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/guard/guard_events.hpp"
+#include "resources/commands/process.hpp"
+#include "resources/commands/script.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

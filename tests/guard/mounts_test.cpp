@@ -1,5 +1,5 @@
 // Filesystems that are resources, on the real guard, with real ones on loop devices.
-#include "clusterd/guard/mounts.hpp"
+#include "clusterd/platform/os/mounts.hpp"
 #include "tests/guard/world.hpp"
 #include "tests/loop_device.hpp"
 

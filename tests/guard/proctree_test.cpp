@@ -1,5 +1,5 @@
 // What the guard learns of other processes from /proc.
-#include "clusterd/guard/proctree.hpp"
+#include "clusterd/programs/guard/proctree.hpp"
 
 #include <gtest/gtest.h>
 

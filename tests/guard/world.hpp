@@ -2,8 +2,8 @@
 // is ended and removed when the world is, also after a failure.
 #pragma once
 
-#include "clusterd/guard/client/client.hpp"
-#include "clusterd/guard/shared.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/guard/shared.hpp"
 
 #include <sys/types.h>
 #include <chrono>

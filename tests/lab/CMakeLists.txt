@@ -22,14 +22,14 @@ set_target_properties(guard_fake_watchdog PROPERTIES PREFIX "" OUTPUT_NAME lab-w
 # Its two files stand first on the link line, so those of the rooms are not taken.
 set(to_come ${CMAKE_CURRENT_BINARY_DIR}/to_come)
 file(MAKE_DIRECTORY ${to_come})
-foreach(file wire/heartbeat link/session)
+foreach(file wire/heartbeat adapters/link/session)
   cmake_path(GET file FILENAME name)
   add_custom_command(OUTPUT ${to_come}/${name}.cpp DEPENDS ${PROJECT_SOURCE_DIR}/clusterd/${file}.cpp VERBATIM
                      COMMAND sed "s/version = [0-9]*;/version = 99;/" ${PROJECT_SOURCE_DIR}/clusterd/${file}.cpp > ${to_come}/${name}.cpp)
 endforeach()
-add_executable(worker_to_come ${PROJECT_SOURCE_DIR}/clusterd/shell/main.cpp ${to_come}/heartbeat.cpp ${to_come}/session.cpp)
+add_executable(worker_to_come ${PROJECT_SOURCE_DIR}/clusterd/programs/worker/main.cpp ${to_come}/heartbeat.cpp ${to_come}/session.cpp)
 target_include_directories(worker_to_come PRIVATE ${PROJECT_SOURCE_DIR})
-target_link_libraries(worker_to_come PRIVATE shell)
+target_link_libraries(worker_to_come PRIVATE worker)
 set_target_properties(worker_to_come PROPERTIES OUTPUT_NAME clusterd-worker RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin/to_come)
 
 # Everything that lab.py wants to find: what packaging/demo builds. A whole build can't show that something is missing in it, so a test does.

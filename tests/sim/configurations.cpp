@@ -1,7 +1,7 @@
 // Configurations that are applied while all else goes on: how they are drawn.
 #include "tests/sim/scenario.hpp"
 
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 
 #include <algorithm>
 

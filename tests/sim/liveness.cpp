@@ -1,10 +1,10 @@
 // What is asked once the faults have stopped: everything wanted comes online in time, and lasts.
 #include "tests/sim/liveness.hpp"
 
-#include "clusterd/core/change.hpp"
-#include "clusterd/core/mirrors.hpp"
-#include "clusterd/core/names.hpp"
-#include "clusterd/core/protection.hpp"
+#include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/protection.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,9 +1,9 @@
 // The agent host, spoken to as the worker does: order of actions, pace of checks, a worker that is gone and one that comes.
-#include "agents/host/host.hpp"
-#include "agents/host/outbox.hpp"
-#include "agents/host/pool.hpp"
-#include "resources/clock.hpp"
-#include "resources/guard_events.hpp"
+#include "clusterd/programs/agent/host.hpp"
+#include "clusterd/programs/agent/outbox.hpp"
+#include "clusterd/programs/agent/pool.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/guard/guard_events.hpp"
 
 #include <gtest/gtest.h>
 

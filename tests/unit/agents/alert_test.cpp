@@ -1,5 +1,5 @@
 // What an alert's command and webhook are given, and what is said of one that doesn't take it.
-#include "agents/alert.hpp"
+#include "clusterd/programs/agent/alert.hpp"
 #include "tests/unit/agents/servers.hpp"
 
 #include <gtest/gtest.h>

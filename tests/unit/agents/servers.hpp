@@ -1,9 +1,9 @@
 // What the agents' tests check: small servers on loopback, and a guard that really starts programs.
 #pragma once
 
-#include "clusterd/guard/client/client.hpp"
-#include "resources/clock.hpp"
-#include "resources/guard_events.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/guard/guard_events.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 // The agents that ask one kind of server - redis, dns, nfs, certificate - against real ones (redis-server, dnsmasq, openssl s_server) and
 // against small ones that answer what no real one would.
 #include "agents/agent.hpp"
-#include "clusterd/talk/dns_answer.hpp"
+#include "clusterd/platform/net/dns_answer.hpp"
 #include "agents/redis_answer.hpp"
 #include "agents/rpc.hpp"
 #include "tests/unit/agents/servers.hpp"

@@ -1,7 +1,7 @@
 // Who may do what, as the kernel tells it: requests and clusterctl of real users with real groups, over a socket with its real permissions.
 #include "fake_daemon.hpp"
 
-#include "clusterd/api/access.hpp"
+#include "clusterd/adapters/api/access.hpp"
 #include "tests/paths.hpp"
 
 #include <gmock/gmock.h>

@@ -1,6 +1,6 @@
 // The command log: what is kept, for how long, and that it stays small; and the targets of requests.
-#include "clusterd/api/commands.hpp"
-#include "clusterd/api/request.hpp"
+#include "clusterd/adapters/api/commands.hpp"
+#include "clusterd/adapters/api/request.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // A daemon to talk to: the real ApiServer on a socket in a directory of its own, with a backend that plays what a test tells it.
 #pragma once
 
-#include "clusterd/api/api.hpp"
+#include "clusterd/adapters/api/api.hpp"
 
 #include <cstdlib>
 #include <filesystem>

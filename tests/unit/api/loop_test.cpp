@@ -1,5 +1,5 @@
 // The loop on Asio: watches, timers, work from other threads, and handles that end within callbacks.
-#include "clusterd/shell/loop_asio.hpp"
+#include "clusterd/platform/loop/loop_asio.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

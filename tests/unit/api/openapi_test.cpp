@@ -1,5 +1,5 @@
 // docs/openapi.json names every route, and no other, with who may use it. That the answers are as it says is seen with real nodes: lab, api_as_documented.
-#include "clusterd/api/routes.hpp"
+#include "clusterd/adapters/api/routes.hpp"
 #include "tests/paths.hpp"
 
 #include <boost/json.hpp>

@@ -1,5 +1,5 @@
 // `clusterctl report`, with scripts in place of ssh and the system's tools; and what a read-only caller sees of secrets.
-#include "clusterd/api/routes.hpp"
+#include "clusterd/adapters/api/routes.hpp"
 #include "shop_daemon.hpp"
 
 namespace clusterd::report_test {

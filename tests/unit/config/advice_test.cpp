@@ -1,5 +1,5 @@
 // Warnings about configurations that are valid, and <group order="listed">.
-#include "clusterd/core/protection.hpp"
+#include "clusterd/core/model/protection.hpp"
 #include "config/ocf_metadata.hpp"
 #include "typed_files.hpp"
 

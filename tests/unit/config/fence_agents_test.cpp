@@ -1,5 +1,5 @@
 // Defaults and warnings that depend on a fence device's agent.
-#include "clusterd/core/fence_kind.hpp"
+#include "clusterd/core/model/fence_kind.hpp"
 #include "config/ocf_metadata.hpp"
 #include "typed_files.hpp"
 

@@ -1,7 +1,7 @@
 // Interfaces that are left out or given per node, link-local addresses, and an address for each site.
 #include "config/interfaces.hpp"
 
-#include "clusterd/core/names.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "config/first_format.hpp"
 #include "typed_files.hpp"
 

@@ -1,5 +1,5 @@
 // Password, header and environment files as editors and shells write them.
-#include "resources/secret_file.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

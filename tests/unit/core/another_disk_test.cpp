@@ -1,6 +1,6 @@
 // Another quorum disk in the place of the one in use, while the cluster runs: when its vote counts, and what refuses it.
-#include "clusterd/core/change.hpp"
-#include "clusterd/core/membership.hpp"
+#include "clusterd/core/model/change.hpp"
+#include "clusterd/core/membership/membership.hpp"
 #include "tests/unit/core/pair.hpp"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // Another configuration while the cluster runs: what differs.
-#include "clusterd/core/change.hpp"
+#include "clusterd/core/model/change.hpp"
 #include "tests/unit/core/policy_world.hpp"
 
 #include <gmock/gmock.h>

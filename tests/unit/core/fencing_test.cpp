@@ -1,7 +1,7 @@
 // When a lost node is switched off, by which device, and what an answer counts for. The takeover itself is the simulator's to try.
 #include "tests/unit/core/policy_world.hpp"
 
-#include "clusterd/core/fencing.hpp"
+#include "clusterd/core/membership/fencing.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -2,7 +2,7 @@
 // how long it takes by what was measured.
 #include "tests/unit/core/policy_world.hpp"
 
-#include "clusterd/core/forecast.hpp"
+#include "clusterd/core/node/forecast.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

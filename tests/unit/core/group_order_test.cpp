@@ -1,7 +1,7 @@
 // Groups among groups: `after` and `priority` order their starts on a node, `apart` their places; none of them may keep a group down.
 #include "tests/unit/core/policy_world.hpp"
 
-#include "clusterd/core/planner.hpp"
+#include "clusterd/core/placement/planner.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

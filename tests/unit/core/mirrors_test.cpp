@@ -1,8 +1,8 @@
 // Disks that DRBD mirrors: a group is never where its data is old, and who says what is old, when, and until when.
 #include "tests/unit/core/policy_world.hpp"
 
-#include "clusterd/core/mirrors.hpp"
-#include "clusterd/core/planner.hpp"
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/placement/planner.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Dynamic quorum: who leaves cleanly while no quorum disk could let the other node go on gives its vote back.
-#include "clusterd/core/membership.hpp"
+#include "clusterd/core/membership/membership.hpp"
 #include "tests/unit/core/pair.hpp"
 
 #include <gmock/gmock.h>

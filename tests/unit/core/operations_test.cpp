@@ -1,7 +1,7 @@
 // When a command that waits is told done, failed or refused, and what it is told meanwhile.
 #include "tests/unit/core/office.hpp"
 
-#include "clusterd/core/operations.hpp"
+#include "clusterd/core/placement/operations.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

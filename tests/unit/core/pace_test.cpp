@@ -1,5 +1,5 @@
 // How often two nodes wake up for their heartbeats: one keeps the pace, the other one answers.
-#include "clusterd/core/membership.hpp"
+#include "clusterd/core/membership/membership.hpp"
 #include "tests/unit/core/pair.hpp"
 
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // The peer's clock against one's own: a standstill is told, whatever the network does, and never one that wasn't.
-#include "clusterd/core/peer_clock.hpp"
+#include "clusterd/core/membership/peer_clock.hpp"
 
 #include <gtest/gtest.h>
 

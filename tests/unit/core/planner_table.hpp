@@ -3,7 +3,7 @@
 
 #include "tests/unit/core/policy_world.hpp"
 
-#include "clusterd/core/planner.hpp"
+#include "clusterd/core/placement/planner.hpp"
 
 #include <gtest/gtest.h>
 

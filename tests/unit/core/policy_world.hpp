@@ -2,8 +2,8 @@
 // time stands still until a test moves it, and every action is answered when the test says so.
 #pragma once
 
-#include "clusterd/core/names.hpp"
-#include "clusterd/core/reconciler.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/reconciler/reconciler.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,5 +1,5 @@
 // What status says of a group's protection.
-#include "clusterd/core/protection.hpp"
+#include "clusterd/core/model/protection.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // Replication: what is stored, when it is stored again, and (with two simulated nodes) that the newest of two stores is what the next
 // leader builds on.
-#include "clusterd/core/replication.hpp"
+#include "clusterd/core/membership/replication.hpp"
 
 #include "tests/sim/scenario.hpp"
 

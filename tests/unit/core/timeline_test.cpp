@@ -1,7 +1,7 @@
 // The record of a failover: which phases it names, and when it is complete.
 #include "tests/unit/core/policy_world.hpp"
 
-#include "clusterd/core/timeline.hpp"
+#include "clusterd/core/placement/timeline.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,5 +1,5 @@
 // Waiting is not failing, repair comes before restart, and repeated failovers back off: two whole nodes in the simulator.
-#include "clusterd/core/failover_policy.hpp"
+#include "clusterd/core/placement/failover_policy.hpp"
 #include "tests/unit/core/pair.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // What may run on both nodes (warm="yes") starts on the next owner before the present one lets go of the address, and is never more than a favour.
 #include "tests/unit/core/pair.hpp"
 
-#include "clusterd/core/warm.hpp"
+#include "clusterd/core/model/warm.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // The address gate against a real kernel: a node and a client in network namespaces of their own (world.hpp). Needs root.
-#include "clusterd/gate/gate.hpp"
+#include "clusterd/adapters/gate/gate.hpp"
 
 #include "world.hpp"
 

@@ -1,5 +1,5 @@
 // The address gate and NAT, against a real kernel: redirected ports, a container behind DNAT, and a container on the standby.
-#include "clusterd/gate/gate.hpp"
+#include "clusterd/adapters/gate/gate.hpp"
 
 #include "world.hpp"
 

@@ -2,7 +2,7 @@
 // between them. Nameless namespaces, so that nothing is left over however a test ends. Plus a loop of poll(2) and timers.
 #pragma once
 
-#include "clusterd/shell/loop.hpp"
+#include "clusterd/platform/loop/loop.hpp"
 
 #include <atomic>
 #include <condition_variable>

@@ -1,7 +1,7 @@
 // GuardClient against a guard played by the test: requests, answers, events, and a guard that dies or talks nonsense.
-#include "clusterd/guard/client/client.hpp"
+#include "clusterd/platform/guard/client.hpp"
 
-#include "clusterd/guard/protocol.hpp"
+#include "clusterd/platform/guard/protocol.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/socket.h>

@@ -1,5 +1,5 @@
 // The memory that guard and worker share: whole states only, whatever moment a worker dies at.
-#include "clusterd/guard/shared.hpp"
+#include "clusterd/platform/guard/shared.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/wait.h>

@@ -1,9 +1,9 @@
 // A worker's world for the tests of hosts: a real loop, real cluster-agent processes, and a guard that starts and kills them.
 #pragma once
 
-#include "clusterd/guard/client/client.hpp"
-#include "clusterd/hosts/hosts.hpp"
-#include "clusterd/shell/loop_asio.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "clusterd/adapters/hosts/hosts.hpp"
+#include "clusterd/platform/loop/loop_asio.hpp"
 #include "clusterd/wire/host_message.hpp"
 #include "tests/paths.hpp"
 

@@ -1,8 +1,8 @@
 // The rooms on the worker's real loop instead of the tests' own: watches and timers end within their own callbacks there, too.
-#include "clusterd/link/link.hpp"
-#include "clusterd/link/networks.hpp"
-#include "clusterd/link/replica.hpp"
-#include "clusterd/shell/loop_asio.hpp"
+#include "clusterd/adapters/link/link.hpp"
+#include "clusterd/adapters/link/networks.hpp"
+#include "clusterd/adapters/link/replica.hpp"
+#include "clusterd/platform/loop/loop_asio.hpp"
 #include "tests/unit/link/pair.hpp"
 
 #include <gtest/gtest.h>

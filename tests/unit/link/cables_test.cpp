@@ -1,7 +1,7 @@
 // Links and sync channel on real cables between two namespaces: what loopback can't show.
 #include "tests/unit/link/cables.hpp"
-#include "clusterd/link/link.hpp"
-#include "clusterd/link/sync_channel.hpp"
+#include "clusterd/adapters/link/link.hpp"
+#include "clusterd/adapters/link/sync_channel.hpp"
 #include "tests/unit/link/pair.hpp"
 #include "tests/unit/link/test_loop.hpp"
 

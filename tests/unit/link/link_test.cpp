@@ -1,7 +1,7 @@
 // Links over real sockets on loopback.
-#include "clusterd/link/link.hpp"
+#include "clusterd/adapters/link/link.hpp"
 
-#include "clusterd/link/address.hpp"
+#include "clusterd/adapters/link/address.hpp"
 #include "clusterd/wire/heartbeat.hpp"
 #include "tests/unit/link/pair.hpp"
 #include "tests/unit/link/test_loop.hpp"

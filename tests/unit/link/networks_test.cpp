@@ -1,7 +1,7 @@
 // Carrier and ping targets: on loopback, and on cables between two namespaces.
-#include "clusterd/link/networks.hpp"
+#include "clusterd/adapters/link/networks.hpp"
 
-#include "clusterd/link/pinger.hpp"
+#include "clusterd/adapters/link/pinger.hpp"
 #include "tests/unit/link/cables.hpp"
 #include "tests/unit/link/test_loop.hpp"
 

@@ -1,7 +1,7 @@
 // Two nodes' worth of configuration on loopback, for the tests of the link room.
 #pragma once
 
-#include "clusterd/core/spec.hpp"
+#include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/key.hpp"
 
 #include <arpa/inet.h>

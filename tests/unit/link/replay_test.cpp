@@ -1,5 +1,5 @@
 // Which packets count as delivered before.
-#include "clusterd/link/replay.hpp"
+#include "clusterd/adapters/link/replay.hpp"
 
 #include <gtest/gtest.h>
 #include <random>

@@ -1,5 +1,5 @@
 // Sync messages with their configurations, over a real channel.
-#include "clusterd/link/replica.hpp"
+#include "clusterd/adapters/link/replica.hpp"
 
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/sync.hpp"

@@ -1,8 +1,8 @@
 // The sync channel over real sockets on loopback: reconnects, big frames, strangers, slow readers, replaced sessions.
-#include "clusterd/link/sync_channel.hpp"
+#include "clusterd/adapters/link/sync_channel.hpp"
 
-#include "clusterd/link/address.hpp"
-#include "clusterd/link/session.hpp"
+#include "clusterd/adapters/link/address.hpp"
+#include "clusterd/adapters/link/session.hpp"
 #include "tests/unit/link/pair.hpp"
 #include "tests/unit/link/test_loop.hpp"
 

@@ -1,7 +1,7 @@
 // A Loop on poll() for tests: real descriptors, real time, one thread. Callbacks may end any watch or timer, also their own.
 #pragma once
 
-#include "clusterd/shell/loop.hpp"
+#include "clusterd/platform/loop/loop.hpp"
 
 #include <gtest/gtest.h>
 #include <poll.h>

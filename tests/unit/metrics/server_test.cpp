@@ -1,7 +1,7 @@
 // The metrics' own port: who reaches it gets the metrics, and can't hold it up.
-#include "clusterd/metrics/server.hpp"
+#include "clusterd/adapters/metrics/server.hpp"
 
-#include "clusterd/shell/loop_asio.hpp"
+#include "clusterd/platform/loop/loop_asio.hpp"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>

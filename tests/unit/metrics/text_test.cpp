@@ -1,5 +1,5 @@
 // What a node tells Prometheus: valid, complete, and what page, alert rules and dashboard say there is.
-#include "clusterd/metrics/text.hpp"
+#include "clusterd/adapters/metrics/text.hpp"
 
 #include "clusterd/wire/event_kinds.hpp"
 #include "tests/paths.hpp"

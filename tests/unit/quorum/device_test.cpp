@@ -1,7 +1,7 @@
 // The quorum disk on a real block device: a loop device over a file, with O_DIRECT. Skipped, loudly, where none can be had.
 #include "tests/unit/quorum/support.hpp"
 
-#include "clusterd/quorum/quorum.hpp"
+#include "clusterd/adapters/quorum/quorum.hpp"
 #include "tests/unit/quorum/queue_loop.hpp"
 
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 // The process that makes the quorum disk's system calls: the real program, at a file.
-#include "clusterd/quorum/disk_process.hpp"
+#include "clusterd/adapters/quorum/disk_process.hpp"
 
 #include "clusterd/wire/disk.hpp"
 #include "tests/unit/quorum/support.hpp"

@@ -1,5 +1,5 @@
 // The latency histogram: quantiles are never told too small, and not much too large.
-#include "clusterd/core/latency.hpp"
+#include "clusterd/core/model/latency.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // A loop for tests: posted work waits until the test runs it. No descriptors, no timers.
 #pragma once
 
-#include "clusterd/shell/io_thread.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -1,7 +1,7 @@
 // The quorum disk as the daemon uses it: events come back, hangs are seen, and nothing here ever blocks.
-#include "clusterd/quorum/quorum.hpp"
+#include "clusterd/adapters/quorum/quorum.hpp"
 
-#include "clusterd/quorum/admin.hpp"
+#include "clusterd/adapters/quorum/admin.hpp"
 
 #include "tests/unit/quorum/queue_loop.hpp"
 #include "tests/unit/quorum/support.hpp"

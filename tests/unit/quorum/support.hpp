@@ -1,8 +1,8 @@
 // What the quorum disk's tests share: a directory of their own, a disk with faults, slots, decisions.
 #pragma once
 
-#include "clusterd/quorum/admin.hpp"
-#include "clusterd/quorum/session.hpp"
+#include "clusterd/adapters/quorum/admin.hpp"
+#include "clusterd/adapters/quorum/session.hpp"
 #include "clusterd/wire/config_hash.hpp"
 
 #include <atomic>

@@ -1,5 +1,5 @@
 // The witness with a scripted S3 server on loopback, and with the system's certificates.
-#include "clusterd/quorum/http_store.hpp"
+#include "clusterd/adapters/quorum/http_store.hpp"
 #include "tests/unit/quorum/support.hpp"
 #include "tests/unit/quorum/web_server.hpp"
 

@@ -2,9 +2,9 @@
 // can't promise that is refused.
 #include "tests/unit/quorum/web_server.hpp"
 
-#include "clusterd/quorum/http_store.hpp"
-#include "clusterd/quorum/witness.hpp"
-#include "clusterd/quorum/witness_answer.hpp"
+#include "clusterd/adapters/quorum/http_store.hpp"
+#include "clusterd/adapters/quorum/witness.hpp"
+#include "clusterd/adapters/quorum/witness_answer.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // The disk driver on real block devices: loop devices, one of them on a FUSE disk that fails and hangs on request (tests/lab/faultdisk.cpp).
-#include "resources/disk.hpp"
-#include "resources/disk_identity.hpp"
+#include "resources/storage/disk.hpp"
+#include "resources/storage/disk_identity.hpp"
 #include "tests/fault_disk.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"

@@ -1,7 +1,7 @@
 // A driver under test: its guard, what it told by itself, and a folder for its files.
 #pragma once
 
-#include "resources/clock.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "resources/driver.hpp"
 #include "tests/unit/resources/local_guard.hpp"
 

@@ -1,5 +1,5 @@
 // The dummy resource does what its attributes ask for, and its state is where they say.
-#include "resources/dummy.hpp"
+#include "resources/commands/dummy.hpp"
 #include "tests/unit/resources/fake_guard.hpp"
 
 #include <gtest/gtest.h>

@@ -1,10 +1,10 @@
 // A guard that only remembers what it was told about addresses, and what a driver said by itself.
 #pragma once
 
-#include "clusterd/guard/client/client.hpp"
-#include "resources/clock.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "resources/driver.hpp"
-#include "resources/guard_events.hpp"
+#include "clusterd/platform/guard/guard_events.hpp"
 
 #include <condition_variable>
 #include <mutex>

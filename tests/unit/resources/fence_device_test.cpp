@@ -1,5 +1,5 @@
 // The fence device driver with Debian's fence_dummy, whose power switch is a file, and with scripts of the test's own.
-#include "resources/fence_device.hpp"
+#include "resources/commands/fence_device.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
 

@@ -1,6 +1,6 @@
 // The filesystem driver on real filesystems, on loop devices, in a mount namespace of the test's own.
-#include "resources/filesystem.hpp"
-#include "clusterd/guard/mounts.hpp"
+#include "resources/storage/filesystem.hpp"
+#include "clusterd/platform/os/mounts.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"
 

@@ -1,7 +1,7 @@
 // The result of a readiness inspection in a form that is easy to match.
 #pragma once
 
-#include "resources/readiness.hpp"
+#include "resources/common/readiness.hpp"
 
 #include <map>
 #include <string>

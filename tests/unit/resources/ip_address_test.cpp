@@ -1,7 +1,7 @@
 // A cluster address, for real: on an interface of a namespace with a neighbour at the other end of the cable.
-#include "resources/ip_address.hpp"
-#include "resources/lifetime.hpp"
-#include "clusterd/address/netlink.hpp"
+#include "resources/network/ip_address.hpp"
+#include "resources/network/lifetime.hpp"
+#include "clusterd/platform/net/netlink.hpp"
 #include "tests/unit/resources/fake_guard.hpp"
 #include "tests/unit/resources/namespaces.hpp"
 

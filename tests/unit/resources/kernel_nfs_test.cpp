@@ -1,6 +1,6 @@
 // The file-share driver with the kernel's own NFS server and client. These tests change the machine's exports, so they run only in
 // a virtual machine: sudo tests/vm/run tests/vm/kernel_nfs
-#include "resources/file_share.hpp"
+#include "resources/shares/file_share.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/programs.hpp"

@@ -2,8 +2,8 @@
 // hub from a thread of its own, as the GuardClient's reader does.
 #pragma once
 
-#include "clusterd/guard/client/client.hpp"
-#include "resources/guard_events.hpp"
+#include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/guard/guard_events.hpp"
 
 #include <fcntl.h>
 #include <sys/wait.h>

@@ -1,5 +1,5 @@
 // What drbdsetup and drbdadm (drbd-utils 9.22, module 8.4.11) really wrote, and what is made of it.
-#include "resources/mirror_words.hpp"
+#include "resources/storage/mirror_words.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

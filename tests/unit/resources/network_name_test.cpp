@@ -3,8 +3,8 @@
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/programs.hpp"
 
-#include "resources/dns_update.hpp"
-#include "resources/network_name.hpp"
+#include "resources/network/dns_update.hpp"
+#include "resources/network/network_name.hpp"
 
 #include <gmock/gmock.h>
 

@@ -1,6 +1,6 @@
 // OCF agents and scripts that cannot run on the standby, and OCF agents that report a degraded resource.
-#include "resources/ocf.hpp"
-#include "resources/script.hpp"
+#include "resources/commands/ocf.hpp"
+#include "resources/commands/script.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
 

@@ -3,7 +3,7 @@
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/inspected.hpp"
 
-#include "resources/file_share.hpp"
+#include "resources/shares/file_share.hpp"
 
 #include <gmock/gmock.h>
 #include <systemd/sd-bus.h>

@@ -1,6 +1,6 @@
 // The driver `ocf` with real agents of Debian's resource-agents (Dummy, Delay, IPaddr2, Filesystem), and with small ones that end as the
 // standard allows.
-#include "resources/ocf.hpp"
+#include "resources/commands/ocf.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/namespaces.hpp"

@@ -3,8 +3,8 @@
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/programs.hpp"
 
-#include "resources/print_queue.hpp"
-#include "resources/print_words.hpp"
+#include "resources/shares/print_queue.hpp"
+#include "resources/shares/print_words.hpp"
 
 #include <gmock/gmock.h>
 

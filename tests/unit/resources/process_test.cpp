@@ -1,5 +1,5 @@
 // The process driver, with real processes under a guard within the test.
-#include "resources/process.hpp"
+#include "resources/commands/process.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
 

@@ -1,6 +1,6 @@
 // What a node lacks, seeded one defect at a time, with real files, devices, interfaces and ports; systemd is a fake one. Nothing else is
 // reported, and what lacks nothing is said to lack nothing.
-#include "resources/readiness.hpp"
+#include "resources/common/readiness.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/fake_systemd.hpp"
 

@@ -1,10 +1,10 @@
 // Who may write to a shared disk: the disk driver of two nodes on a disk that keeps reservations (tests/lab/faultdisk.cpp), and what SCSI disks answer.
 //
 // With CLUSTERD_SCSI_DISKS="/dev/sda /dev/sdb", one disk as each of two nodes sees it, the same is tried on that: tests/vm does so.
-#include "resources/disk.hpp"
-#include "resources/multipath.hpp"
-#include "resources/reservation.hpp"
-#include "resources/scsi_reservation.hpp"
+#include "resources/storage/disk.hpp"
+#include "resources/storage/multipath.hpp"
+#include "resources/storage/reservation.hpp"
+#include "resources/storage/scsi_reservation.hpp"
 #include "tests/fault_disk.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"

@@ -1,6 +1,6 @@
 // A route of the cluster's, for real: in a namespace with a neighbour at the other end of the cable that has networks behind it.
-#include "resources/route.hpp"
-#include "clusterd/address/routes.hpp"
+#include "resources/network/route.hpp"
+#include "clusterd/platform/net/routes.hpp"
 #include "tests/unit/resources/fake_guard.hpp"
 #include "tests/unit/resources/namespaces.hpp"
 #include "tests/unit/resources/programs.hpp"

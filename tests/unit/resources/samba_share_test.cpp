@@ -4,7 +4,7 @@
 #include "tests/unit/resources/inspected.hpp"
 #include "tests/unit/resources/programs.hpp"
 
-#include "resources/file_share.hpp"
+#include "resources/shares/file_share.hpp"
 
 #include <gmock/gmock.h>
 

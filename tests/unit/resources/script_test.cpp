@@ -1,5 +1,5 @@
 // The script driver, with real commands under a guard within the test.
-#include "resources/script.hpp"
+#include "resources/commands/script.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
 

@@ -2,7 +2,7 @@
 #include "tests/unit/resources/fake_guard.hpp"
 #include "tests/unit/resources/fake_systemd.hpp"
 
-#include "resources/systemd_manager.hpp"
+#include "clusterd/platform/os/systemd_manager.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

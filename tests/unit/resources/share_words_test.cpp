@@ -1,6 +1,6 @@
 // What is written for file servers and read from their programs.
-#include "resources/nfs_words.hpp"
-#include "resources/samba_words.hpp"
+#include "resources/shares/nfs_words.hpp"
+#include "resources/shares/samba_words.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Mounts that the cluster did not make, on real filesystems in a mount namespace of the test's own.
-#include "resources/stray_mount.hpp"
-#include "resources/disk_identity.hpp"
-#include "resources/filesystem.hpp"
+#include "resources/storage/stray_mount.hpp"
+#include "resources/storage/disk_identity.hpp"
+#include "resources/storage/filesystem.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"
 

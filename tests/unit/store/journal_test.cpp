@@ -1,5 +1,5 @@
 // Journals: whole lines only, bounded, in order.
-#include "clusterd/store/journal.hpp"
+#include "clusterd/adapters/store/journal.hpp"
 
 #include "tests/unit/quorum/support.hpp"
 

@@ -1,7 +1,7 @@
 // The state store: what was told durable is there after any crash; what can't be trusted is refused.
-#include "clusterd/store/store.hpp"
+#include "clusterd/adapters/store/store.hpp"
 
-#include "clusterd/store/record.hpp"
+#include "clusterd/adapters/store/record.hpp"
 #include "tests/unit/quorum/queue_loop.hpp"
 #include "tests/unit/quorum/support.hpp"
 

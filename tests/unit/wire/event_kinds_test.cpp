@@ -64,7 +64,7 @@ TEST(EventKinds, EachIsNamedOnceAndExplained) {
 
 // Every enumerator has a row: without one info_of() would call it a note.
 TEST(EventKinds, NoEnumeratorIsForgotten) {
-    std::ifstream in(fs::path(source_dir()) / "clusterd/core/event_kind.hpp");
+    std::ifstream in(fs::path(source_dir()) / "clusterd/core/model/event_kind.hpp");
     std::size_t found = 0;
     for (std::string line; std::getline(in, line);) {
         auto const equals = line.find(" = ");

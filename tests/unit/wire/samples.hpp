@@ -1,7 +1,7 @@
 // Values with every field set, for round trips.
 #pragma once
 
-#include "clusterd/core/events.hpp"
+#include "clusterd/core/model/events.hpp"
 #include "clusterd/wire/config_hash.hpp"
 
 #include <memory>

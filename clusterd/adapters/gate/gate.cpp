@@ -1,0 +1,530 @@
+// See gate.hpp.
+#include "clusterd/adapters/gate/gate.hpp"
+
+#include "clusterd/adapters/gate/netlink.hpp"
+#include "clusterd/adapters/gate/nft.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <cstring>
+#include <ctime>
+#include <fmt/core.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <map>
+#include <net/if.h>
+#include <set>
+#include <thread>
+
+namespace clusterd {
+
+using gate::Address;
+using gate::ElementChange;
+
+namespace {
+
+// Read here and now, not the loop's: a timeout counted from an instant that has passed would end too late.
+Instant clock_now() {
+    timespec now{};
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    return {now.tv_sec * 1'000'000'000 + now.tv_nsec};
+}
+
+constexpr Duration slow_batch = std::chrono::milliseconds(5);
+constexpr std::uint64_t longest_timeout_ms = 24 * 3600 * 1000;
+constexpr Duration quiet_moment = std::chrono::seconds(10);
+constexpr Duration first_retry = std::chrono::milliseconds(50), longest_retry = std::chrono::seconds(5);
+constexpr int tries_in_time = 5;
+
+std::vector<std::string> those_that_exist(std::vector<std::string> all) {
+    std::erase_if(all, [](std::string const& interface) { return if_nametoindex(interface.c_str()) == 0; });
+    return all;
+}
+
+bool fits_into_a_ruleset(std::string const& interface) {
+    return !interface.empty() && interface.size() <= 15 && interface.find_first_of("\"\\\n {};*") == std::string::npos;
+}
+
+std::string zone_of(std::string const& address) {
+    std::size_t const percent = address.find('%');
+    return percent == std::string::npos ? std::string() : address.substr(percent + 1);
+}
+
+// Tells the kernel by `send(open, timeout_ms)` how long addresses may be heard, and returns the end it was told; long_ago: they are closed. Where we were
+// stopped between the clock and the commit, or something else was before us, the elements would live too long by that time: so the batch is repeated,
+// and twice what it took is taken off (a large one always takes its time). Held up ever longer, it closes them: the next renewal opens them again.
+template <class End, class Send>
+Instant tell_in_time(End end, Duration margin, Send send) {
+    Duration allowed{0};
+    for (int attempt = 1;; ++attempt) {
+        Instant const before = clock_now(), until = end();
+        std::int64_t const left_ms = until <= before || attempt > tries_in_time ? 0 : to_ms(until - before - margin - allowed);
+        bool const open = left_ms > 0;
+        bool const sent = send(open, std::min<std::uint64_t>(open ? static_cast<std::uint64_t>(left_ms) : 0, longest_timeout_ms));
+        Duration const took = clock_now() - before;
+        if (!open || !sent || took < allowed + slow_batch) return open ? until : long_ago;
+        allowed = 2 * took;
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));  // a real-time thread that never sleeps is ended
+    }
+}
+
+// What the thread that renews has of its own; it may outlive the gate.
+struct Renewer {
+    gate::Netlink socket;
+    std::string table;
+    Duration margin;
+    std::atomic<std::int64_t> end{long_ago.ns};
+
+    Instant tell(std::vector<ElementChange>& changes, int& error) {
+        return tell_in_time([this] { return Instant{end.load()}; }, margin, [&](bool open, std::uint64_t timeout_ms) {
+            for (ElementChange& c : changes) c.present = open, c.timeout_ms = timeout_ms;
+            error = socket.change(table, changes);
+            return error == 0;
+        });
+    }
+};
+
+}  // namespace
+
+struct Gate::Impl {
+    Impl(Loop& the_loop, GateOptions the_options) : loop(the_loop), options(std::move(the_options)) {}
+
+    Loop& loop;
+    GateOptions options;
+    State state = State::unopened;
+    std::string reason;
+    std::uint64_t restored = 0, batches = 0;
+    bool egress = false;
+
+    std::set<Address> cluster, allowed;
+    std::set<std::pair<std::string, std::string>> link_local;  // address and interface
+    std::map<Address, std::set<std::string>> allowed_zones;    // an address stays open while it is served on any interface
+    Instant end = long_ago;         // of the permit
+    Instant pushed_end = long_ago;  // what the kernel was told; long_ago: that nothing is allowed
+    Instant pushed_at = long_ago;
+    bool timer_set = false;
+
+    gate::Netlink control, events;
+    std::shared_ptr<Renewer> const renewer = std::make_shared<Renewer>();
+    IoThread thread{"gate", loop};  // where it works; from the worker's start on, with the rights of its other threads
+    bool renewing = false, may_have_inherited = true;
+    gate::NftRun run;
+    // Of the ruleset, that `run` sets up. Some kernels refuse a chain where one stood, or on an interface that isn't there; then, none.
+    enum class Part : std::uint8_t { sets, main, egress, egress_anew, no_egress } part = Part::main;
+    std::vector<std::string> hooked;  // interfaces that have egress chains, or are getting them
+    bool hookable = true;             // false: this kernel has no egress chains
+    bool outdated = false;            // `run` began with other addresses
+    Duration retry = first_retry;
+    int in_a_row = 0;  // restorations without a quiet moment between
+    Instant restored_at = long_ago;
+    Loop::HandlePtr event_watch, run_watch, run_deadline, renew_timer, retry_timer;
+
+    void tell(std::string const& message) const {
+        if (options.notify) options.notify(message);
+    }
+    // A handle must not be destroyed within its own callback.
+    void retire(Loop::HandlePtr& handle) {
+        if (handle) loop.post([kept = std::shared_ptr<Loop::Handle>(std::move(handle))]() {});
+    }
+    bool usable() const { return state == State::active || state == State::restoring; }
+
+    gate::RulesetInput ruleset_input() const {
+        gate::RulesetInput input{options.table, {}, {}, hooked, link_local};
+        for (auto const& address : cluster) (address.v6 ? input.v6 : input.v4).push_back(to_text(address));
+        return input;
+    }
+
+    // ---- elements
+
+    // The same change in each of our tables that knows such addresses.
+    void add_change(std::vector<ElementChange>& changes, char const* set, Address const& address, bool present, std::uint64_t timeout_ms) const {
+        std::string const name = std::string(set) + (address.v6 ? "6" : "4");
+        changes.push_back({NFPROTO_INET, name, address, present, timeout_ms});
+        if (!address.v6) changes.push_back({NFPROTO_ARP, name, address, present, timeout_ms});
+        if (egress) changes.push_back({NFPROTO_NETDEV, name, address, present, timeout_ms});
+    }
+
+    void send(std::vector<ElementChange> const& changes) {
+        int error = control.change(options.table, changes);
+        if (error != 0 && egress && state == State::restoring) {  // the part for egress isn't there yet, or never: the others must not wait for it
+            auto rest = changes;
+            std::erase_if(rest, [](ElementChange const& c) { return c.family == NFPROTO_NETDEV; });
+            error = control.change(options.table, rest);
+        }
+        ++batches;
+        after(error);
+    }
+
+    void after(int error) {
+        if (error == 0 || state == State::restoring) return;  // while nft runs, the sets may be missing
+        reason = fmt::format("a change of the address gate's sets failed: {}", std::strerror(error));
+        if (!stands()) {
+            restore();
+        } else {
+            tell(reason);
+            retry_later();
+        }
+    }
+
+    // Tells the kernel until when the allowed addresses may be heard, and waits for it.
+    void push() {
+        if (!usable()) return;
+        pushed_at = clock_now();
+        pushed_end = tell_in_time([this] { return end; }, options.margin, [this](bool open, std::uint64_t timeout_ms) {
+            std::vector<ElementChange> changes;
+            for (auto const& address : allowed) add_change(changes, "allowed", address, open, timeout_ms);
+            if (!changes.empty()) send(changes);
+            return true;
+        });
+    }
+
+    // Longer than the kernel knows: nobody here waits for it.
+    void renew() {
+        if (renewing) return;  // it reads the newest end
+        if (state != State::active) return push();
+        std::vector<ElementChange> changes;
+        for (auto const& address : allowed) add_change(changes, "allowed", address, true, 0);
+        if (changes.empty()) return;
+        renewing = true;
+        pushed_at = clock_now();
+        thread.run([this, to = renewer, back = thread.back(), changes, those = allowed]() mutable {
+            int error = 0;
+            Instant const told = to->tell(changes, error);
+            back->post([this, told, error, those] { renewed(told, error, those); });
+        });
+    }
+
+    void renewed(Instant told, int error, std::set<Address> const& those) {
+        renewing = false;
+        ++batches;
+        if (error != 0) return after(error);
+        std::vector<ElementChange> closed;  // meanwhile
+        for (auto const& address : those)
+            if (!allowed.contains(address) && cluster.contains(address)) add_change(closed, "allowed", address, false, 0);
+        if (!closed.empty()) send(closed);
+        bool const earlier = end < told;
+        pushed_end = told == long_ago ? told : std::max(pushed_end, told);
+        bool const later = told == long_ago && end - options.margin > clock_now();  // renewed just then
+        if (earlier || later) push();
+    }
+
+    void permit(Instant new_end) {
+        end = new_end;
+        renewer->end = end.ns;
+        if (!usable() || allowed.empty()) return;  // what is allowed next is told with it
+        Instant const now = clock_now();
+        if (end - options.margin <= now) {
+            if (pushed_end != long_ago) push();
+            return;
+        }
+        bool const due = now - pushed_at >= options.renew_every || pushed_end - now <= options.renew_every;
+        if (end < pushed_end || (end > pushed_end && due)) {
+            renew_timer.reset();
+            timer_set = false;
+            if (end > pushed_end && pushed_end != long_ago) renew();
+            else push();
+        } else if (end > pushed_end && !timer_set) {
+            timer_set = true;
+            // The next heartbeat's permit is as good an occasion, and wakes nobody up by itself: the timer is for when none comes.
+            renew_timer = loop.at(pushed_at + options.renew_every * 5 / 4, [this] {
+                timer_set = false;
+                if (end > pushed_end) renew();
+            });
+        }
+    }
+
+    // ---- the tables
+
+    // With the egress chains that are wanted: then they are there.
+    bool all_stands() {
+        egress = !options.interfaces.empty();
+        bool const all = stands() || stands(gate::inet_rules_without_nat);  // an upgrade in place must not wait for nft either
+        egress = egress && all;
+        return all;
+    }
+
+    bool stands(int inet_rules = gate::main_inet_rules) {
+        auto const count4 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6; }));
+        auto const count6 = static_cast<int>(cluster.size()) - count4;
+        if (control.rules(NFPROTO_INET, options.table) != inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules)) return false;
+        if (control.rules(NFPROTO_ARP, options.table) != gate::main_arp_rules) return false;
+        if (control.elements(NFPROTO_INET, options.table, "cluster4") != count4) return false;
+        if (control.elements(NFPROTO_INET, options.table, "cluster6") != count6) return false;
+        if (control.elements(NFPROTO_ARP, options.table, "cluster4") != count4) return false;
+        int const wanted = gate::egress_rules_per_interface * static_cast<int>(hooked.size());
+        return !egress || control.rules(NFPROTO_NETDEV, options.table) == wanted;
+    }
+
+    void restore() {
+        if (state != State::active) return;
+        ++restored;
+        Instant const now = clock_now();
+        in_a_row = now - restored_at < quiet_moment ? in_a_row + 1 : 1;
+        restored_at = now;
+        state = State::restoring;
+        tell(fmt::format("someone removed the address gate's nftables rules (table {}); they are put back at once (time {}). "
+                         "Does something run `nft flush ruleset`, as Debian's nftables.service does at each reload?",
+                         options.table, restored));
+        if (in_a_row <= 5)
+            start_run(Part::sets);
+        else
+            retry_later();  // a war with someone: let the loop breathe
+    }
+
+    std::string ruleset(Part of) const {
+        switch (of) {
+        case Part::sets: return gate::sets_ruleset(ruleset_input(), egress);
+        case Part::main: return gate::main_ruleset(ruleset_input());
+        case Part::no_egress: return gate::removal(options.table, {"netdev"});
+        case Part::egress:
+        case Part::egress_anew: break;
+        }
+        return gate::egress_ruleset(ruleset_input(), of == Part::egress_anew);
+    }
+
+    void start_run(Part next) {
+        if (next == Part::egress) hooked = options.interfaces;
+        if (next == Part::egress_anew) hooked = those_that_exist(options.interfaces);
+        if (next == Part::egress_anew && hooked.size() < options.interfaces.size()) tell("announcements are not gated on interfaces that aren't there");
+        if (next == Part::egress_anew && hooked.empty()) next = Part::no_egress;
+        if (next == Part::no_egress) hooked.clear();
+        part = next;
+        outdated = false;
+        auto started = run.start(options.nft, ruleset(next));
+        if (!started) return failed(started.error());
+        run_watch = loop.on_readable(run.pidfd(), [this] { run_ended(); });
+        run_deadline = loop.at(clock_now() + options.nft_deadline, [this] { run_ended(); });
+    }
+
+    // Sets, then their elements, then the rules: at no moment is anything closed that may be open. The elements never come from nft:
+    // one that was frozen would set them up with a time that has passed.
+    void run_ended() {
+        if (!run.running()) return;
+        retire(run_watch);
+        retire(run_deadline);
+        auto const result = run.finish();
+        push();  // also where it failed: what stood before stands, and stops what isn't renewed
+        if (!result && (part == Part::egress || part == Part::egress_anew)) {
+            if (part == Part::egress) return start_run(Part::egress_anew);
+            tell("announcements are not gated: " + result.error());
+            hookable = false;
+            return start_run(Part::no_egress);
+        }
+        if (!result) return failed(result.error());
+        if (part == Part::no_egress) egress = false;
+        if (outdated) return start_run(Part::sets);
+        if (part == Part::sets) return start_run(Part::main);
+        if (part == Part::main && egress) return start_run(Part::egress);
+        (void)events.notices([](gate::Netlink::Notice const&) {});  // our own doing; what stands is looked at now
+        state = State::active;
+        retry = first_retry;
+        if (!stands()) restore();
+    }
+
+    void failed(std::string const& why) {
+        reason = why;
+        tell(fmt::format("the address gate couldn't be put back: {}; tried again in {} ms", why, to_ms(retry)));
+        retry_later();
+    }
+
+    void retry_later() {
+        state = State::restoring;
+        retire(retry_timer);
+        retry_timer = loop.at(clock_now() + retry, [this] {
+            if (state == State::restoring && !run.running()) start_run(Part::sets);
+        });
+        retry = std::min(retry * 2, longest_retry);
+    }
+
+    void noticed() {
+        bool touched = false;
+        bool const complete = events.notices([&](gate::Netlink::Notice const& notice) {
+            if (notice.table != options.table) return;
+            switch (notice.type) {
+                case NFT_MSG_DELTABLE: case NFT_MSG_DELCHAIN: case NFT_MSG_DELRULE: case NFT_MSG_DELSET: case NFT_MSG_NEWRULE:
+                    touched = true;
+                    break;
+                case NFT_MSG_NEWSETELEM: case NFT_MSG_DELSETELEM:
+                    touched = touched || notice.set.starts_with("cluster");
+                    break;
+                default: break;
+            }
+        });
+        if (complete && !touched) return;
+        if (state == State::restoring) {
+            push();  // nft's transaction is in: open what may be open without waiting for its exit
+        } else if (state == State::active) {
+            if (!stands()) restore();
+        }
+    }
+
+    // ---- opening
+
+    Result<Done> run_now(std::string const& ruleset) {
+        gate::NftRun once;
+        if (auto started = once.start(options.nft, ruleset); !started) return started;
+        once.wait(options.nft_deadline);
+        return once.finish();
+    }
+
+    Result<Done> unavailable(std::string const& why) {
+        state = State::unavailable;
+        reason = fmt::format("no address gate: {}. Run as root (CAP_NET_ADMIN) on a kernel with nftables; without the gate the permit "
+                             "must be at least 3 s", why);
+        return Error{reason};
+    }
+
+    // A dead worker's: of use at once, since its permit doesn't wait for nft. They may be of an older version of ours, so they are put
+    // right all the same, in the background.
+    Result<Done> open_what_stands() {
+        reason.clear();
+        event_watch = loop.on_readable(events.fd(), [this] { noticed(); });
+        state = State::restoring;
+        push();
+        start_run(Part::main);
+        return Done{};
+    }
+
+    Result<Done> open() {
+        if (usable()) return Done{};
+        if (options.table.empty() || options.table.size() > 60 ||
+            options.table.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != std::string::npos)
+            return unavailable(fmt::format("table name \"{}\" may have letters, digits and _ only", options.table));
+        for (auto const& interface : options.interfaces)
+            if (!fits_into_a_ruleset(interface))
+                return unavailable(fmt::format("\"{}\" is not an interface's name", interface));
+        // The listener first: what happens to the tables from their first moment on is seen.
+        if (auto opened = events.open(true); !opened) return unavailable(opened.error());
+        for (gate::Netlink* const socket : {&control, &renewer->socket})
+            if (auto opened = socket->open(false); !opened) return unavailable(opened.error());
+        renewer->table = options.table;
+        renewer->margin = options.margin;
+        hooked = options.interfaces;
+        if (all_stands()) return open_what_stands();
+        if (auto done = run_now(main_ruleset(ruleset_input())); !done) {
+            // Tables of another version of ours may stand in the way: then a clean start.
+            auto const again = run_now(gate::removal(options.table, {"inet", "arp"}) + main_ruleset(ruleset_input()));
+            if (!again) return unavailable(done.error());
+        }
+        state = State::active;
+        reason.clear();
+        if (!options.interfaces.empty()) {
+            auto done = run_now(gate::egress_ruleset(ruleset_input(), false));  // a dead worker's elements go on
+            if (!done) hooked = those_that_exist(options.interfaces);
+            if (!done && !hooked.empty()) done = run_now(gate::egress_ruleset(ruleset_input(), true));
+            egress = static_cast<bool>(done);
+            if (!done) {
+                (void)run_now(gate::removal(options.table, {"netdev"}));
+                hookable = hooked.empty();  // else it was refused where they are
+                hooked.clear();
+                tell("announcements are gated by the worker only: " + done.error());
+            }
+        }
+        event_watch = loop.on_readable(events.fd(), [this] { noticed(); });
+        if (!stands()) restore();
+        push();
+        return Done{};
+    }
+
+    // ---- which addresses
+
+    // None is taken off again: a chain on an interface without cluster addresses lets everything through.
+    void add_interfaces(std::vector<std::string> const& interfaces) {
+        auto const before = options.interfaces.size();
+        for (auto const& interface : interfaces)
+            if (fits_into_a_ruleset(interface) && std::find(options.interfaces.begin(), options.interfaces.end(), interface) == options.interfaces.end()) options.interfaces.push_back(interface);
+        if (options.interfaces.size() == before || !usable()) return;
+        egress = true;
+        if (state == State::restoring) return;  // what runs, or will, ends with a look at all that is wanted
+        state = State::restoring;
+        start_run(Part::sets);
+    }
+
+
+    Result<Done> set_addresses(std::vector<std::string> const& addresses) {
+        std::set<Address> wanted;
+        decltype(link_local) zones;
+        for (auto const& text : addresses) {
+            auto const address = gate::parse_address(text);
+            if (!address) return Error{fmt::format("\"{}\" is not an IPv4 or IPv6 address", text)};
+            wanted.insert(*address);
+            if (fits_into_a_ruleset(zone_of(text))) zones.emplace(to_text(*address), zone_of(text));
+        }
+        std::vector<ElementChange> changes;
+        for (auto const& address : wanted)
+            if (!cluster.contains(address)) add_change(changes, "cluster", address, true, 0);
+        for (auto const& address : cluster) {
+            if (wanted.contains(address)) continue;
+            add_change(changes, "cluster", address, false, 0);
+            allowed_zones.erase(address);
+            if (allowed.erase(address)) add_change(changes, "allowed", address, false, 0);
+        }
+        cluster = std::move(wanted);
+        outdated = outdated || run.running();  // its late commit would put the ones before in their place
+        if (usable() && !changes.empty()) send(changes);
+        if (std::exchange(link_local, zones) != zones && state == State::active) {
+            state = State::restoring;
+            start_run(Part::sets);
+        }
+        return Done{};
+    }
+
+    // An address is online on an interface that wasn't there when the chains were made.
+    void hook_what_has_come() {
+        if (state != State::active || !hookable || hooked.size() >= options.interfaces.size() || those_that_exist(options.interfaces).size() <= hooked.size()) return;
+        egress = true;
+        state = State::restoring;
+        start_run(Part::sets);
+    }
+
+    Result<Done> change_allowed(std::string const& text, bool present) {
+        auto const address = gate::parse_address(text);
+        if (!address) return Error{fmt::format("\"{}\" is not an IPv4 or IPv6 address", text)};
+        if (present) {
+            if (!cluster.contains(*address)) return Error{fmt::format("{} is not one of the cluster's addresses", text)};
+            allowed.insert(*address);
+            allowed_zones[*address].insert(zone_of(text));
+            push();
+            hook_what_has_come();
+            return Done{};
+        }
+        // A zone that is no longer configured does not keep the address open.
+        std::erase_if(allowed_zones[*address], [&](std::string const& zone) { return zone == zone_of(text) || !link_local.contains({to_text(*address), zone}); });
+        if (allowed_zones[*address].empty() && allowed.erase(*address) && usable()) {
+            std::vector<ElementChange> changes;
+            add_change(changes, "allowed", *address, false, 0);
+            send(changes);
+        }
+        return Done{};
+    }
+
+    void disallow_all() {
+        std::vector<ElementChange> changes;
+        for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed) add_change(changes, "allowed", address, false, 0);
+        allowed.clear();
+        allowed_zones.clear();
+        if (usable() && !changes.empty()) send(changes);
+    }
+};
+
+Gate::Gate(Loop& loop, GateOptions options) : impl_(std::make_unique<Impl>(loop, std::move(options))) {}
+Gate::~Gate() {
+    if (impl_->run.running()) (void)impl_->run.finish();  // before the tables go: it would make them anew
+    if (impl_->options.remove_on_close && impl_->usable()) (void)impl_->run_now(gate::removal(impl_->options.table, {"inet", "arp"}) + (impl_->egress ? gate::removal(impl_->options.table, {"netdev"}) : ""));
+}
+
+Result<Done> Gate::open() { return impl_->open(); }
+void Gate::add_interfaces(std::vector<std::string> const& interfaces) { impl_->add_interfaces(interfaces); }
+Result<Done> Gate::set_addresses(std::vector<std::string> const& addresses) { return impl_->set_addresses(addresses); }
+Result<Done> Gate::allow(std::string const& address) { return impl_->change_allowed(address, true); }
+Result<Done> Gate::disallow(std::string const& address) { return impl_->change_allowed(address, false); }
+void Gate::disallow_all() { impl_->disallow_all(); }
+void Gate::permit(Instant end) { impl_->permit(end); }
+Gate::State Gate::state() const { return impl_->state; }
+std::string const& Gate::reason() const { return impl_->reason; }
+std::uint64_t Gate::times_restored() const { return impl_->restored; }
+std::uint64_t Gate::renewals() const { return impl_->batches; }
+bool Gate::announcements_gated() const { return impl_->egress; }
+
+}  // namespace clusterd

@@ -1,0 +1,475 @@
+// Which resource lives in which agent host, and what their answers mean to the core. See hosts.hpp.
+#include "clusterd/adapters/hosts/hosts.hpp"
+
+#include "clusterd/adapters/hosts/connection.hpp"
+#include "config/interfaces.hpp"
+#include "config/reservation_key.hpp"
+#include "config/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <unordered_map>
+#include <utility>
+
+namespace clusterd {
+
+using hosts::Connection;
+using hosts::InFlight;
+
+namespace {
+
+constexpr Duration own_probe_timeout = std::chrono::seconds(30);
+constexpr Duration announcing = std::chrono::seconds(30);  // so long after a start a host may still announce addresses
+constexpr Duration announcing_again = std::chrono::seconds(3);
+constexpr Duration worth_another_host = std::chrono::seconds(2);
+// Lifetimes are whole seconds, and end up to 250 ms late: with a shorter permit they would be no second line behind the gate.
+constexpr Duration least_permit_for_lifetimes = std::chrono::milliseconds(1500);
+
+constexpr char const* alerts_host = "alerts";
+
+std::string drivers_host(ResourceSpec const& r) {
+    return r.isolate ? "r-" + r.name : "drivers";
+}
+std::string checks_host(ResourceSpec const& r) {
+    return r.isolate ? "r-" + r.name : "checks";
+}
+
+// Its stop is asked of somebody who goes on whatever becomes of the host, and leaves no program of its own behind: it may be asked for twice.
+bool may_be_stopped_again(ResourceSpec const& r) { return r.type == "service" || r.type == "dummy" || (r.type == "process" && !r.attributes.contains("stop-command")); }
+
+// For each process that is ready once a port answers: the addresses of its group, on which the server may listen.
+std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
+    std::map<std::string, std::string> by_process;
+    for (GroupSpec const& g : spec.groups) {
+        std::string addresses;
+        for (ResourceSpec const& r : g.resources)
+            if (auto const it = r.attributes.find("address"); r.type == "ip-address" && it != r.attributes.end())
+                addresses += (addresses.empty() ? "" : " ") + it->second.substr(0, it->second.find('/'));
+        if (addresses.empty()) continue;
+        for (ResourceSpec const& r : g.resources)
+            if (auto const it = r.attributes.find("ready"); r.type == "process" && it != r.attributes.end())
+                if (auto const ready = parse_ready(it->second); ready && ready->port != 0) by_process[r.name] = addresses;
+    }
+    return by_process;
+}
+
+event::ResourceChanged changed(std::string resource, std::uint64_t action, host::State const& s) {
+    return {std::move(resource), action, s.state, s.message, s.restart_here, s.obstacle};
+}
+
+}  // namespace
+
+struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
+    Loop& loop;
+    GuardClient& guard;
+    std::function<void(Event)> deliver;
+    // Unique over workers: boot time in nanoseconds. An answer to a worker before us finds no ticket here.
+    std::uint64_t const session;
+    std::uint64_t last_ticket;
+    std::shared_ptr<Spec const> configuration;  // holds what `resources` points at
+    struct Resource {
+        ResourceSpec const* spec = nullptr;
+        std::optional<host::State> known;  // as last told by its driver
+        bool checked = false;
+    };
+    std::map<std::string, Resource> resources;
+    std::vector<Resource const*> by_permit;  // those whose hosts may need the permit all the time
+    std::map<std::string, std::unique_ptr<Connection>> connections;
+    Instant permit_end = long_ago;
+    Duration permit_length{0};
+    bool gate = true;
+    Instant told_at = long_ago;  // the permit, to hosts that need it all the time
+
+    bool lifetimes() const { return permit_length >= least_permit_for_lifetimes; }
+
+    NodeIndex self = NodeIndex::a;
+    Incarnation incarnation = 0;
+    ReservationKey reservation_key = 0;
+    std::string node, peer;
+    std::map<std::string, std::string> ready_addresses;  // addresses_for_ready()
+    host::PeerMacs peer_macs;
+
+    static bool reserves(ResourceSpec const& r) {
+        auto const it = r.type == "disk" ? r.attributes.find("protection") : r.attributes.end();
+        return it != r.attributes.end() && it->second == "reservation";
+    }
+
+    // An ip-address driver is told how long permits last where its address is to have a lifetime (resources/network/ip_address.hpp), that of a reserved disk in
+    // whose name (resources/storage/disk.cpp). Drivers and checks get the interface of this node only.
+    host::Configure told(ResourceSpec r) const {
+        if (reserves(r)) {
+            r.attributes["key"] = fmt::format("{:016x}", reservation_key);
+            r.attributes["peer"] = peer;
+        }
+        if (r.type == "ip-address" && lifetimes()) {
+            r.attributes["permit"] = format_duration(permit_length);
+            if (!gate) r.attributes["gate"] = "no";
+        }
+        if (auto const it = ready_addresses.find(r.name); it != ready_addresses.end()) r.attributes["group-addresses"] = it->second;
+        if (r.attributes.contains("interface")) r.attributes["interface"] = interface_on(r.attributes.at("interface"), node);
+        for (HealthSpec& check : r.health)
+            if (auto const it = check.attributes.find("interface"); it != check.attributes.end()) it->second = interface_on(it->second, node);
+        for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
+            if (check.type == "redis" || check.type == "postgres") check.attributes["start-period"] = format_duration(check.start_period);
+        return {std::move(r)};
+    }
+
+    void tell_addresses_again() {
+        for (auto const& [name, r] : resources) {
+            if (r.spec->type != "ip-address") continue;
+            auto& c = connection(drivers_host(*r.spec));
+            c.send(told(*r.spec));
+            probe_again(c, name, r);
+        }
+    }
+
+    Impl(Loop& l, GuardClient& g, std::function<void(Event)> d)
+        : loop(l), guard(g), deliver(std::move(d)), session(static_cast<std::uint64_t>(l.now().mono.ns)), last_ticket(session) {}
+
+    void tell_later(Event event) {
+        loop.post([self = weak_from_this(), event = std::move(event)] {
+            if (auto const impl = self.lock()) impl->deliver(event);
+        });
+    }
+
+    Connection& connection(std::string const& name) {
+        auto& c = connections[name];
+        if (!c) {
+            c = std::make_unique<Connection>(
+                name, loop, guard, session,
+                Connection::Callbacks{
+                    [this](Connection& to) { connected(to); }, [this](Connection& from, host::Message& m) { received(from, m); },
+                    [this](Connection& in, InFlight const& a, std::string const& why) { abandoned(in, a, why); },
+                    [this, name](std::vector<std::string> const& in, std::string const& why) { left_hanging(name, in, why); }});
+        }
+        return *c;
+    }
+
+    // A host just met knows nothing, or what a worker before us told it.
+    void connected(Connection& c) {
+        if (c.name() == alerts_host)
+            for (auto const& [ticket, alert] : alerts) c.send(alert);
+        for (auto& [name, r] : resources) {
+            bool const drives = drivers_host(*r.spec) == c.name(),
+                       checks = checks_host(*r.spec) == c.name() && !r.spec->health.empty();
+            if (drives || checks) c.send(told(*r.spec));
+            if (checks) c.send(host::Checks{name, r.checked});
+            if (drives) probe_again(c, name, r);
+        }
+        c.send(host::Permit{permit_end});
+        if (!peer_macs.macs.empty()) c.send(peer_macs);
+    }
+
+    // A new host watches nothing until it has probed. What is unknown the core finds out itself.
+    void probe_again(Connection& c, std::string const& name, Resource const& r) {
+        if (!r.known || r.known->state == ResourceState::unknown) return;
+        if (r.known->state == ResourceState::offline && r.spec->type != "service") return;  // an offline unit is watched, too
+        if (hanging.contains(name)) return;
+        if (c.busy_with(name)) return;  // that will tell
+        c.ask(++last_ticket, {name, ActionKind::probe, 0, own_probe_timeout, {}, false});
+    }
+
+    void received(Connection& c, host::Message& message) {
+        if (std::holds_alternative<host::Welcome>(message) && old_host) return old_host();
+        if (auto* done = std::get_if<host::ActionDone>(&message))
+            action_done(c, *done);
+        else if (auto* busy = std::get_if<host::Busy>(&message))
+            c.awaits(busy->ticket, {busy->resource, busy->kind, 0, busy->left, {}, true});
+        else if (auto* seen = std::get_if<host::Changed>(&message))
+            noticed(seen->resource, std::move(seen->outcome));
+        else if (auto* lacks = std::get_if<host::Looked>(&message)) {
+            if (looked) looked(lacks->resource, std::move(lacks->found));
+        } else if (auto* found = std::get_if<host::Stray>(&message)) {
+            if (stray) stray(found->resource, found->message);
+        } else if (auto* told = std::get_if<host::Alerted>(&message)) {
+            if (alerts.erase(told->ticket) > 0 && alerted) alerted(told->ticket, told->error);
+        } else if (auto* health = std::get_if<host::HealthSeen>(&message)) {
+            auto const it = resources.find(health->resource);
+            if (it == resources.end() || !it->second.checked || health->check >= it->second.spec->health.size()) return;
+            deliver(event::HealthResult{health->resource, static_cast<int>(health->check), health->result, health->latency,
+                                        std::move(health->message)});
+        }
+    }
+
+    void action_done(Connection& c, host::ActionDone& done) {
+        InFlight was;
+        if (!c.finish(done.ticket, was)) return;
+        if (was.kind == ActionKind::start) c.announcing_until = loop.now().mono + announcing;
+        if (was.kind == ActionKind::prepare) return;
+        auto const it = resources.find(was.resource);
+        bool const news = it == resources.end() || it->second.known != done.outcome;
+        if (it != resources.end()) it->second.known = done.outcome;
+        if (was.action != 0 || news) deliver(changed(was.resource, was.action, done.outcome));
+    }
+
+    void noticed(std::string const& resource, host::State state) {
+        auto const it = resources.find(resource);
+        if (it == resources.end()) return;  // of a configuration that no longer counts
+        it->second.known = state;
+        deliver(changed(resource, 0, state));
+    }
+
+    void abandoned(Connection& c, InFlight const& a, std::string const& why) {
+        if (a.kind == ActionKind::start) c.announcing_until = loop.now().mono;
+        if (a.kind == ActionKind::prepare) return;
+        auto const it = resources.find(a.resource);
+        // It isn't to blame, and what it ends gently would be killed now: the next host goes on with it, in the time that is left.
+        Duration const left = a.deadline - loop.now().mono - worth_another_host;
+        if (it != resources.end() && a.kind == ActionKind::stop && a.action != 0 && !a.again && left > Duration{0} && !hanging.contains(a.resource) && may_be_stopped_again(*it->second.spec)) {
+            c.ask(++last_ticket, {a.resource, a.kind, a.action, left, {}, false, true});
+            return;
+        }
+        if (it != resources.end())
+            it->second.known = host::State{ResourceState::unknown, why, true};
+        deliver(event::ResourceChanged{a.resource, a.action, ResourceState::unknown, why, true});
+    }
+
+    // Another host takes the place of one that can't be killed. Of what hangs in the old one nothing is asked until that has ended: what was begun
+    // there could still come about, and to ask again would make the next one hang.
+    void left_hanging(std::string const& host_name, std::vector<std::string> const& in, std::string const& why) {
+        if (host_name.starts_with("r-")) return;  // has no other in its place
+        for (std::string const& resource : in) hanging[resource] = {host_name, why};
+    }
+    void ended(std::string const& host_name) {
+        std::size_t const tilde = host_name.find('~');  // as the guard calls one that was left behind
+        if (tilde == std::string::npos) return;
+        std::erase_if(hanging, [&](auto const& each) { return each.second.host == host_name.substr(0, tilde); });
+    }
+    struct Hanging {
+        std::string host, why;
+    };
+    std::map<std::string, Hanging> hanging;
+    std::function<void(std::string const&, Inspection)> looked;
+    std::function<void(std::string const&, std::string const&)> stray;
+    std::function<void()> old_host;
+    std::map<std::uint64_t, host::Alert> alerts;  // by ticket: not answered yet
+    std::function<void(std::uint64_t, std::string const&)> alerted;
+
+    void forget(std::string const& resource, std::string const& host_name) {
+        auto const it = connections.find(host_name);
+        if (it != connections.end()) it->second->send(host::Forget{resource});
+    }
+
+    void change(Resource& old, ResourceSpec const& now, bool other_addresses) {
+        ResourceSpec const& before = *std::exchange(old.spec, &now);
+        for (auto const& [was, is] :
+             {std::pair(drivers_host(before), drivers_host(now)), std::pair(checks_host(before), checks_host(now))})
+            if (was != is) forget(now.name, was);
+        auto& drivers = connection(drivers_host(now));
+        drivers.send(told(now));
+        if (other_addresses || before.type != now.type || before.attributes != now.attributes || before.isolate != now.isolate)
+            probe_again(drivers, now.name, old);
+        if (now.health.empty()) old.checked = false;  // the core forgets it likewise
+        if (before.health.empty() && now.health.empty()) return;
+        auto& checks = connection(checks_host(now));
+        if (&checks != &drivers) checks.send(told(now));
+        checks.send(host::Checks{now.name, old.checked});
+    }
+
+    void configure(std::shared_ptr<Spec const> const& next) {
+        Spec const& spec = *next;
+        auto const before = std::exchange(configuration, next);  // until all is compared with it
+        bool const other_permit = std::exchange(permit_length, spec.timing.permit) != spec.timing.permit;
+        reservation_key = clusterd::reservation_key(spec, self, incarnation);  // of what can't change while the cluster runs
+        node = spec.nodes[at(self)].name;
+        peer = spec.nodes[at(other(self))].name;
+        auto const addresses_before = std::exchange(ready_addresses, addresses_for_ready(spec));
+        auto const other_addresses = [&](std::string const& name) {
+            auto const was = addresses_before.find(name);
+            auto const is = ready_addresses.find(name);
+            if (was == addresses_before.end() || is == ready_addresses.end()) return was != addresses_before.end() || is != ready_addresses.end();
+            return was->second != is->second;
+        };
+        std::unordered_map<std::string_view, ResourceSpec const*> wanted(resources.size());
+        std::set<std::string> needed;
+        for (GroupSpec const& g : spec.groups) {
+            for (ResourceSpec const& r : g.resources) {
+                wanted[r.name] = &r;
+                needed.insert(drivers_host(r));
+                if (!r.health.empty()) needed.insert(checks_host(r));
+            }
+        }
+        for (FenceSpec const& f : spec.fences) {
+            wanted[f.device.name] = &f.device;
+            needed.insert(drivers_host(f.device));
+        }
+        for (auto it = resources.begin(); it != resources.end();) {
+            if (auto const same = wanted.find(it->first); same != wanted.end()) {
+                if (*it->second.spec == *same->second && !other_addresses(it->first)) it->second.spec = same->second, wanted.erase(same);
+                ++it;
+                continue;
+            }
+            forget(it->first, drivers_host(*it->second.spec));
+            forget(it->first, checks_host(*it->second.spec));
+            hanging.erase(it->first);
+            it = resources.erase(it);
+        }
+        for (auto const& [name, r] : std::map(wanted.begin(), wanted.end())) {  // what is left: new, or other than it was
+            auto const it = resources.find(r->name);
+            if (it == resources.end())
+                introduce(*r);
+            else
+                change(it->second, *r, other_addresses(r->name));
+        }
+        by_permit.clear();
+        for (auto const& [name, r] : resources)
+            if (reserves(*r.spec) || r.spec->type == "ip-address") by_permit.push_back(&r);
+        if (other_permit) tell_addresses_again();
+        for (std::string const& name : needed) connection(name).open();
+        end_unneeded(needed);
+    }
+
+    void introduce(ResourceSpec const& r) {
+        resources[r.name].spec = &r;
+        connection(drivers_host(r)).send(told(r));
+        if (!r.health.empty() && !r.isolate) connection(checks_host(r)).send(told(r));
+    }
+
+    // Hosts of resources that were isolated. The two common ones stay: they cost little.
+    void end_unneeded(std::set<std::string> const& needed) {
+        for (auto it = connections.begin(); it != connections.end();) {
+            if (needed.contains(it->first) || !it->first.starts_with("r-") || it->second->in_flight() != 0) {
+                ++it;
+                continue;
+            }
+            // Ends in a thread of its own, for it may take a while; nothing waits for it.
+            it->second->retire();
+            retired.push_back(std::move(it->second));
+            it = connections.erase(it);
+        }
+        std::erase_if(retired, [](auto const& c) { return c->retired(); });
+    }
+    std::vector<std::unique_ptr<Connection>> retired;
+
+    void perform(effect::ResourceAction const& a) {
+        auto const it = resources.find(a.resource);
+        if (it == resources.end()) {
+            if (a.kind != ActionKind::prepare) {
+                tell_later(event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
+                                                  "resource " + a.resource + " isn't in the configuration", false});
+            }
+            return;
+        }
+        if (auto const h = hanging.find(a.resource); h != hanging.end()) {
+            if (a.kind != ActionKind::prepare)
+                tell_later(event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
+                                                  fmt::format("{}; the state of {} is found out once that has ended", h->second.why, a.resource), true});
+            return;
+        }
+        Connection& c = connection(drivers_host(*it->second.spec));
+        if (a.kind == ActionKind::start) {
+            c.announcing_until = forever;
+            c.send(host::Permit{permit_end});
+        }
+        c.ask(++last_ticket, {a.resource, a.kind, a.action, a.timeout, {}, false});
+    }
+
+    void perform(effect::Checks const& c) {
+        auto const it = resources.find(c.resource);
+        if (it == resources.end() || it->second.spec->health.empty() || it->second.checked == c.run) return;
+        it->second.checked = c.run;
+        Connection& host = connection(checks_host(*it->second.spec));
+        host.open();
+        host.send(host::Checks{c.resource, c.run});
+    }
+
+    void perform(effect::Permit const& p) {
+        bool const shorter = p.end < std::exchange(permit_end, p.end);
+        Instant const now = loop.now().mono;
+        // Without a gate a lifetime must fit into what is left of the permit, so the newest is needed; else every P/4 will do.
+        bool const due = now - told_at >= permit_length / 4 || shorter || p.end <= now;
+        bool const renew = due || (lifetimes() && !gate);
+        if (!renew) return;
+        told_at = now;
+        std::set<std::string> listening;
+        for (Resource const* r : by_permit)
+            if (r->known && r->known->state == ResourceState::online && (reserves(*r->spec) || lifetimes())) listening.insert(drivers_host(*r->spec));
+        for (auto const& [name, c] : connections)
+            if (c->announcing_until > now || listening.contains(name)) c->send(host::Permit{p.end});
+    }
+
+    void announce(std::string const& resource, int times) {
+        auto const it = resources.find(resource);
+        if (it == resources.end()) return;
+        Connection& c = connection(drivers_host(*it->second.spec));
+        c.send(host::Permit{permit_end});
+        c.send(host::Announce{resource, static_cast<std::uint32_t>(times)});
+        if (times > 1) c.announcing_until = std::max(c.announcing_until, loop.now().mono + announcing_again);
+    }
+};
+
+Hosts::Hosts(Loop& loop, GuardClient& guard, std::function<void(Event)> deliver)
+    : impl_(std::make_shared<Impl>(loop, guard, std::move(deliver))) {}
+Hosts::~Hosts() = default;
+
+void Hosts::identify(NodeIndex self, Incarnation incarnation) {
+    impl_->self = self;
+    impl_->incarnation = incarnation;
+}
+void Hosts::configure(std::shared_ptr<Spec const> const& spec) {
+    impl_->configure(spec);
+}
+void Hosts::perform(effect::ResourceAction const& action) {
+    impl_->perform(action);
+}
+void Hosts::perform(effect::Checks const& checks) {
+    impl_->perform(checks);
+}
+void Hosts::perform(effect::Permit const& permit) {
+    impl_->perform(permit);
+}
+
+void Hosts::announce(std::string const& resource, int times) {
+    impl_->announce(resource, times);
+}
+void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
+    impl_->peer_macs.macs = std::move(macs);
+    for (auto const& [name, c] : impl_->connections) c->send(impl_->peer_macs);
+}
+void Hosts::look(std::string const& resource, InspectionRequest request) {
+    auto const it = impl_->resources.find(resource);
+    if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
+}
+void Hosts::on_old_host(std::function<void()> found) {
+    impl_->old_host = std::move(found);
+}
+void Hosts::on_stray(std::function<void(std::string const&, std::string const&)> stray) {
+    impl_->stray = std::move(stray);
+}
+void Hosts::on_looked(std::function<void(std::string const&, Inspection)> looked) {
+    impl_->looked = std::move(looked);
+}
+void Hosts::alert(host::Alert alert) {
+    Connection& c = impl_->connection(alerts_host);
+    auto const it = impl_->alerts.insert_or_assign(alert.ticket, std::move(alert)).first;
+    c.send(it->second);
+    c.open();
+}
+void Hosts::alert_hangs(std::uint64_t ticket) {
+    if (impl_->alerts.erase(ticket) > 0) impl_->connection(alerts_host).hung("an alert didn't come back");
+}
+void Hosts::on_alerted(std::function<void(std::uint64_t, std::string const&)> alerted) {
+    impl_->alerted = std::move(alerted);
+}
+void Hosts::no_gate() {
+    impl_->gate = false;
+    impl_->tell_addresses_again();
+}
+
+void Hosts::host_gone(std::string const& name) {
+    impl_->ended(name);
+    auto const it = impl_->connections.find(name);
+    if (it != impl_->connections.end()) it->second->look_if_gone();
+}
+
+std::vector<Hosts::HostState> Hosts::states() const {
+    std::vector<HostState> all;
+    for (auto const& [name, c] : impl_->connections)
+        all.push_back({name, c->connected(), static_cast<int>(c->in_flight()), c->kills(), c->ends()});
+    return all;
+}
+
+}  // namespace clusterd

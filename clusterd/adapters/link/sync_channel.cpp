@@ -1,0 +1,342 @@
+// See sync_channel.hpp.
+#include "clusterd/adapters/link/sync_channel.hpp"
+
+#include "clusterd/adapters/link/session.hpp"
+
+#include <netinet/in.h>
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <set>
+#include <vector>
+
+namespace clusterd {
+namespace {
+
+using namespace std::chrono_literals;
+constexpr Duration listen_retry = 250ms;
+constexpr Duration first_pause = 100ms, longest_pause = 1s;  // between attempts to connect
+constexpr std::size_t max_pending = 8;                       // connections that haven't said who they are
+constexpr int accepts_at_once = 16;
+constexpr Duration quiet_retries = 2s;  // A peer that is just starting or stopping refuses connections; that is no warning.
+constexpr int stalls_that_tell = 2;     // One early end of a session can have many causes.
+
+struct End {  // a link, as the channel sees it
+    SocketAddress own, peer;
+    Fd listener;
+    Loop::HandlePtr watch, retry;
+    int told_errno = 0;
+    int mtu = 0;
+};
+
+Fd tcp_socket(int family) {
+    Fd fd(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    int const one = 1;
+    if (fd) (void)::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+    if (fd && family == AF_INET6) (void)::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one);
+    return fd;
+}
+
+// The MTU of the route that a connected socket uses; 0 if it is unknown.
+int route_mtu(int fd, int family) {
+    int mtu = 0;
+    socklen_t size = sizeof mtu;
+    bool const v6 = family == AF_INET6;
+    return ::getsockopt(fd, v6 ? IPPROTO_IPV6 : IPPROTO_IP, v6 ? IPV6_MTU : IP_MTU, &mtu, &size) == 0 ? mtu : 0;
+}
+
+}  // namespace
+
+struct SyncChannel::Impl : Session::Owner {
+    Loop& loop;
+    Callbacks callbacks;
+    SessionIdentity identity;
+    Duration dead;
+    std::vector<End> ends;
+    std::shared_ptr<Session> current;
+    std::vector<std::shared_ptr<Session>> pending;
+    Loop::HandlePtr connect_timer;
+    Duration pause = first_pause;
+    std::size_t next_link = 0;
+    unsigned attempts = 0;
+    std::set<std::string> told;  // since the last session: each reason once
+    SyncInfo info;
+    Instant failing_since = forever;  // Connecting has failed since then, although heartbeats arrive.
+    Instant large_frame_sent = forever;  // The first one of the current session.
+    struct Stalls {                   // Consecutive sessions with the same peer that ended early while their link carried heartbeats.
+        int count = 0;
+        int link = 0;
+        Incarnation peer = 0;
+        Instant last = long_ago;
+    } stalls;
+
+    Impl(Loop& l, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& cluster_key, Callbacks c)
+        : loop(l),
+          callbacks(std::move(c)),
+          identity{cluster_tag(spec.cluster), self, incarnation, subkeys({cluster_key, KeyStage::one, {}}, Purpose::sync)},
+          dead(std::max<Duration>(2 * spec.timing.suspect, 1s)) {
+        auto const& mine = spec.nodes[at(self)].links;
+        auto const& theirs = spec.nodes[at(other(self))].links;
+        for (std::size_t i = 0; i < std::min(mine.size(), theirs.size()); ++i) {
+            auto const own = socket_address(mine[i].address, mine[i].port);
+            auto const peer = socket_address(theirs[i].address, theirs[i].port);
+            End end;
+            if (own && peer && own->family() == peer->family()) end.own = *own, end.peer = *peer;
+            ends.push_back(std::move(end));
+        }
+        if (self == NodeIndex::a)
+            for (std::size_t i = 0; i < ends.size(); ++i) listen(i);
+        else
+            connect_timer = loop.at(loop.now().mono, [this] { connect(); });
+    }
+
+    ~Impl() override {
+        if (current) current->abandon();
+        for (auto const& s : pending) s->abandon();
+    }
+
+    void note(Severity severity, std::string text) {
+        if (callbacks.note) callbacks.note(severity, std::move(text));
+    }
+    void note_once(std::string const& text) {
+        if (told.size() < 64 && told.insert(text).second) note(Severity::warning, text);
+    }
+    bool heartbeats_on(int link) const { return !callbacks.link_up || callbacks.link_up(link); }
+    void note_connect_failure(int link, std::string const& text) {
+        Instant const now = loop.now().mono;
+        bool heard = false;
+        for (std::size_t i = 0; i < ends.size(); ++i) heard = heard || heartbeats_on(static_cast<int>(i));
+        failing_since = heard ? std::min(failing_since, now) : forever;
+        if (heartbeats_on(link) && now - failing_since >= quiet_retries) note_once(text);
+    }
+
+    // A stalled session ends after `dead` on the side that sends, and after at most 2.5 times that on the other side.
+    Duration short_session() const { return 4 * dead; }
+    // A session that only sends small frames lasts in spite of the fault. So the suspicion stays until a large frame has passed, or
+    // until no session has stalled for a while.
+    bool stalling() const {
+        Instant const now = loop.now().mono;
+        if (stalls.count < stalls_that_tell || now - stalls.last > 8 * short_session()) return false;
+        if (!current) return true;
+        bool const large_frame_passed = large_frame_sent != forever && now - large_frame_sent > short_session();
+        return !large_frame_passed && current->link() == stalls.link && current->peer() == stalls.peer;
+    }
+    bool is_large(std::string_view frame) const {
+        int const mtu = ends[static_cast<std::size_t>(current->link())].mtu;
+        return mtu > 0 && frame.size() >= static_cast<std::size_t>(mtu);
+    }
+    void count_stall(Session const& ended) {
+        Instant const now = loop.now().mono;
+        Duration const lasted = now - ended.opened();
+        if (lasted < dead / 2) return;  // It was closed on purpose, not by a timeout.
+        bool const again = stalls.count > 0 && stalls.peer == ended.peer() && now - stalls.last <= 8 * short_session();
+        if (!heartbeats_on(ended.link()) || (lasted > short_session() && !(again && stalls.count >= stalls_that_tell))) {
+            stalls = {};
+            return;
+        }
+        stalls = {again ? std::min(stalls.count, stalls_that_tell) + 1 : 1, ended.link(), ended.peer(), now};
+        if (stalls.count != stalls_that_tell) return;
+        note(Severity::warning, "the sync channel with " + to_text(ends[static_cast<std::size_t>(ended.link())].peer) +
+                                    " stalls repeatedly although heartbeats arrive. The link probably drops full-size packets: check the MTU "
+                                    "of both nodes and of the switches between them");
+    }
+    bool listens() const { return identity.self == NodeIndex::a; }
+
+    // ---- the first node: listen and accept
+
+    void listen(std::size_t i) {
+        End& end = ends[i];
+        end.retry.reset();
+        if (end.own.length == 0) return;  // Links has said why
+        Fd fd = tcp_socket(end.own.family());
+        bool const good = fd && ::bind(fd.get(), end.own.get(), end.own.length) == 0 && ::listen(fd.get(), 8) == 0;
+        if (!good) {
+            if (end.told_errno != errno && errno != EADDRNOTAVAIL)
+                note(Severity::warning,
+                     "the sync channel can't listen on " + to_text(end.own) + ": " + std::strerror(errno) + "; trying again");
+            end.told_errno = errno;
+            end.retry = loop.at(loop.now().mono + listen_retry, [this, i] { listen(i); });
+            return;
+        }
+        end.told_errno = 0;
+        end.listener = std::move(fd);
+        watch(i);
+    }
+
+    void watch(std::size_t i) {
+        ends[i].retry.reset();
+        ends[i].watch = loop.on_readable(ends[i].listener.get(), [this, i] { accept(i); });
+    }
+
+    void accept(std::size_t i) {
+        End& end = ends[i];
+        for (int n = 0; n < accepts_at_once; ++n) {
+            SocketAddress source;
+            source.length = sizeof source.storage;
+            Fd fd(::accept4(end.listener.get(), source.get(), &source.length, SOCK_NONBLOCK | SOCK_CLOEXEC));
+            if (!fd) {
+                if (errno == EAGAIN || errno == EWOULDBLOCK) return;
+                if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
+                    note_once(std::string("the sync channel can't take the peer's connection: ") + std::strerror(errno) + "; until it can, nothing is decided. What takes them all? ls /proc/$(pidof clusterd-worker)/fd");
+                    // It stays readable: look again in a while instead of at once and for ever.
+                    end.watch.reset();
+                    end.retry = loop.at(loop.now().mono + listen_retry, [this, i] { watch(i); });
+                    return;
+                }
+                continue;  // a connection that was gone again
+            }
+            if (!same_host(source, end.peer)) {
+                ++info.refused;
+                note_once("a connection to the sync channel from " + to_text(source) + " was refused: the peer is " +
+                          to_text(end.peer));
+                continue;
+            }
+            begin(std::move(fd), static_cast<int>(i), false);
+        }
+    }
+
+    void begin(Fd fd, int link, bool connecting) {
+        // The newest is the likeliest: a peer that starts anew leaves its old attempts behind.
+        if (pending.size() >= max_pending) {
+            ++info.refused;
+            auto const oldest = pending.front();
+            pending.erase(pending.begin());
+            oldest->abandon();
+        }
+        End& end = ends[static_cast<std::size_t>(link)];
+        end.mtu = route_mtu(fd.get(), end.own.family());
+        auto const session = std::make_shared<Session>(loop, std::move(fd), link, connecting, identity, dead, *this);
+        pending.push_back(session);
+        session->start();
+    }
+
+    // ---- the second node: connect
+
+    void connect_later() {
+        if (listens() || connect_timer || !pending.empty()) return;
+        connect_timer = loop.at(loop.now().mono + pause, [this] { connect(); });
+        pause = std::min(2 * pause, longest_pause);
+    }
+
+    // The next link that works by its heartbeats; every fourth time, or where none does, simply the next.
+    std::size_t choose_link() {
+        bool const by_turn = ++attempts % 4 == 0 || !callbacks.link_up;
+        for (std::size_t n = 0; n < ends.size() && !by_turn; ++n) {
+            std::size_t const i = (next_link + n) % ends.size();
+            if (callbacks.link_up(static_cast<int>(i))) return i;
+        }
+        return next_link;
+    }
+
+    void connect() {
+        connect_timer.reset();
+        if (current || !pending.empty() || ends.empty()) return;
+        std::size_t const i = choose_link();
+        next_link = (i + 1) % ends.size();
+        End const& end = ends[i];
+        if (end.own.length == 0) return connect_later();
+        Fd fd = tcp_socket(end.own.family());
+        SocketAddress from = end.own;  // any port of the link's own address: the peer knows the link by it
+        reinterpret_cast<sockaddr_in&>(from.storage).sin_port = 0;
+        bool const bound = fd && ::bind(fd.get(), from.get(), from.length) == 0;
+        if (!bound || (::connect(fd.get(), end.peer.get(), end.peer.length) != 0 && errno != EINPROGRESS)) {
+            note_connect_failure(static_cast<int>(i), "sync channel to " + to_text(end.peer) + ": " + std::strerror(errno));
+            return connect_later();
+        }
+        begin(std::move(fd), static_cast<int>(i), true);
+    }
+
+    // ---- sessions
+
+    std::shared_ptr<Session> take_pending(Session& session) {
+        auto const found = std::find_if(pending.begin(), pending.end(), [&](auto const& s) { return s.get() == &session; });
+        if (found == pending.end()) return nullptr;
+        auto const taken = *found;
+        pending.erase(found);
+        return taken;
+    }
+
+    void session_open(Session& session) override {
+        auto const taken = take_pending(session);
+        if (!taken) return;
+        if (current) {
+            auto const old = std::move(current);
+            current.reset();
+            old->abandon();
+            count_stall(*old);
+            callbacks.down("the peer began a new session");
+        }
+        current = taken;
+        told.clear();
+        failing_since = large_frame_sent = forever;
+        info.problem.clear();
+        ++info.sessions;
+        callbacks.up(session.peer());
+    }
+
+    void session_frame(Session& session, std::string_view payload) override {
+        if (current.get() != &session) return;
+        ++info.frames_received;
+        if (is_large(payload)) stalls = {};
+        callbacks.message(payload);
+    }
+
+    void session_closed(Session& session, std::string const& reason) override {
+        std::string const where = to_text(ends[static_cast<std::size_t>(session.link())].peer);
+        if (current.get() == &session) {
+            // One that broke at once must not be tried at full speed again.
+            if (loop.now().mono - session.opened() > longest_pause) pause = first_pause;
+            count_stall(session);
+            current.reset();
+            connect_later();
+            info.problem = "sync channel with " + where + " ended: " + reason;
+            callbacks.down(info.problem);
+            return;
+        }
+        if (!take_pending(session)) return;
+        ++info.refused;
+        info.problem = "sync channel with " + where + ": " + reason;
+        if (listens()) note_once(info.problem);
+        else note_connect_failure(session.link(), info.problem);
+        connect_later();
+    }
+};
+
+SyncChannel::SyncChannel(Loop& loop, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& cluster_key,
+                         Callbacks callbacks)
+    : impl_(std::make_unique<Impl>(loop, spec, self, incarnation, cluster_key, std::move(callbacks))) {}
+SyncChannel::~SyncChannel() = default;
+SyncChannel::SyncChannel(SyncChannel&&) noexcept = default;
+SyncChannel& SyncChannel::operator=(SyncChannel&&) noexcept = default;
+
+bool SyncChannel::send(std::string_view frame) {
+    auto const session = impl_->current;
+    if (session && impl_->large_frame_sent == forever && impl_->is_large(frame)) impl_->large_frame_sent = impl_->loop.now().mono;
+    if (!session || !session->send(frame)) return false;
+    ++impl_->info.frames_sent;
+    return true;
+}
+
+bool SyncChannel::up() const {
+    return impl_->current != nullptr;
+}
+
+// A session goes on with the keys that it began with; one that began under a key that isn't accepted any more is begun anew.
+void SyncChannel::use_keys(KeyRing const& cluster_keys) {
+    impl_->identity.keys = subkeys(cluster_keys, Purpose::sync);
+    auto const session = impl_->current;
+    if (session && !cluster_keys.two() && !session->under(impl_->identity.keys.key)) session->close("the cluster's key was changed");
+}
+
+SyncInfo SyncChannel::info() const {
+    SyncInfo info = impl_->info;
+    info.up = up();
+    if (impl_->stalling()) info.stall = {impl_->stalls.link, impl_->ends[static_cast<std::size_t>(impl_->stalls.link)].mtu};
+    if (!info.up) return info;
+    info.link = impl_->current->link();
+    info.peer = impl_->current->peer();
+    info.since = impl_->current->opened();
+    return info;
+}
+
+}  // namespace clusterd

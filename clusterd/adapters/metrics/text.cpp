@@ -1,0 +1,259 @@
+// See text.hpp. The only file that knows prometheus-cpp: of it the values and the serializer (docs/adr/0016-prometheus-cpp.md).
+#include "clusterd/adapters/metrics/text.hpp"
+
+#include "clusterd/wire/causes.hpp"
+#include "clusterd/wire/diagnosis.hpp"
+#include "clusterd/wire/event_kinds.hpp"
+#include "clusterd/wire/status.hpp"
+
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include <algorithm>
+#include <limits>
+#include <sstream>
+
+namespace clusterd::metrics {
+
+namespace {
+
+using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+class Samples {
+public:
+    // `common`: labels of each of them.
+    Samples(std::string_view name, Labels common) : common_(std::move(common)) {
+        auto const row = std::find_if(families().begin(), families().end(), [&](Family const& f) { return f.name == name; });
+        family_.name = name;
+        family_.help = row->help;
+        kind_ = row->kind;
+        family_.type = kind_ == Kind::gauge ? prometheus::MetricType::Gauge : kind_ == Kind::counter ? prometheus::MetricType::Counter : prometheus::MetricType::Histogram;
+    }
+    void add(Labels const& labels, double value) {
+        prometheus::ClientMetric m = labelled(labels);
+        (kind_ == Kind::counter ? m.counter.value : m.gauge.value) = value;
+        family_.metric.push_back(std::move(m));
+    }
+    void add(Labels const& labels, Histogram const& h) {
+        prometheus::ClientMetric m = labelled(labels);
+        auto& to = m.histogram;
+        for (std::size_t i = 0; i < h.buckets().size(); ++i) {
+            to.sample_count += h.buckets()[i];
+            to.bucket.push_back({to.sample_count, i < h.bounds().size() ? h.bounds()[i] : std::numeric_limits<double>::infinity()});
+        }
+        to.sample_sum = h.sum();
+        family_.metric.push_back(std::move(m));
+    }
+    // 1 for the state that it is in and 0 for the others, so that a state can be counted, and its time added up.
+    template <class State>
+    void state(Labels const& labels, char const* label, State is, std::initializer_list<State> all) {
+        for (State const each : all) {
+            Labels one = labels;
+            one.push_back({label, std::string(spell(each))});
+            add(one, each == is ? 1 : 0);
+        }
+    }
+    void write(std::ostream& out) const {
+        if (!family_.metric.empty()) prometheus::TextSerializer().Serialize(out, {family_});
+    }
+
+private:
+    prometheus::ClientMetric labelled(Labels const& labels) const {
+        prometheus::ClientMetric m;
+        m.label = common_;
+        m.label.insert(m.label.end(), labels.begin(), labels.end());
+        return m;
+    }
+
+    Labels common_;
+    prometheus::MetricFamily family_;
+    Kind kind_ = Kind::gauge;
+};
+
+// Labels of what is the pair's, and of what is this node's own.
+Labels of_pair(Snapshot const& s) { return {{"cluster", s.status.cluster}}; }
+Labels of_node(Snapshot const& s) { return {{"cluster", s.status.cluster}, {"node", s.status.nodes[at(s.status.self)].name}}; }
+
+void one(std::ostream& out, Snapshot const& s, std::string_view name, auto const& value) {
+    Samples samples(name, of_node(s));
+    samples.add({}, value);
+    samples.write(out);
+}
+
+double seconds(Duration d) { return std::chrono::duration<double>(d).count(); }
+double seconds(std::int64_t ms) { return static_cast<double>(ms) / 1000; }
+
+void write_pair(std::ostream& out, Snapshot const& s) {
+    Status const& is = s.status;
+    Labels const pair = of_pair(s), own_node = of_node(s);
+    Samples info("clusterd_build_info", own_node), state("clusterd_node_state", pair), leader("clusterd_node_leader", pair), lacks("clusterd_node_takeover_lacks", pair),
+        links("clusterd_link_up", own_node), jitter("clusterd_heartbeat_jitter_seconds", own_node);
+    info.add({{"version", s.version}}, 1);
+    for (auto n : {NodeIndex::a, NodeIndex::b}) {
+        NodeStatus const& node = is.nodes[at(n)];
+        state.state({{"node", node.name}}, "state", node.state, {NodeState::up, NodeState::seeking, NodeState::down, NodeState::paused, NodeState::unknown});
+        leader.add({{"node", node.name}}, is.leader == n);
+        if (s.lacks[at(n)]) lacks.add({{"node", node.name}}, static_cast<double>(*s.lacks[at(n)]));
+    }
+    auto const& own = is.nodes[at(is.self)].links;
+    for (std::size_t i = 0; i < own.size(); ++i) {
+        links.add({{"address", own[i].address}}, own[i].up);
+        jitter.add({{"address", own[i].address}}, i < s.counts.heartbeats.size() ? s.counts.heartbeats[i] : Histogram(short_times));
+    }
+    for (auto const* each : {&info, &state, &leader, &lacks, &links, &jitter}) each->write(out);
+}
+
+void write_permit_and_disk(std::ostream& out, Snapshot const& s) {
+    Status const& is = s.status;
+    Samples source("clusterd_permit_source", of_node(s)), disk("clusterd_quorum_disk_state", of_node(s));
+    source.state({}, "source", is.permit, {PermitSource::joined, PermitSource::alone, PermitSource::none});
+    source.write(out);
+    one(out, s, "clusterd_permit_seconds", seconds(s.permit));
+    one(out, s, "clusterd_permit_remaining_seconds", seconds(is.permit_remaining_ms));
+    if (is.worst_margin_ms >= 0) one(out, s, "clusterd_permit_worst_margin_seconds", seconds(is.worst_margin_ms));
+    one(out, s, "clusterd_scheduling_delay_seconds", s.counts.scheduling);
+    disk.state({}, "state", is.quorum.state, {QuorumState::ok, QuorumState::slow, QuorumState::failed, QuorumState::uninitialised, QuorumState::none});
+    disk.write(out);
+    one(out, s, "clusterd_quorum_disk_cycle_seconds", s.counts.disk_cycles);
+}
+
+void write_groups(std::ostream& out, Snapshot const& s) {
+    Labels const pair = of_pair(s);
+    Samples state("clusterd_group_state", pair), owner("clusterd_group_owner", pair), wanted("clusterd_group_wanted_online", pair), maintenance("clusterd_group_maintenance", pair),
+        failovers("clusterd_group_failovers_in_window", pair), limit("clusterd_group_failover_limit", pair), took("clusterd_failover_seconds", pair),
+        phases("clusterd_failover_phase_seconds", pair), gaps("clusterd_client_gap_seconds", pair);
+    for (GroupStatus const& g : s.status.groups) {
+        Labels const group{{"group", g.name}};
+        state.state(group, "state", g.state,
+                    {GroupState::offline, GroupState::online_pending, GroupState::online, GroupState::offline_pending, GroupState::failed, GroupState::partial_online, GroupState::unknown});
+        for (auto n : {NodeIndex::a, NodeIndex::b}) owner.add({{"group", g.name}, {"node", s.status.nodes[at(n)].name}}, g.owner == n);
+        wanted.add(group, g.wanted_online);
+        maintenance.add(group, g.maintenance_until != 0);
+        failovers.add(group, g.failovers_in_window);
+        limit.add(group, g.failover_limit);
+        auto const known = [&](std::map<std::string, Histogram> const& all) {
+            auto const it = all.find(g.name);
+            return it == all.end() ? Histogram(failover_times) : it->second;
+        };
+        took.add(group, known(s.counts.failovers));
+        gaps.add(group, known(s.counts.client_gaps));
+    }
+    for (auto const& [of, histogram] : s.counts.failover_phases) phases.add({{"group", of.first}, {"phase", of.second}}, histogram);
+    for (auto const* each : {&state, &owner, &wanted, &maintenance, &failovers, &limit, &took, &phases, &gaps}) each->write(out);
+}
+
+void write_resources(std::ostream& out, Snapshot const& s) {
+    Labels const pair = of_pair(s);
+    Samples state("clusterd_resource_state", pair), health("clusterd_resource_health", pair), restarts("clusterd_resource_restarts_in_window", pair),
+        waiting("clusterd_resource_waiting", pair), took("clusterd_check_seconds", of_node(s)), results("clusterd_check_results_total", of_node(s));
+    for (GroupStatus const& g : s.status.groups)
+        for (ResourceStatus const& r : g.resources) {
+            Labels const resource{{"group", g.name}, {"resource", r.name}};
+            Labels typed = resource;
+            typed.push_back({"type", r.type});
+            state.state(typed, "state", r.report.state,
+                        {ResourceState::offline, ResourceState::online_pending, ResourceState::online, ResourceState::offline_pending, ResourceState::failed, ResourceState::unknown});
+            if (r.report.health != Health::none) health.state(resource, "health", r.report.health, {Health::ok, Health::degraded, Health::failed, Health::unknown});
+            waiting.add(resource, r.report.blocked);
+            restarts.add(resource, r.report.restarts_in_window);
+        }
+    for (auto const& [of, check] : s.counts.checks) {
+        Labels const labels{{"resource", of.first}, {"agent", check.type}, {"check", std::to_string(of.second + 1)}};
+        took.add(labels, check.took);
+        for (auto h : {Health::ok, Health::degraded, Health::failed, Health::unknown}) {
+            Labels with = labels;
+            with.push_back({"result", std::string(spell(h))});
+            results.add(with, static_cast<double>(check.results[static_cast<std::size_t>(h)]));
+        }
+    }
+    for (auto const* each : {&state, &health, &waiting, &restarts, &took, &results}) each->write(out);
+}
+
+void write_diagnosis(std::ostream& out, Snapshot const& s) {
+    Diagnosis const diagnosis = diagnose(s.status, rfc3339);
+    Samples root("clusterd_diagnosis", of_node(s)), findings("clusterd_findings", of_node(s));
+    root.add({{"code", std::string(diagnosis.code)}}, 1);
+    for (CauseInfo const& cause : all_causes()) {
+        auto const count = std::count_if(diagnosis.findings.begin(), diagnosis.findings.end(), [&](StatusFinding const& f) { return f.cause == cause.cause; });
+        if (count > 0) findings.add({{"code", std::string(cause.code)}}, static_cast<double>(count));
+    }
+    root.write(out);
+    findings.write(out);
+}
+
+void write_daemon(std::ostream& out, Snapshot const& s) {
+    Labels const own = of_node(s);
+    Samples events("clusterd_events_total", own), alerts("clusterd_alerts_total", own), hosts("clusterd_agent_host_ends_total", own);
+    for (auto const& kind : event_kinds()) {
+        auto const known = s.counts.events.find(kind.kind);
+        events.add({{"kind", std::string(kind.name)}}, known == s.counts.events.end() ? 0 : static_cast<double>(known->second));
+    }
+    alerts.add({{"outcome", "sent"}}, static_cast<double>(s.counts.alerts_sent));
+    alerts.add({{"outcome", "try-failed"}}, static_cast<double>(s.counts.alert_tries_failed));
+    alerts.add({{"outcome", "lost"}}, static_cast<double>(s.counts.alerts_lost));
+    for (auto const& h : s.hosts) {
+        hosts.add({{"host", h.name}, {"cause", "killed"}}, h.killed);
+        hosts.add({{"host", h.name}, {"cause", "ended"}}, h.ended);
+    }
+    for (auto const* each : {&events, &alerts, &hosts}) each->write(out);
+    one(out, s, "clusterd_status_warnings", static_cast<double>(s.status.warnings.size()));
+    one(out, s, "clusterd_worker_starts_total", s.worker_starts);
+    one(out, s, "clusterd_emergency_stops_total", s.emergency_stops);
+}
+
+}  // namespace
+
+std::vector<Family> const& families() {
+    static std::vector<Family> const table{
+        {"clusterd_build_info", Kind::gauge, "node, version", "Always 1: which clusterd this node runs."},
+        {"clusterd_node_state", Kind::gauge, "node, state", "1 for the state a node is in, as this node sees it, and 0 for the others."},
+        {"clusterd_node_leader", Kind::gauge, "node", "1 where the node leads: it decides who owns what."},
+        {"clusterd_node_takeover_lacks", Kind::gauge, "node", "How many things would keep the node from taking over what it stands by for (clusterctl check-standby)."},
+        {"clusterd_link_up", Kind::gauge, "node, address", "1 while heartbeats of the other node come in on the link with this address."},
+        {"clusterd_heartbeat_jitter_seconds", Kind::histogram, "node, address", "How much later than its interval after the one before it a heartbeat came."},
+        {"clusterd_permit_source", Kind::gauge, "node, source", "1 for what this node's permit rests on: joined (the other node), alone (the quorum disk), none."},
+        {"clusterd_permit_seconds", Kind::gauge, "node", "How long a permit lasts, as configured."},
+        {"clusterd_permit_remaining_seconds", Kind::gauge, "node", "What is left of this node's permit; it is renewed all the time."},
+        {"clusterd_permit_worst_margin_seconds", Kind::gauge, "node", "The least that was left of a permit when it was renewed, since the daemon's start."},
+        {"clusterd_scheduling_delay_seconds", Kind::histogram, "node", "How late the daemon's loop was when it had a deadline."},
+        {"clusterd_quorum_disk_state", Kind::gauge, "node, state", "1 for the state of the quorum disk as seen from this node, and 0 for the others."},
+        {"clusterd_quorum_disk_cycle_seconds", Kind::histogram, "node", "How long it took to write this node's slot of the quorum disk and read the other one."},
+        {"clusterd_group_state", Kind::gauge, "group, state", "1 for the state a group is in, and 0 for the others."},
+        {"clusterd_group_owner", Kind::gauge, "group, node", "1 where the node owns the group."},
+        {"clusterd_group_wanted_online", Kind::gauge, "group", "0 where an operator took the group offline."},
+        {"clusterd_group_maintenance", Kind::gauge, "group", "1 while the group is in maintenance."},
+        {"clusterd_group_failovers_in_window", Kind::gauge, "group", "Failovers by failure that count against the limit now."},
+        {"clusterd_group_failover_limit", Kind::gauge, "group", "After this many failovers within its window, further ones are delayed, or forbidden if the file sets failover-limit."},
+        {"clusterd_failover_seconds", Kind::histogram, "group", "How long moves and failovers took, from their cause until everything was online. Counted on the node that recorded them."},
+        {"clusterd_failover_phase_seconds", Kind::histogram, "group, phase", "How long each phase of them took; the phases are those of clusterctl failovers."},
+        {"clusterd_client_gap_seconds", Kind::histogram, "group", "How long a client of the group had no answer meanwhile, where its checks say what to ask. Counted on the node that measured it."},
+        {"clusterd_resource_state", Kind::gauge, "group, resource, type, state", "1 for the state a resource is in on its owner, and 0 for the others."},
+        {"clusterd_resource_health", Kind::gauge, "group, resource, health", "1 for what its checks say, and 0 for the others; only while it is checked."},
+        {"clusterd_resource_waiting", Kind::gauge, "group, resource", "1 while the resource waits for a precondition on its owner, such as the carrier of its interface."},
+        {"clusterd_resource_restarts_in_window", Kind::gauge, "group, resource", "Restarts that count against the limit now."},
+        {"clusterd_check_seconds", Kind::histogram, "node, resource, agent, check", "How long a health check took; check is its place among those of the resource. On the node that has it online."},
+        {"clusterd_check_results_total", Kind::counter, "node, resource, agent, check, result", "What health checks said."},
+        {"clusterd_events_total", Kind::counter, "node, kind", "This node's own events, by the kinds of docs/events.md."},
+        {"clusterd_alerts_total", Kind::counter, "node, outcome", "Alerts that were sent, tries that failed, and alerts that were lost after all tries."},
+        {"clusterd_agent_host_ends_total", Kind::counter, "node, host, cause", "Agent hosts that were killed because something hung in them, or ended by themselves."},
+        {"clusterd_diagnosis", Kind::gauge, "node, code", "Always 1: the code of the root cause that clusterctl status names on this node, or ok."},
+        {"clusterd_findings", Kind::gauge, "node, code", "The number of findings with this code in clusterctl status on this node. Codes without a finding are left out."},
+        {"clusterd_status_warnings", Kind::gauge, "node", "Warnings in clusterctl status on this node."},
+        {"clusterd_worker_starts_total", Kind::counter, "node", "How often the guard started a worker; 1 is the first."},
+        {"clusterd_emergency_stops_total", Kind::counter, "node", "Emergency stops on this node."},
+    };
+    return table;
+}
+
+std::string text_of(Snapshot const& snapshot) {
+    std::ostringstream out;
+    write_pair(out, snapshot);
+    write_permit_and_disk(out, snapshot);
+    write_groups(out, snapshot);
+    write_resources(out, snapshot);
+    write_diagnosis(out, snapshot);
+    write_daemon(out, snapshot);
+    return std::move(out).str();
+}
+
+}  // namespace clusterd::metrics

@@ -1,0 +1,226 @@
+#include "clusterd/adapters/quorum/disk_process.hpp"
+
+#include "clusterd/platform/os/ordinary.hpp"
+
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <fcntl.h>
+#include <map>
+#include <spawn.h>
+#include <sys/file.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <thread>
+#include <unistd.h>
+
+namespace clusterd {
+
+namespace {
+
+// Both ends are of one build, so what is said is as it lies in memory. An upgrade replaces the program below a worker that still runs: then they part.
+constexpr std::uint64_t language = 0x31304b5349444843;  // "CHDISK01": another one for each change of what is said
+enum class What : std::uint32_t { open, lock, read, write, close };
+struct Ask {  // followed by `size` bytes: open, lock: the path; write: what is written
+    std::uint64_t speaks = language;
+    What what{};
+    DiskAccess access{};
+    std::uint64_t offset = 0, size = 0;  // read: so much is wanted
+};
+struct Answer {  // followed by `size` bytes: why not; or open: a warning; read: what was read
+    bool done = false, block_device = false, direct = false;
+    std::uint64_t bytes = 0;
+    std::int64_t command_time_ns = 0;
+    std::uint64_t size = 0;
+};
+constexpr int socket_there = 3, lock_there = 4;
+constexpr std::uint64_t most_bytes = 1u << 30;  // more is no request of ours
+constexpr auto lock_patience = std::chrono::milliseconds(250);  // an earlier worker's process ends soon after it
+
+bool send_all(int socket, void const* data, std::size_t size) {
+    for (auto const* at = static_cast<char const*>(data); size > 0;) {
+        ssize_t const n = ::send(socket, at, size, MSG_NOSIGNAL);
+        if (n < 0 && errno == EINTR) continue;
+        if (n <= 0) return false;
+        at += n;
+        size -= static_cast<std::size_t>(n);
+    }
+    return true;
+}
+bool receive_all(int socket, void* data, std::size_t size) {
+    for (auto* at = static_cast<char*>(data); size > 0;) {
+        ssize_t const n = ::recv(socket, at, size, 0);
+        if (n < 0 && errno == EINTR) continue;
+        if (n <= 0) return false;
+        at += n;
+        size -= static_cast<std::size_t>(n);
+    }
+    return true;
+}
+bool receive_text(int socket, std::string& text, std::uint64_t size) {
+    if (size > most_bytes) return false;
+    text.resize(size);
+    return receive_all(socket, text.data(), size);
+}
+
+class Process {
+public:
+    Process(pid_t pid, int socket) : pid_(pid), socket_(socket) {}
+    // Waits for the request under way, if there is one: the thread that asks has nothing else to do.
+    ~Process() {
+        ::close(socket_);
+        guard::OrdinaryScheduling const ordinary;
+        while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {}
+    }
+    Process(Process const&) = delete;
+    Process& operator=(Process const&) = delete;
+
+    // `in`: what is sent with it; `out`: what comes back where it was done, as long as asked for.
+    Result<Answer> ask(Ask const& ask, std::string_view in, char* out, std::string* text = nullptr) {
+        Answer answer;
+        if (ended_ || !send_all(socket_, &ask, sizeof ask) || !send_all(socket_, in.data(), in.size()) || !receive_all(socket_, &answer, sizeof answer)) return gone();
+        if (answer.done && out) {
+            if (answer.size != ask.size || !receive_all(socket_, out, ask.size)) return gone();
+            return answer;
+        }
+        std::string said;
+        if (!receive_text(socket_, said, answer.size)) return gone();
+        if (!answer.done) return Error{said};
+        if (text) *text = std::move(said);
+        return answer;
+    }
+    bool ended() const { return ended_; }
+
+private:
+    Error gone() {
+        ended_ = true;
+        return Error{"the process that reads and writes the quorum disk (pid " + std::to_string(pid_) + ") has ended; another one is started"};
+    }
+    pid_t pid_;
+    int socket_;
+    bool ended_ = false;
+};
+
+class RemoteDisk : public DiskFile {
+public:
+    RemoteDisk(std::shared_ptr<Process> process, Facts facts) : process_(std::move(process)) { facts_ = std::move(facts); }
+    ~RemoteDisk() override { (void)process_->ask({.what = What::close}, {}, nullptr); }
+    Result<Done> lock(std::string const& name) override { return done(process_->ask({.what = What::lock, .size = name.size()}, name, nullptr)); }
+    Result<Done> read(std::uint64_t offset, BlockBuffer& into) override { return done(process_->ask({.what = What::read, .offset = offset, .size = into.size()}, {}, into.data())); }
+    Result<Done> write(std::uint64_t offset, BlockBuffer const& from) override { return done(process_->ask({.what = What::write, .offset = offset, .size = from.size()}, from.view(), nullptr)); }
+
+private:
+    static Result<Done> done(Result<Answer> const& answer) { return answer ? Result<Done>(Done{}) : Error{answer.error()}; }
+    std::shared_ptr<Process> process_;
+};
+
+// Above the numbers that they get in the new process, where one would overwrite the other. -1: none, or no room.
+int lifted(int fd) { return fd < 0 ? -1 : ::fcntl(fd, F_DUPFD_CLOEXEC, 64); }
+
+// The signals stay blocked: it ends when nobody asks any more, not when somebody presses Ctrl-C.
+Result<std::shared_ptr<Process>> start(std::string const& program, int lock) {
+    auto const failed = [&program](int error) { return Error{program + " can't be started, which reads and writes the quorum disk: " + std::strerror(error)}; };
+    int ends[2];
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return failed(errno);
+    int const theirs = lifted(ends[1]), held = lifted(lock);
+    posix_spawn_file_actions_t files;
+    posix_spawn_file_actions_init(&files);
+    posix_spawn_file_actions_adddup2(&files, theirs, socket_there);
+    if (held >= 0) posix_spawn_file_actions_adddup2(&files, held, lock_there);
+    posix_spawn_file_actions_addclosefrom_np(&files, held >= 0 ? lock_there + 1 : lock_there);
+    char name[] = "clusterd-disk", word[] = "3";
+    char* const words[] = {name, word, nullptr};
+    pid_t pid = 0;
+    int const error = theirs < 0 || (lock >= 0 && held < 0) ? EMFILE : ::posix_spawn(&pid, program.c_str(), &files, nullptr, words, environ);
+    posix_spawn_file_actions_destroy(&files);
+    for (int const fd : {ends[1], theirs, held})
+        if (fd >= 0) ::close(fd);
+    if (error == 0) return std::make_shared<Process>(pid, ends[0]);
+    ::close(ends[0]);
+    return failed(error);
+}
+
+Answer opened(Ask const& ask, std::string const& path, std::unique_ptr<DiskFile>& file, std::string& text) {
+    file.reset();
+    auto made = open_disk(path, ask.access);
+    if (!made) {
+        text = made.error();
+        return {};
+    }
+    file = std::move(*made);
+    auto const& facts = file->facts();
+    text = facts.warning;
+    return {true, facts.block_device, facts.direct, facts.bytes, facts.command_time.count(), 0};
+}
+
+// Kept for as long as this process lives.
+Result<Done> take_lock(std::string const& name, std::map<std::string, int>& locks) {
+    if (locks.contains(name)) return Done{};
+    int const fd = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) return Error{"the lock " + name + " can't be opened: " + std::strerror(errno)};
+    for (auto const until = std::chrono::steady_clock::now() + lock_patience; ::flock(fd, LOCK_EX | LOCK_NB) != 0; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
+        if (std::chrono::steady_clock::now() < until) continue;
+        ::close(fd);
+        return Error{"an earlier clusterd-disk of this node still waits for it (" + name + " is locked): it ends once the disk has answered it, or failed"};
+    }
+    locks[name] = fd;
+    return Done{};
+}
+
+}  // namespace
+
+DiskOpener in_own_process(std::string program, std::function<int()> lock) {
+    auto const running = std::make_shared<std::shared_ptr<Process>>();
+    return [running, program = std::move(program), lock = std::move(lock)](std::string const& path, DiskAccess access) -> Result<std::unique_ptr<DiskFile>> {
+        if (!*running || (*running)->ended()) {
+            running->reset();
+            auto started = start(program, lock());
+            if (!started) return Error{started.error()};
+            *running = std::move(*started);
+        }
+        DiskFile::Facts facts;
+        auto const answer = (*running)->ask({.what = What::open, .access = access, .size = path.size()}, path, nullptr, &facts.warning);
+        if (!answer) return Error{answer.error()};
+        facts.bytes = answer->bytes;
+        facts.block_device = answer->block_device;
+        facts.direct = answer->direct;
+        facts.command_time = Duration{answer->command_time_ns};
+        return std::unique_ptr<DiskFile>(new RemoteDisk(*running, std::move(facts)));
+    };
+}
+
+int serve_disk(int socket) {
+    std::unique_ptr<DiskFile> file;
+    std::map<std::string, int> locks;
+    for (Ask ask; receive_all(socket, &ask, sizeof ask);) {
+        std::string text;
+        Answer answer;
+        if (ask.speaks != language || ask.size > most_bytes) return 1;
+        if (ask.what != What::read && ask.what != What::close && !receive_text(socket, text, ask.size)) return 0;
+        BlockBuffer block(ask.what == What::read ? std::string(ask.size, '\0') : ask.what == What::write ? text : std::string());
+        if (ask.what == What::open) {
+            std::string const path = std::move(text);
+            answer = opened(ask, path, file, text);
+        } else if (ask.what == What::lock) {
+            auto const taken = take_lock(text, locks);
+            answer.done = bool(taken);
+            text = taken ? "" : taken.error();
+        } else if (ask.what == What::close) {
+            file.reset();
+            answer.done = true;
+            text.clear();
+        } else if (!file) {
+            text = "no disk is open";
+        } else {
+            auto const done = ask.what == What::read ? file->read(ask.offset, block) : file->write(ask.offset, block);
+            answer.done = bool(done);
+            text = done ? "" : done.error();
+        }
+        bool const with_block = answer.done && ask.what == What::read;
+        answer.size = with_block ? block.size() : text.size();
+        if (!send_all(socket, &answer, sizeof answer) || !send_all(socket, with_block ? block.data() : text.data(), answer.size)) return 0;
+    }
+    return 0;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,177 @@
+#include "clusterd/adapters/quorum/witness.hpp"
+
+#include "clusterd/adapters/quorum/http_store.hpp"
+#include "clusterd/wire/disk.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <map>
+#include <optional>
+#include <set>
+#include <sodium.h>
+
+namespace clusterd {
+
+namespace {
+
+constexpr std::uint32_t lengths = 1000;  // so many different ones
+constexpr int tries = 5;
+
+std::string node_number(NodeIndex n) { return n == NodeIndex::a ? "1" : "2"; }
+std::string slot_name(NodeIndex n) { return "slot-" + node_number(n); }
+
+// Where an object stands on the disk that it is a part of.
+struct Place {
+    std::string name;
+    std::uint64_t begin = 0, size = 0;
+    std::optional<NodeIndex> writer;  // none: the header, which `quorum init` writes
+};
+
+std::vector<Place> places() {
+    DiskGeometry const g = geometry_for(min_disk_bytes);
+    std::vector<Place> all{{"header", 0, disk_block, {}}};
+    for (auto const n : {NodeIndex::a, NodeIndex::b}) all.push_back({slot_name(n), g.slot(n), disk_block, n});
+    for (auto const n : {NodeIndex::a, NodeIndex::b})
+        for (std::uint8_t area = 0; area < 2; ++area) {
+            std::string const which = "-" + node_number(n) + "-" + std::to_string(area + 1);
+            all.push_back({"decision" + which, g.decision(n, area), g.decision_area, n});
+            all.push_back({"configuration" + which, g.config(n, area), g.config_area, n});
+        }
+    return all;
+}
+
+class Witness : public DiskFile {
+public:
+    // `self`: who writes; none: it is only looked at.
+    Witness(std::string const& url, WitnessUse const& use, std::optional<NodeIndex> self) : store_(url, use.access, use.patience), self_(self) { facts_.bytes = min_disk_bytes; }
+
+    Result<Done> read(std::uint64_t offset, BlockBuffer& into) override {
+        std::vector<Place const*> wanted;
+        std::vector<std::string> names;
+        std::size_t most = 0;
+        for (auto const& p : places_) {
+            if (p.begin >= offset + into.size() || offset >= p.begin + p.size) continue;
+            if (auto const ended = end_earlier_writes(p); !ended) return ended;
+            wanted.push_back(&p);
+            names.push_back(p.name);
+            most = std::max<std::size_t>(most, p.size + lengths);
+        }
+        auto objects = store_.get(names, most);
+        if (!objects) return Error{objects.error()};
+        std::fill(into.data(), into.data() + into.size(), '\0');
+        bool const nothing_there = offset == 0 && !objects->front().exists;
+        for (std::size_t n = 0; n < wanted.size(); ++n) {
+            StoredObject& o = (*objects)[n];
+            Place const& p = *wanted[n];
+            if (o.cached) return Error{p.name + " came out of a cache between this node and the server; it must be asked of the server itself"};
+            if (!o.exists && !nothing_there) return missing(p);
+            std::uint64_t const from = std::max(offset, p.begin), to = std::min({offset + into.size(), p.begin + p.size, p.begin + o.bytes.size()});
+            if (from < to) o.bytes.copy(into.data() + (from - offset), to - from, from - p.begin);
+            seen_[p.name] = std::move(o);
+        }
+        return Done{};
+    }
+
+    Result<Done> write(std::uint64_t offset, BlockBuffer const& from) override {
+        auto const place = std::find_if(places_.begin(), places_.end(), [&](Place const& p) { return p.begin == offset && from.size() <= p.size && p.writer == self_; });
+        if (place == places_.end() || !self_) return Error{"nothing is written at " + std::to_string(offset)};
+        if (auto const known = seen_.find(place->name); known == seen_.end() || known->second.etag.empty())
+            if (auto const looked = look(*place); !looked) return looked;
+        StoredObject const before = std::move(seen_[place->name]);
+        seen_.erase(place->name);  // until the server has answered, nobody knows what stands there
+        std::string image(from.view());
+        if (before.bytes.size() > image.size()) image += before.bytes.substr(image.size(), place->size - image.size());
+        image = object_of(image);
+        auto const answer = store_.put(place->name, image, Unless::changed(before.etag));
+        if (!answer) return Error{answer.error()};
+        settled_.insert(place->name);
+        if (answer->taken) {
+            seen_[place->name] = {true, std::move(image), answer->etag};
+            return Done{};
+        }
+        // Refused; but curl sends a request again where the connection broke before the answer: then it was taken the first time.
+        if (auto const looked = look(*place); !looked) return looked;
+        if (seen_[place->name].bytes == image) return Done{};
+        return Error{place->name + " was written by somebody else in the meantime: a second clusterd runs as this node, or an older one's write came late"};
+    }
+
+    // A write of this node's that was sent before this was opened may still be on its way, from an earlier clusterd or from one that had no
+    // answer in time. Once the object was written again, as it is, such a one is refused for good: only then is what stands there final.
+    Result<Done> end_earlier_writes(Place const& p) {
+        if (!self_ || p.writer != self_ || settled_.contains(p.name)) return Done{};
+        for (int n = 0; n < tries; ++n) {
+            if (auto const looked = look(p); !looked) return looked;
+            StoredObject const object = std::move(seen_[p.name]);
+            seen_.erase(p.name);
+            std::string again = object_of(object.bytes);
+            while (again == object.bytes) again = object_of(object.bytes);  // the same bytes may have the same ETag, and refuse nobody
+            auto const answer = store_.put(p.name, again, Unless::changed(object.etag));
+            if (!answer) return Error{answer.error()};
+            if (!answer->taken) continue;
+            settled_.insert(p.name);
+            return Done{};
+        }
+        return Error{p.name + " is being written by somebody else all the time: does a second clusterd run as this node?"};
+    }
+
+    HttpStore& store() { return store_; }
+
+private:
+    Error missing(Place const& p) const { return Error{"its object " + p.name + " is missing: the server lost it, or somebody removed it"}; }
+
+    Result<Done> look(Place const& p) {
+        auto object = store_.get({p.name}, p.size + lengths);
+        if (!object) return Error{object.error()};
+        if (!object->front().exists) return missing(p);
+        if (object->front().etag.empty()) return Error{"the server gives no strong ETag for " + p.name};
+        seen_[p.name] = std::move(object->front());
+        return Done{};
+    }
+
+    HttpStore store_;
+    std::optional<NodeIndex> const self_;
+    std::vector<Place> const places_ = places();
+    std::map<std::string, StoredObject> seen_;  // as read or written last: what the next write replaces
+    std::set<std::string> settled_;             // of this node's own: no earlier write can land there any more
+};
+
+}  // namespace
+
+std::string object_of(std::string_view content) {
+    static std::atomic<std::uint32_t> next{randombytes_random()};
+    auto const last = content.find_last_not_of('\0');
+    std::string bytes(content.substr(0, last == std::string_view::npos ? 0 : last + 1));
+    bytes.append(1 + next++ % (lengths - 1), '\0');
+    return bytes;
+}
+
+Result<Done> lay_out_witness(HttpStore& store, std::string const& header) {
+    auto const put = [&store](std::string const& name, std::string const& content) -> Result<Done> {
+        auto const answer = store.put(name, object_of(content), Unless::nothing());
+        if (!answer) return Error{answer.error()};
+        return answer->taken ? Result<Done>(Done{}) : Error{store.url() + "/" + name + ": the server refused it"};
+    };
+    if (auto const done = put("header", "being initialised\n"); !done) return done;
+    for (auto const& place : places())
+        if (place.name != "header")
+            if (auto const done = put(place.name, ""); !done) return done;
+    for (auto const n : {NodeIndex::a, NodeIndex::b})
+        if (auto const done = put("probe-" + node_number(n), "what each node tries the server with\n"); !done) return done;
+    return put("header", header);
+}
+
+Result<std::unique_ptr<DiskFile>> open_witness(std::string const& url, DiskAccess access, WitnessUse const& use) {
+    auto witness = std::make_unique<Witness>(url, use, access == DiskAccess::read ? std::nullopt : std::optional(use.self));
+    if (access == DiskAccess::read) return std::unique_ptr<DiskFile>(std::move(witness));
+    BlockBuffer header(disk_block);
+    if (auto const got = witness->read(0, header); !got) return Error{got.error()};
+    if (looks_like_disk_header(header.view()))  // else whoever asked sees that, and writes nothing
+        if (auto const good = prove_server(witness->store(), "probe-" + node_number(use.self)); !good) return Error{good.error()};
+    return std::unique_ptr<DiskFile>(std::move(witness));
+}
+
+DiskOpener disk_or_witness(WitnessUse use) {
+    return [use = std::move(use)](std::string const& path, DiskAccess access) { return is_witness(path) ? open_witness(path, access, use) : open_disk(path, access); };
+}
+
+}  // namespace clusterd

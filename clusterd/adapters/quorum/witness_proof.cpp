@@ -1,0 +1,71 @@
+// What a web server must do to be a witness, tried on an object that nobody else uses. The daemon does it each time it opens the witness (the
+// server may be another one since), `quorum init` before it writes anything else. See witness.hpp.
+#include "clusterd/adapters/quorum/http_store.hpp"
+#include "clusterd/adapters/quorum/witness.hpp"
+
+namespace clusterd {
+
+namespace {
+
+constexpr std::size_t most_bytes = 4096;
+constexpr int tries = 3;
+constexpr char use_another[] = ", so it can't be a witness. One that can: lighttpd with mod_webdav (docs/witness.md)";
+
+struct Proof {
+    HttpStore& store;
+    std::string const& name;
+
+    Error no(std::string const& why) const { return Error{store.url() + ": the server " + why + use_another}; }
+
+    Result<StoredObject> look() const {
+        auto object = store.get({name}, most_bytes);
+        if (!object) return Error{object.error()};
+        StoredObject const& o = object->front();
+        if (!o.exists) return Error{store.url() + "/" + name + " isn't there: the server lost it, or somebody removed it"};
+        if (o.cached) return no("or a proxy before it answers from a cache");
+        if (o.weak) return no("tells what it has by weak ETags, which no write can name");
+        if (o.etag.empty()) return no("gives no ETag for what it has");
+        return o;
+    }
+
+    Result<Done> refuses(std::string const& condition, char const* what) const {
+        auto const answer = store.put(name, object_of("written although it wasn't to be\n"), condition);
+        if (!answer) return Error{answer.error()};
+        return answer->taken ? Result<Done>(no(what)) : Done{};
+    }
+
+    // Both name what stands there, and neither ends before the other one has begun: a server that looks first and writes later takes both.
+    Result<bool> takes_one_of_two(std::string const& etag) const {
+        std::array<std::string, 2> const bytes{object_of("first\n"), object_of("second\n")};
+        auto const answers = store.put_both(name, bytes, Unless::changed(etag));
+        if (!answers) return Error{answers.error()};
+        bool const first = (*answers)[0].taken, second = (*answers)[1].taken;
+        if (first && second) return no("checks If-Match and writes in two steps: a late write could land over a newer one");
+        if (!first && !second) return false;
+        auto const now = look();
+        if (!now) return Error{now.error()};
+        if (now->bytes != bytes[first ? 0 : 1]) return no("doesn't give back what it has just taken");
+        if (now->etag == etag) return no("gives another content the same ETag");
+        return true;
+    }
+};
+
+}  // namespace
+
+Result<Done> prove_server(HttpStore& store, std::string const& name) {
+    Proof const proof{store, name};
+    auto object = proof.look();
+    if (!object) return Error{object.error()};
+    if (auto const good = proof.refuses(Unless::changed("\"clusterd-never-wrote-this\""), "ignores If-Match: each node could overwrite what it hasn't seen"); !good) return good;
+    if (auto const good = proof.refuses(Unless::there(), "ignores If-None-Match"); !good) return good;
+    for (int n = 0; n < tries; ++n) {
+        auto const one = proof.takes_one_of_two(object->etag);
+        if (!one) return Error{one.error()};
+        if (*one) return Done{};
+        object = proof.look();
+        if (!object) return Error{object.error()};
+    }
+    return proof.no("refuses writes that name what stands there (If-Match)");
+}
+
+}  // namespace clusterd

@@ -1,0 +1,73 @@
+// See change.hpp.
+#include "clusterd/core/model/change.hpp"
+
+namespace clusterd {
+
+namespace {
+
+void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change) {
+    auto const differs = [&change](bool other, std::string what) {
+        if (other) change.fixed.push_back(std::move(what));
+    };
+    differs(was.cluster != is.cluster, "the cluster's name");
+    for (std::size_t n = 0; n < 2; ++n) {
+        differs(was.nodes[n].name != is.nodes[n].name, "the name of node " + was.nodes[n].name);
+        differs(was.nodes[n].links != is.nodes[n].links, "the links of node " + was.nodes[n].name);
+    }
+    differs(was.quorum_disk.has_value() != is.quorum_disk.has_value(), "whether there is a quorum disk");
+    differs(was.timing != is.timing, "the timing");
+}
+
+}  // namespace
+
+// What it depends on belongs to how it was started: it must not be online without what it needs.
+bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {
+    return was.type == is.type && was.attributes == is.attributes && was.depends == is.depends && was.isolate == is.isolate;
+}
+
+std::set<std::string> ConfigChange::makes_way() const {
+    std::set<std::string> all = dropped;
+    all.insert(replaced.begin(), replaced.end());
+    return all;
+}
+
+std::set<std::string> what_makes_way(Config const& counts, Decision const* acting) {
+    if (!acting) return {};
+    std::set<std::string> all = acting->making_way;
+    if (acting->config && acting->config->hash != counts.hash) all.merge(compare(counts.spec, acting->config->spec).makes_way());
+    return all;
+}
+
+OtherGroups other_groups(Spec const& was, Spec const& is) {
+    OtherGroups other{groups_by_name(was), {}};
+    for (auto const& g : is.groups) {
+        auto const old = other.was.find(g.name);
+        if (old != other.was.end() && *old->second == g) other.was.erase(old);
+        else other.is.emplace(g.name, &g);
+    }
+    return other;
+}
+
+ConfigChange compare(Spec const& was, Spec const& is) {
+    ConfigChange change;
+    compare_what_is_fixed(was, is, change);
+    change.other_networks = was.networks != is.networks;
+    change.other_watchdog = was.watchdog != is.watchdog;
+    change.other_fences = was.fences != is.fences;
+    change.other_quorum = was.quorum_disk != is.quorum_disk || was.witness != is.witness;
+    OtherGroups const groups = other_groups(was, is);  // there may be thousands, and a heartbeat waits
+    auto const before = resources_by_name(groups.was), after = resources_by_name(groups.is);
+    for (auto const& [name, old] : before) {
+        auto const found = after.find(name);
+        if (found == after.end()) change.dropped.emplace(name);
+        else if (found->second.group->name != old.group->name || !goes_on_as(*old.resource, *found->second.resource)) change.replaced.emplace(name);
+        else if (*old.resource != *found->second.resource) change.adjusted.emplace(name);
+    }
+    for (auto const& [name, place] : after)
+        if (!before.contains(name)) change.added.emplace(name);
+    for (auto const* side : {&groups.was, &groups.is})
+        for (auto const& [name, group] : *side) change.groups.emplace(name);
+    return change;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,14 @@
+// Whether a fence device cuts a node's power or only its access to storage (docs/protocol.md, "Takeover").
+#pragma once
+
+#include "clusterd/core/model/spec.hpp"
+
+namespace clusterd {
+
+// A node that such a device has fenced keeps running, and its addresses and processes stay up until its permit expires.
+inline bool cuts_only_storage(ResourceSpec const& device) {
+    auto const cuts = device.attributes.find("cuts");
+    return cuts != device.attributes.end() && cuts->second == "storage";
+}
+
+}  // namespace clusterd

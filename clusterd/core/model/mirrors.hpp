@@ -1,0 +1,19 @@
+// Disks that DRBD mirrors between the two nodes (type `mirror`), and which copy of them is old.
+//
+// Before DRBD on the owner goes on without its peer, the decision says that the peer's copy is old: only then is anything written that the peer lacks.
+// Called by the planner and the reconciler. Promise: a group is neither given to a node whose copy is old nor started there.
+#pragma once
+
+#include "clusterd/core/model/decision.hpp"
+
+namespace clusterd {
+
+// The group's mirror (DRBD's name for it) whose copy on node `n` is old; null: none.
+std::string const* old_copy(GroupSpec const& group, Decision const& decision, NodeIndex n);
+
+// Can it be there at all, and does that node's data allow it?
+bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n);
+
+GroupSpec const* group_of_mirror(Spec const& spec, std::string const& drbd);
+
+}  // namespace clusterd

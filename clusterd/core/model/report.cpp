@@ -1,0 +1,18 @@
+// How what a peer reports anew becomes part of what is known of it.
+#include "clusterd/core/model/report.hpp"
+
+namespace clusterd {
+
+bool take(Report& report, ReportChange const& change) {
+    Report const& n = change.news;
+    if (report.node != n.node || report.incarnation != n.incarnation || report.sequence != change.after) return false;
+    report.sequence = n.sequence;
+    report.under = n.under;
+    report.leaving = n.leaving;
+    report.giving_up = n.giving_up;
+    report.failed_groups = n.failed_groups;
+    for (auto const& [name, resource] : n.resources) report.resources[name] = resource;
+    return true;
+}
+
+}  // namespace clusterd

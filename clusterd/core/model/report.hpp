@@ -1,0 +1,55 @@
+// What a node says about its own resources. Sent whole once the peer can hear it, and then what changes of it; the newest counts.
+#pragma once
+
+#include "clusterd/core/model/ids.hpp"
+
+#include <map>
+#include <string>
+
+namespace clusterd {
+
+// As in Microsoft's enumerations; `unknown` until it was found out.
+enum class ResourceState : std::uint8_t { offline, online_pending, online, offline_pending, failed, unknown };
+enum class Health : std::uint8_t { none, ok, degraded, failed, unknown };
+
+struct CheckOutcome {
+    Health result = Health::unknown;
+    std::string message;  // one line: what was seen, what was expected
+    bool starting = false;  // of a failure: the server says that it is still loading or recovering its data
+};
+
+struct ResourceReport {
+    ResourceState state = ResourceState::unknown;
+    bool stopped = false;        // certainly does nothing here; also of a failed one that was cleaned up
+    Health health = Health::none;
+    std::int64_t since_wall_ms = 0;
+    int restarts_in_window = 0;
+    std::int64_t retry_wall_ms = 0;  // 0 = no retry planned
+    std::string message;             // one line for people; empty = nothing to say
+    bool blocked = false;            // A precondition is missing on this node, such as the carrier. `message` names it.
+    bool operator==(ResourceReport const&) const = default;
+};
+
+struct Report {
+    NodeIndex node = NodeIndex::a;
+    Incarnation incarnation = 0;
+    std::uint64_t sequence = 0;  // rises with every report of an incarnation
+    DecisionId under;            // the newest decision this node has stored and acts on
+    bool leaving = false;        // a clean stop is under way: move everything away
+    bool giving_up = false;      // something wanted here can't be stopped: the rest is to move away, then the permit is given up
+    std::map<std::string, ResourceReport> resources;
+    std::map<std::string, std::string> failed_groups;  // group -> resource that used up its restarts here, or is blocked only here
+    bool operator==(Report const&) const = default;
+};
+
+// What is new in a report since the one before it.
+struct ReportChange {
+    std::uint64_t after = 0;  // the sequence of that one
+    Report news;              // whole, but for resources of which nothing has changed
+    bool operator==(ReportChange const&) const = default;
+};
+
+// False: `report` isn't the one before it, and stays as it is.
+bool take(Report& report, ReportChange const& change);
+
+}  // namespace clusterd

@@ -1,0 +1,225 @@
+// The validated configuration: what config/ makes of the XML, immutable from then on.
+//
+// Everything here is already checked (names unique, dependencies acyclic, addresses well formed, timing consistent),
+// so the core asks no questions. Strings that only a driver or agent understands stay in `attributes`.
+#pragma once
+
+#include "clusterd/core/model/ids.hpp"
+#include "clusterd/core/model/time.hpp"
+
+#include <initializer_list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace clusterd {
+
+struct LinkSpec {
+    std::string address;  // IPv4 or IPv6 literal, no prefix
+    std::uint16_t port = 7780;
+    bool operator==(LinkSpec const&) const = default;
+};
+
+// links[i] of one node talks to links[i] of the other.
+struct NodeSpec {
+    std::string name;
+    std::vector<LinkSpec> links;
+    bool operator==(NodeSpec const&) const = default;
+};
+
+// protocol.md, "Parties and constants".
+struct Timing {
+    std::string profile = "default";
+    Duration heartbeat = std::chrono::milliseconds(50);
+    Duration suspect = std::chrono::milliseconds(300);
+    Duration permit = std::chrono::milliseconds(1000);
+    Duration kill = std::chrono::milliseconds(250);
+    int rho_permille = 10;  // relative clock drift allowed for
+    // P(1+rho): how long the other side's permit can last on my clock.
+    Duration permit_with_drift() const { return permit + permit * rho_permille / 1000; }
+    bool operator==(Timing const&) const = default;
+};
+
+// The machine's watchdog device, the same path on both nodes; an empty one: none is used.
+struct WatchdogSpec {
+    std::string device;
+    Duration timeout{0};
+    bool operator==(WatchdogSpec const&) const = default;
+};
+
+struct NetworkSpec {
+    std::string name;
+    std::string interface;
+    std::vector<std::string> ping;  // the network is well while one of them answers; empty: carrier only
+    bool operator==(NetworkSpec const&) const = default;
+};
+
+// `depends`: names with and / or / parentheses. A leaf has `name`; all/any have children.
+struct Dependency {
+    enum class Kind : std::uint8_t { name, all, any };
+    Kind kind = Kind::all;  // `all` of nothing = no dependency
+    std::string name;
+    std::vector<Dependency> children;
+    bool operator==(Dependency const&) const = default;
+};
+
+struct HealthSpec {
+    std::string type;  // an agent: http, tcp, process, exec, ...
+    std::map<std::string, std::string> attributes;
+    Duration every = std::chrono::seconds(1);
+    Duration timeout = std::chrono::seconds(1);
+    int failures = 2;          // this many `failed` in a row make the resource fail
+    int unknown_failures = 0;  // this many `unknown` in a row do, too; 0 = never
+    // After a start, failures are ignored for this long or until the check has passed once.
+    Duration start_period{0};
+    bool start_period_adapts = false;  // The file sets none, so it may be shortened after a failure of this check (StartPeriod).
+    bool operator==(HealthSpec const&) const = default;
+};
+
+struct RestartSpec {
+    int limit = 3;  // restarts on this node within `period` (sliding); 0 = never restart here
+    Duration period = std::chrono::minutes(15);
+    Duration delay{0};
+    bool operator==(RestartSpec const&) const = default;
+};
+
+// Where something stands in the file, for messages. It moves with every line above it, so it is no difference between two configurations.
+class Line {
+public:
+    Line() = default;
+    explicit Line(int number) : number_(number) {}
+    Line& operator=(int number) { return number_ = number, *this; }
+    operator int() const { return number_; }
+    friend bool operator==(Line, Line) { return true; }
+
+private:
+    int number_ = 0;
+};
+
+// Names and values. Copies share them until one is changed: there may be thousands of resources, and several rooms hold what they are.
+class AttributeMap {
+public:
+    using Map = std::map<std::string, std::string>;
+    AttributeMap() = default;
+    AttributeMap(Map all) : map_(std::make_shared<Map>(std::move(all))) {}
+    AttributeMap(std::initializer_list<Map::value_type> all) : AttributeMap(Map(all)) {}
+
+    operator Map const&() const { return map(); }
+    Map::const_iterator begin() const { return map().begin(); }
+    Map::const_iterator end() const { return map().end(); }
+    Map::const_iterator find(std::string const& name) const { return map().find(name); }
+    std::string const& at(std::string const& name) const { return map().at(name); }
+    bool contains(std::string const& name) const { return map().contains(name); }
+    std::size_t size() const { return map().size(); }
+    bool empty() const { return map().empty(); }
+    std::string& operator[](std::string const& name) { return own()[name]; }
+    void erase(std::string const& name) { own().erase(name); }
+    bool operator==(AttributeMap const& o) const { return map_ == o.map_ || map() == o.map(); }
+
+private:
+    Map const& map() const {
+        static Map const none;
+        return map_ ? *map_ : none;
+    }
+    Map& own() {
+        if (!map_ || map_.use_count() != 1) map_ = std::make_shared<Map>(map());
+        return *map_;
+    }
+    std::shared_ptr<Map> map_;
+};
+
+struct ResourceSpec {
+    std::string name;
+    std::string type;
+    Line line;
+    AttributeMap attributes;  // the type's own, after defaults
+    Dependency depends;
+    std::array<bool, 2> possible{true, true};
+    std::vector<HealthSpec> health;
+    RestartSpec restart;
+    bool affects_group = true;
+    Duration retry_after = std::chrono::minutes(1);  // first retry of what stays failed; doubles up to retry_at_most
+    Duration retry_at_most = std::chrono::hours(1);
+    Duration online_timeout = std::chrono::minutes(3);
+    Duration offline_timeout = std::chrono::minutes(3);
+    bool isolate = false;
+    bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
+    bool operator==(ResourceSpec const&) const = default;
+};
+
+struct FailbackSpec {
+    enum class Kind : std::uint8_t { never, immediate, window };
+    Kind kind = Kind::never;
+    int from_minute = 0;  // window, minutes of the day; to < from spans midnight
+    int to_minute = 0;
+    bool operator==(FailbackSpec const&) const = default;
+};
+
+struct GroupSpec {
+    enum class Start : std::uint8_t { automatic, manual, as_was };
+    std::string name;
+    Line line;
+    std::vector<ResourceSpec> resources;  // in the file's order
+    std::optional<NodeIndex> preferred;
+    std::array<bool, 2> possible{true, true};  // where every resource is possible
+    FailbackSpec failback;
+    int failover_limit = 2;  // within failover_period (sliding); 0 = never fails over by failure
+    Duration failover_period = std::chrono::hours(6);
+    bool failover_backoff = false;  // The file sets no limit, so failovers beyond failover_limit are delayed, not forbidden.
+    Duration ride_out = std::chrono::milliseconds(500);  // How long a blocked group stays beside a node that could run it.
+    Start start = Start::automatic;
+    int priority = 0;          // higher first
+    std::string apart, after;  // names of groups, or empty
+    bool operator==(GroupSpec const&) const = default;
+};
+
+// A device that can take a node's power away, and the program that speaks with it: <fence>.
+struct FenceSpec {
+    NodeIndex node = NodeIndex::a;
+    ResourceSpec device;  // name, type `fence`, attributes agent, param:NAME, param-file:NAME: hosts treat it as a resource that nobody owns
+    Duration timeout = std::chrono::seconds(30);  // of one attempt
+    Duration every = std::chrono::minutes(1);     // it is tried whether the device answers
+    bool always = false;  // a lost node is switched off also where nothing waits for that
+    bool operator==(FenceSpec const&) const = default;
+};
+
+// What a node needs to talk to an HTTP witness, the quorum disk that is a URL. Paths of files; empty: none.
+struct WitnessSpec {
+    std::string header_file;       // further headers of each request, for secrets
+    std::string ca_file;           // trusted instead of the system's
+    std::string certificate_file;  // this node's own
+    std::string certificate_key_file;
+    std::string s3_key_file;       // requests are signed with it (AWS Signature 4): a line ACCESS-KEY:SECRET-KEY
+    std::string s3_region;
+    bool operator==(WitnessSpec const&) const = default;
+};
+// Whether a quorum disk's name is the URL of a witness.
+inline bool is_witness(std::string_view quorum_disk) { return quorum_disk.starts_with("http://") || quorum_disk.starts_with("https://"); }
+
+struct Spec {
+    std::string cluster;
+    std::uint64_t version = 1;
+    std::array<NodeSpec, 2> nodes;
+    std::optional<std::string> quorum_disk;  // absolute path, or the URL of an HTTP witness
+    WitnessSpec witness;
+    Timing timing;
+    WatchdogSpec watchdog;
+    std::vector<NetworkSpec> networks;
+    std::vector<FenceSpec> fences;  // those of one node are tried in this order
+    std::vector<GroupSpec> groups;
+    bool operator==(Spec const&) const = default;
+};
+
+// A configuration as it is stored and sent: by its hash. `spec` is what config/ made of `xml`.
+struct Config {
+    Hash hash{};
+    std::string xml;
+    Spec spec;
+};
+using ConfigPtr = std::shared_ptr<Config const>;
+
+}  // namespace clusterd

@@ -1,0 +1,135 @@
+// What a node says of itself and its pair when asked: a copy, made from memory, whatever state anything is in.
+// wire/ turns it into the JSON of the tool's contract. Fields the core can't know (link latencies, disk latency) the shell fills in.
+#pragma once
+
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/protection.hpp"
+
+namespace clusterd {
+
+enum class PermitSource : std::uint8_t { none, joined, alone };
+enum class NodeState : std::uint8_t { up, seeking, down, paused, unknown };
+enum class QuorumState : std::uint8_t { ok, slow, failed, uninitialised, none };
+enum class GroupState : std::uint8_t { offline, online_pending, online, offline_pending, failed, partial_online, unknown };
+
+struct LinkStatus {
+    std::string address;  // that node's own address on the link
+    bool up = false;
+    std::int64_t last_heard_ms = -1;  // -1 = never
+};
+struct NodeStatus {
+    std::string name;
+    NodeState state = NodeState::unknown;
+    Incarnation incarnation = 0;
+    std::vector<LinkStatus> links;
+    bool paused = false;
+    bool leaving = false;
+    bool flapping = false;  // lost so often that nothing fails back to it
+    // What it says of itself, by heartbeat if it is the peer; -1: not heard, or nothing measured.
+    Duration scheduling_delay{-1};  // how late its clusterd came to run, the worst of the last second
+    Duration disk_latency{-1};      // its last cycle or read of the quorum disk
+};
+struct ResourceStatus {
+    std::string name, type;
+    ResourceReport report;
+    std::int64_t stale_ms = 0;  // > 0: the owner hasn't been heard for so long
+    std::vector<std::int64_t> restarts_until;  // wall clock, ms: until when each restart in the window counts, the oldest first
+};
+struct GroupStatus {
+    std::string name;
+    GroupState state = GroupState::unknown;
+    std::optional<NodeIndex> owner;
+    std::optional<NodeIndex> draining_to;
+    bool wanted_online = true;
+    std::string cause;
+    int failovers_in_window = 0, failover_limit = 0;
+    std::vector<std::int64_t> failovers_until;  // likewise
+    std::int64_t maintenance_until = 0;  // wall clock, ms; 0: none; maintenance_without_end
+    Protection protection = Protection::permit;  // what keeps a node that lost it from writing to its disks
+    bool shared_disk = false;                    // it has such disks
+    std::vector<ResourceStatus> resources;
+    std::string note = {};  // Full sentences on why the group does not fail over or fail back now, and when it will. Often empty.
+    bool failover_backoff = false;  // Failovers beyond failover_limit are delayed, not forbidden.
+};
+struct QuorumStatus {
+    std::string disk;
+    QuorumState state = QuorumState::none;
+    std::int64_t latency_ms = -1;
+    std::string message;  // why, and which command to run
+    std::array<std::optional<Slot>, 2> slots;  // as last read
+};
+enum class FenceState : std::uint8_t { unknown, ready, failed, fencing };  // ready: it answered when it was last tried
+struct FenceStatus {
+    std::string name;
+    NodeIndex node = NodeIndex::a;  // that it can switch off; only the other node tries it
+    FenceState state = FenceState::unknown;
+    std::string message;
+    std::int64_t looked_wall_ms = 0;
+    bool operator==(FenceStatus const&) const = default;
+};
+enum class Cause : std::uint8_t;  // See cause.hpp. It is opaque here so that a new cause recompiles little.
+// A warning with its cause. The diagnosis (wire/diagnosis.hpp) looks only at `cause`, never at the text.
+struct Warning {
+    Cause cause{};
+    std::string message;
+    std::string next = {};  // The next step. If empty, the cause's general advice applies.
+    std::string line() const { return next.empty() ? message : message + " " + next; }
+    bool operator==(Warning const&) const = default;
+};
+enum class DiskFault : std::uint8_t {
+    other,
+    unreachable,  // It cannot be opened or read, or it does not respond.
+    bad_slot,     // A slot fails authentication: it was written with another key, or it is damaged.
+    no_vote,      // It works, but it is not the disk that the cluster decided on.
+};
+// The evidence that the diagnosis needs in addition to the tables.
+struct StatusFacts {
+    bool known = false;             // False if the status came from a daemon that reports no facts.
+    bool starting = false;          // The daemon started moments ago and has not lost a permit since.
+    bool has_state = false;         // The state directory holds a decision.
+    bool has_vote = false;          // That decision lists this node's state directory as a voter.
+    bool vote_returned = false;     // This node left, and the peer kept the only vote.
+    bool peer_has_state = false;    // This and the next are from the peer's heartbeats, and false while none arrive.
+    bool peer_reads_disk = false;
+    bool peer_rejected = false;     // Packets arrive from the peer's address, but none is a valid heartbeat.
+    bool peer_writes_slot = false;  // The peer's slot on the quorum disk is changing now.
+    bool peer_outlived_links = false;  // The slot kept changing after the last heartbeat, and was not seen to stop.
+    bool disk_checked = true;          // False until the first request to the quorum disk has ended or timed out.
+    bool disk_has_history = false;     // A slot on the quorum disk names a decision.
+    DiskFault disk_fault = DiskFault::other;  // Why the quorum disk's state is `failed`.
+    std::int64_t peer_slot_age_ms = -1;       // Time since the peer last wrote its slot; -1 if unknown.
+    std::int64_t peer_stopped_wall_ms = 0;    // When the peer was stopped cleanly; 0 if it was not, or has run since.
+    int port = 7780;                          // The port of the first link.
+    bool operator==(StatusFacts const&) const = default;
+};
+struct Status {
+    std::string cluster;
+    NodeIndex self = NodeIndex::a;
+    Role role = Role::seeking;
+    ConfigOrigin origin;                // of the configuration that counts
+    std::int64_t confirm_until = 0;     // wall clock, ms: it is taken back then, unless it is confirmed; 0: it stays
+    DecisionId decision;  // newest committed that this node acts on
+    Term term = 0;
+    std::optional<NodeIndex> leader;
+    PermitSource permit = PermitSource::none;
+    std::int64_t permit_remaining_ms = 0;
+    std::int64_t role_since_wall_ms = 0;  // since when it is joined, alone or seeking; 0: not known
+    std::array<NodeStatus, 2> nodes;
+    QuorumStatus quorum;
+    std::vector<GroupStatus> groups;
+    std::map<std::string, OldCopy> old_copies;  // of mirrored disks, as decided
+    std::vector<FenceStatus> fences;
+    std::vector<std::string> warnings;  // what is not as it should be, each with what to do next
+    std::string watchdog_device;        // this machine's, which is armed; empty: none
+    std::int64_t watchdog_ms = 0;       // it resets the machine so long after it is no longer fed
+    std::int64_t worst_margin_ms = -1;  // the least that was left of a permit when it was renewed; -1 = none yet
+    StatusFacts facts;
+    std::vector<Warning> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
+
+    void warn(Cause cause, std::string message, std::string next = {}) {
+        typed_warnings.push_back({cause, std::move(message), std::move(next)});
+        warnings.push_back(typed_warnings.back().line());
+    }
+};
+
+}  // namespace clusterd

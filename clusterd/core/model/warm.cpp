@@ -1,0 +1,35 @@
+// See warm.hpp.
+#include "clusterd/core/model/warm.hpp"
+
+#include "clusterd/core/model/names.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+
+bool is_warm(ResourceSpec const& resource) {
+    auto const it = resource.attributes.find("warm");
+    return it != resource.attributes.end() && it->second == "yes";
+}
+
+ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec const& resource) {
+    auto const needed = with_dependencies(group, resource.name);
+    auto const keeps = [&](ResourceSpec const& r) {
+        bool const for_clients = r.type == "ip-address" || r.type == "route" || r.type == "network-name";
+        return needed.contains(r.name) && !for_clients && !is_warm(r);
+    };
+    auto const it = std::find_if(group.resources.begin(), group.resources.end(), keeps);
+    return it == group.resources.end() ? nullptr : &*it;
+}
+
+bool warmed_up(GroupSpec const& group, Report const& here, Report const& there) {
+    return std::all_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& r) {
+        if (!is_warm(r)) return true;
+        auto const own = here.resources.find(r.name), other_one = there.resources.find(r.name);
+        bool const runs = own != here.resources.end() && own->second.state == ResourceState::online;
+        if (!runs || !r.possible[at(there.node)] || other_one == there.resources.end()) return true;
+        return other_one->second.state == ResourceState::online || other_one->second.state == ResourceState::failed;
+    });
+}
+
+}  // namespace clusterd

@@ -1,0 +1,20 @@
+// Resources that may run on both nodes at once: warm="yes". Clients reach them only by their group's address, and they keep nothing that the two would share.
+//
+// Where a group moves, they start on its next owner first; the present one goes on until they are online there, and stops them last. So clients wait for
+// the address, and for nothing else. What of this a node does: reconciler_warm.cpp.
+#pragma once
+
+#include "clusterd/core/model/report.hpp"
+#include "clusterd/core/model/spec.hpp"
+
+namespace clusterd {
+
+bool is_warm(ResourceSpec const& resource);
+
+// Of what a warm resource needs, by whatever steps, the first that it can't be without on the other node; null: none.
+ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec const& resource);
+
+// What is warm and online by `here` is online by `there` as well, or has failed to be: nothing is to be waited for.
+bool warmed_up(GroupSpec const& group, Report const& here, Report const& there);
+
+}  // namespace clusterd

@@ -1,0 +1,285 @@
+// What a node says about itself and its pair. Reads, decides nothing.
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node_impl.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+
+namespace {
+
+GroupState state_of(GroupSpec const& g, NodeIndex owner, Report const* r) {
+    int online = 0, offline = 0, up = 0, down = 0, failed = 0, unknown = 0;
+    for (auto const& spec : g.resources) {
+        auto const it = r ? r->resources.find(spec.name) : decltype(r->resources.find(spec.name)){};
+        auto const s = r && it != r->resources.end() ? it->second.state : ResourceState::unknown;
+        if (!spec.possible[at(owner)] && s == ResourceState::offline) continue;  // the other site's address
+        switch (s) {
+        case ResourceState::online: ++online; break;
+        case ResourceState::offline: ++offline; break;
+        case ResourceState::online_pending: ++up; break;
+        case ResourceState::offline_pending: ++down; break;
+        case ResourceState::failed: ++failed; break;
+        case ResourceState::unknown: ++unknown; break;
+        }
+    }
+    if (down > 0) return GroupState::offline_pending;
+    if (up > 0) return GroupState::online_pending;
+    if (failed > 0 && online == 0) return GroupState::failed;
+    if (unknown > 0) return GroupState::unknown;
+    if (online > 0) return offline + failed > 0 ? GroupState::partial_online : GroupState::online;
+    return GroupState::offline;
+}
+
+NodeState peer_state(Membership const& m, Now now) {
+    if (m.peer_heard(now)) return m.peer().role == Role::seeking ? NodeState::seeking : NodeState::up;
+    return m.role() == Role::alone ? NodeState::down : NodeState::unknown;
+}
+
+// What the peer echoes is long past, though its own heartbeats come.
+bool hears_one_way(Membership const& m, Spec const& spec, Now now) {
+    Echo const& echo = m.peer().echo;
+    bool const echoed = echo.incarnation == m.incarnation() && now.mono - echo.sent < 3 * spec.timing.suspect;
+    return m.peer_heard(now) && m.role() != Role::joined && !echoed && now.mono - m.seeking_since() > 3 * spec.timing.suspect;
+}
+
+QuorumState quorum_state(Membership const& m, Spec const& spec, Now now, Decision const* acting) {
+    if (!spec.quorum_disk) return QuorumState::none;
+    if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit) return QuorumState::failed;
+    if (!m.disk_usable()) return QuorumState::failed;
+    if (acting && acting->stores[2] != m.disk_id() && !has_one_vote(*acting)) return QuorumState::failed;
+    if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit / 5) return QuorumState::slow;
+    return m.cycle_p99() > spec.timing.permit / 5 ? QuorumState::slow : QuorumState::ok;
+}
+
+void fill_groups(Node::Impl const& n, Now now, Status& s);
+
+// Why this node has given up its permit, or what it waits for to do so.
+void warn_of_departure(Node::Impl const& n, Status& s) {
+    std::string const& self = name_of(n.spec(), n.self());
+    std::string const& peer = name_of(n.spec(), n.peer());
+    char const* const remove = "Remove what is left of it manually, or reboot this node.";
+    char const* const repair = "Free some space in the state directory, or repair its filesystem.";
+    auto const warn = [&](std::string const& what, char const* next) { s.warn(Cause::permit_released, self + " " + what + ".", next); };
+    if (n.gave_up && n.unheard) {
+        warn("gave up its permit, because only heartbeats pass between the nodes", "It rejoins automatically when the sync channel works.");
+    } else if (n.gave_up && n.unstoppable.empty()) {
+        warn("gave up its permit, because its state directory can't be written", repair);
+    } else if (n.gave_up) {
+        warn("gave up its permit, because " + n.unstoppable + " can't be stopped here", remove);
+    } else if (n.giving_up) {
+        warn("will give up its permit after moving its other groups to " + peer + ", because " + n.unstoppable + " can't be stopped here", remove);
+    } else if (n.membership.around.hands_down) {
+        warn("gives way to " + peer + " once the quorum disk has the decision that only this node has stored",
+             "If this lasts, check that this node can write to the quorum disk.");
+    } else if (n.asked_to_store != long_ago) {
+        warn("can store nothing, and gives way once " + peer + " says that it could go on", repair);
+    }
+    if (n.unproven) {
+        s.warn(Cause::leftover_process, "No resource can start on this node: something here was killed and is still there.",
+               "'clusterctl events' shows what it is. Remove it manually, or reboot this node.");
+    }
+}
+
+void warn_of_votes(Node::Impl const& n, Status& s) {
+    std::string const& peer = name_of(n.spec(), n.peer());
+    if (n.membership.forced()) {
+        s.warn(Cause::quorum_forced, "This node runs by 'clusterctl quorum force', without the quorum disk and without its peer.",
+               "Restore the quorum disk. Check the links before you power " + peer + " on.");
+    }
+    DecisionPtr const& acting = n.replication.acting();
+    if (!acting || !has_one_vote(*acting)) return;
+    if (n.membership.only_vote()) {
+        s.warn(Cause::only_vote, peer + " left, and this node goes on without any other vote.",
+               "Start clusterd on " + peer + " while this node is up. It cannot start any group without this node.");
+    } else {
+        s.warn(Cause::vote_returned, "This node left while " + peer + " kept running with the only vote, so it waits for " + peer + ".");
+    }
+}
+
+void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
+    Membership const& m = n.membership;
+    std::string const& peer = name_of(n.spec(), n.peer());
+    std::string const port = std::to_string(s.facts.port);
+    if (m.peer_heard(now) && m.peer_is_of_another_cluster()) {
+        s.warn(Cause::other_cluster, peer + " has the state of another cluster of this name, so the two nodes cannot join.",
+               "Decide which node's state to discard. On that node, stop clusterd, empty the state directory, and start clusterd again.");
+    }
+    if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
+        s.warn(Cause::peer_released_permit, peer + " gave up its permit.", "Run 'clusterctl status' on " + peer + " to see why.");
+    }
+    if (std::string const& why = n.fencing.problem(); !why.empty()) {
+        s.warn(Cause::fencing, why + ".", "If " + peer + " is certainly off: clusterctl fence confirm " + peer);
+    }
+    if (hears_one_way(m, n.spec(), now)) {
+        s.warn(Cause::one_way_links, peer + " is heard, but hears nothing of this node: every link works in one direction only.",
+               "Check the cables and firewalls on the way to " + peer + " (UDP port " + port + ").");
+    }
+    if (n.joined() && !n.talks() && now.mono - n.mute_since() > m.talk_patience()) {
+        s.warn(Cause::sync_blocked, "The sync channel is down: only heartbeats come from " + peer + ", so no group can move.",
+               "Allow TCP port " + port + " between the nodes, in both directions.");
+    }
+    Instant const sent = n.replication.unanswered_since();
+    if (n.joined() && sent != forever && now.mono - sent > 2 * n.spec().timing.permit) {
+        std::string const seconds = std::to_string(to_ms(now.mono - sent) / 1000);
+        s.warn(Cause::peer_not_storing, peer + " hasn't stored what was decided " + seconds + " s ago, so nothing else can be decided.",
+               "Run 'clusterctl status' and 'clusterctl events' on " + peer + ". If it runs an older clusterd, upgrade it.");
+    }
+}
+
+void warn_of_this_node(Node::Impl const& n, Status& s) {
+    Membership const& m = n.membership;
+    Spec const& spec = n.spec();
+    if (!n.replication.blocked().empty()) s.warn(Cause::decision_blocked, n.replication.blocked());
+    for (std::size_t i = 0; i < n.networks.size(); ++i) {
+        if (n.networks[i] != 0) continue;
+        std::string const& interface = spec.networks[i].interface;
+        s.warn(Cause::network_down, "network " + spec.networks[i].name + (interface.empty() ? "" : " (" + interface + ")") + " is down on this node");
+    }
+    Timing const& t = spec.timing;
+    if (2 * t.suspect + 2 * m.cycle_p99() + m.fsync_p99() + t.kill < t.permit) return;
+    s.warn(Cause::quorum_slow,
+           "The quorum disk or the state directory is slow for these timings (a cycle takes " + std::to_string(to_ms(m.cycle_p99())) +
+               " ms, an fsync " + std::to_string(to_ms(m.fsync_p99())) + " ms).",
+           "See 'clusterctl show timing'. Use a faster disk or a longer permit.");
+}
+
+// The facts that the core knows. The shell adds those that come from its own observations (programs/worker/observations.hpp).
+StatusFacts core_facts(Node::Impl const& n, Now now) {
+    Membership const& m = n.membership;
+    DecisionPtr const& stored = n.replication.stored();
+    Instant const started = m.resume(now).started;
+    Duration const start_takes = std::max<Duration>(3 * n.spec().timing.permit, std::chrono::seconds(3));
+    StatusFacts facts;
+    facts.known = true;
+    facts.starting = now.mono - started < start_takes && (m.role() != Role::seeking || m.permit_end() == long_ago) && !n.gave_up;
+    facts.has_state = stored != nullptr;
+    facts.has_vote = stored && stored->stores[at(n.self())] == n.start.store;
+    facts.vote_returned = stored && has_one_vote(*stored) && !m.only_vote();
+    facts.peer_has_state = m.peer_heard(now) && m.peer().newest.exists();
+    facts.peer_reads_disk = m.peer_heard(now) && m.peer().disk_ok;
+    facts.disk_has_history = m.own_slot().newest.exists() || m.peer_slot().newest.exists();
+    if (auto const& links = n.spec().nodes[at(n.self())].links; !links.empty()) facts.port = links.front().port;
+    return facts;
+}
+
+}  // namespace
+
+Status Node::status(Now now) const {
+    Impl const& n = *impl_;
+    Membership const& m = n.membership;
+    Spec const& spec = n.spec();
+    DecisionPtr const& acting = n.replication.acting();
+    Status s;
+    s.cluster = spec.cluster;
+    s.self = n.self();
+    s.facts = core_facts(n, now);
+    s.role = m.role();
+    s.decision = id_of(acting);
+    if (acting) s.origin = acting->origin, s.confirm_until = acting->unconfirmed.until_wall_ms, s.old_copies = acting->old_copies;
+    s.term = m.term();
+    // What membership has last looked at may be over by now: a status is asked for at any time.
+    bool const permitted = m.permitted(now);
+    if (m.role() != Role::seeking && permitted) s.leader = m.role() == Role::alone ? n.self() : leader_of(m.term());
+    s.permit = m.permit_source(now);
+    s.role_since_wall_ms = n.role_since_wall_ms;
+    s.permit_remaining_ms = permitted ? to_ms(m.permit_end() - now.mono) : 0;
+    for (auto i : {NodeIndex::a, NodeIndex::b}) {
+        NodeStatus& node = s.nodes[at(i)];
+        node.name = name_of(spec, i);
+        bool const own = i == n.self();
+        node.incarnation = own ? m.incarnation() : m.peer_incarnation();
+        node.state = own ? (m.role() == Role::seeking ? NodeState::seeking : NodeState::up) : peer_state(m, now);
+        node.paused = acting && acting->paused[at(i)];
+        if (node.paused && node.state == NodeState::up) node.state = NodeState::paused;
+        node.flapping = acting && flaps(*acting, i, now.wall_ms);
+        node.leaving = own ? n.leaving : m.peer_heard(now) && n.reports[at(i)] && n.reports[at(i)]->leaving;
+        if (own || m.peer_heard(now)) {
+            node.scheduling_delay = std::chrono::microseconds(own ? m.around.scheduling_delay_us : m.peer().scheduling_delay_us);
+            Duration const disk = own ? m.disk_took() : std::chrono::microseconds(m.peer().disk_latency_us);
+            if (disk.count() > 0) node.disk_latency = disk;
+        }
+        if (node.scheduling_delay >= spec.timing.suspect / 2)
+            s.warn(Cause::cpu_starved, "clusterd on " + node.name + " had to wait " + std::to_string(to_ms(node.scheduling_delay)) + " ms for the processor within the last second. After " +
+                                           std::to_string(to_ms(spec.timing.suspect)) + " ms, the other node suspects that it is lost.");
+        for (auto const& l : spec.nodes[at(i)].links) node.links.push_back({l.address, false, -1});
+    }
+    s.quorum.disk = spec.quorum_disk.value_or("");
+    s.quorum.state = quorum_state(m, spec, now, acting.get());
+    if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();
+    if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[2] != m.disk_id()) {
+        s.quorum.message = m.disk_fresh() ? "it is new, and gives no permit before both nodes are there and see it" : "it isn't the one that the cluster decided on";
+        s.facts.disk_fault = DiskFault::no_vote;
+    }
+    if (s.quorum.state == QuorumState::failed && s.quorum.message.empty()) s.quorum.message = "does not answer";
+    s.quorum.latency_ms = m.cycle_p99().count() == 0 ? -1 : to_ms(m.cycle_p99());
+    if (spec.quorum_disk) {
+        s.quorum.slots[at(n.self())] = m.own_slot();
+        s.quorum.slots[at(n.peer())] = m.peer_slot();
+    }
+    fill_groups(n, now, s);
+    if (m.worst_margin() != Duration::max()) s.worst_margin_ms = to_ms(m.worst_margin());
+    warn_of_departure(n, s);
+    warn_of_votes(n, s);
+    warn_of_peer(n, now, s);
+    warn_of_this_node(n, s);
+    return s;
+}
+
+namespace {
+
+void fill_groups(Node::Impl const& n, Now now, Status& s) {
+    auto const reports = n.known_reports();
+    DecisionPtr const& acting = n.replication.acting();
+    PlanView const view = n.plan_view(now);
+    s.groups.reserve(n.spec().groups.size());
+    for (auto const& g : n.spec().groups) {
+        GroupStatus group;
+        group.name = g.name;
+        group.failover_limit = g.failover_limit;
+        group.failover_backoff = g.failover_backoff;
+        group.protection = protection_of(g, !n.spec().watchdog.device.empty());
+        group.shared_disk = has_shared_disk(g);
+        group.resources.reserve(g.resources.size());
+        Report const* r = &n.reconciler.report();
+        GroupDecision const* d = nullptr;
+        if (acting) {
+            auto const it = acting->groups.find(g.name);
+            if (it != acting->groups.end()) d = &it->second;
+        }
+        std::int64_t stale = 0;
+        if (d) {
+            group.owner = d->owner;
+            group.draining_to = d->draining_to;
+            group.wanted_online = d->wanted_online;
+            group.cause = d->cause;
+            group.note = placement_note(view, *acting, g);
+            group.maintenance_until = d->maintenance_until;
+            group.failovers_in_window = static_cast<int>(d->failovers.size());
+            for (auto const& f : d->failovers) group.failovers_until.push_back(f.wall_ms + to_ms(g.failover_period));
+            r = reports[at(d->owner)];
+            if (!r && n.reports[at(d->owner)]) stale = std::max<std::int64_t>(1, to_ms(now.mono - n.membership.peer_last_heard()));
+        }
+        for (auto const& spec : g.resources) {
+            ResourceStatus e;
+            e.name = spec.name;
+            e.type = spec.type;
+            e.stale_ms = stale;
+            if (r) {
+                auto const it = r->resources.find(spec.name);
+                if (it != r->resources.end()) e.report = it->second;
+            } else {
+                e.report.message = "its node hasn't been heard";
+            }
+            group.resources.push_back(std::move(e));
+        }
+        group.state = d ? state_of(g, d->owner, r) : GroupState::offline;
+        s.groups.push_back(std::move(group));
+    }
+}
+
+}  // namespace
+
+}  // namespace clusterd

@@ -1,0 +1,243 @@
+// An operator's word, put into a decision: apply_command() of planner.hpp. Only the leader asks; nothing is changed by a word that is refused, and the
+// refusal says why and what to do instead.
+#include "clusterd/core/placement/planner.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+
+namespace clusterd {
+
+namespace {
+
+class Commanding {
+public:
+    Commanding(PlanView const& view, Command const& command, Decision& decision) : view_(view), c_(command), d_(decision) {}
+
+    CommandVerdict run() {
+        if (c_.verb == Verb::pause || c_.verb == Verb::resume) {
+            auto const node = find_node(view_.spec, c_.target);
+            if (!node) return refuse("there is no node '" + c_.target + "'; the nodes are " + view_.spec.nodes[0].name + " and " + view_.spec.nodes[1].name);
+            return c_.verb == Verb::pause ? pause(*node) : resume(*node);
+        }
+        if (c_.verb == Verb::maintenance) return maintenance();
+        if (c_.verb == Verb::confirm) return confirm();
+        if (c_.verb == Verb::outdate) return outdate();
+        Found const f = find_by_name(view_.spec, c_.target);
+        if (!f.group) return refuse("there is no group or resource '" + c_.target + "'; 'clusterctl status' lists them");
+        auto const it = d_.groups.find(f.group->name);
+        if (it == d_.groups.end()) return refuse("group " + f.group->name + " has no owner yet; try again");
+        return on_group(*f.group, f.resource, it->second);
+    }
+
+private:
+    static CommandVerdict refuse(std::string why) { return {false, false, std::move(why)}; }
+    static CommandVerdict nothing(std::string why) { return {true, false, std::move(why)}; }
+    static CommandVerdict changed() { return {true, true, {}}; }
+    std::string const& name(NodeIndex n) const { return name_of(view_.spec, n); }
+
+    // Of a group, of all that a node owns, or of all.
+    CommandVerdict maintenance() {
+        auto const node = find_node(view_.spec, c_.target);
+        bool found = c_.target.empty() || node, any = false;
+        std::int64_t const until = !c_.on ? 0 : c_.for_ms > 0 ? view_.now.wall_ms + c_.for_ms : maintenance_without_end;
+        for (auto& [group, d] : d_.groups) {
+            found = found || group == c_.target;
+            if (!(c_.target.empty() || group == c_.target || (node && d.owner == *node)) || d.maintenance_until == until) continue;
+            if (c_.on && d.draining_to) return refuse("group " + group + " is on its way to " + name(*d.draining_to) + "; wait for it");
+            d.maintenance_until = until;
+            any = true;
+        }
+        if (!found) return refuse("there is no group or node '" + c_.target + "'; 'clusterctl status' lists them");
+        return any ? changed() : nothing(c_.on ? "it is in maintenance already" : "it is not in maintenance");
+    }
+
+    CommandVerdict confirm() {
+        if (d_.unconfirmed.until_wall_ms == 0) return refuse("nothing waits to be confirmed: it was, or its time was over and the configuration before is back; see 'clusterctl events'");
+        d_.unconfirmed = {};
+        return changed();
+    }
+
+    // The owner asks before its DRBD goes on without the peer. Withdrawn once the peer has caught up, or by an operator who does without what it lacks.
+    CommandVerdict outdate() {
+        auto const old = d_.old_copies.find(c_.target);
+        if (!c_.on) {
+            if (old == d_.old_copies.end() || old->second.mark != c_.to) return nothing("that is over: no copy of " + c_.target + " counts as old, or one does for another reason");
+            d_.old_copies.erase(old);
+            return changed();
+        }
+        GroupSpec const* const g = group_of_mirror(view_.spec, c_.target);
+        auto const node = find_node(view_.spec, c_.to);
+        auto const d = g ? d_.groups.find(g->name) : d_.groups.end();
+        if (!node || d == d_.groups.end()) return refuse("no group has a mirror of " + c_.target + ", or there is no node '" + c_.to + "'");
+        if (d->second.owner == *node || (d->second.draining_to && !may_stay(view_, *g, d->second))) return refuse("group " + g->name + " isn't " + name(other(*node)) + "'s: its copy may not go on alone");
+        if (old != d_.old_copies.end() && old->second.node != *node) return refuse("the copy of " + c_.target + " on " + name(old->second.node) + " is old itself");
+        std::int64_t const since = old == d_.old_copies.end() ? view_.now.wall_ms : old->second.since_wall_ms;
+        d_.old_copies[c_.target] = {*node, since, c_.id};  // also where it is known: what was seen before this moment withdraws it no more
+        return changed();
+    }
+
+    CommandVerdict refuse_old_copy(GroupSpec const& g, NodeIndex to) const {
+        return refuse("group " + g.name + " can't go to " + name(to) + ": the copy of " + *old_copy(g, d_, to) + " there is old; see 'clusterctl status'");
+    }
+
+    CommandVerdict refuse_in_maintenance(std::string const& group) const {
+        return refuse("group " + group + " is in maintenance: end that first, with 'clusterctl maintenance off " + group + "'");
+    }
+
+    CommandVerdict on_group(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
+        bool const is_there = c_.verb == Verb::move && !r && find_node(view_.spec, c_.to) == d.owner;
+        if (d.maintenance_until != 0 && c_.verb != Verb::reset && !is_there) return refuse_in_maintenance(g.name);
+        switch (c_.verb) {
+        case Verb::online: return online(g, r, d);
+        case Verb::offline: return offline(g, r, d);
+        case Verb::move:
+            if (r) return refuse("'" + r->name + "' is a resource; groups are moved: clusterctl move " + g.name);
+            return move(g, d);
+        case Verb::fail:
+            if (!r) return refuse("'" + g.name + "' is a group; name one of its resources");
+            return fail(g, *r, d);
+        case Verb::reset: return reset(g, r, d);
+        case Verb::pause:
+        case Verb::resume:
+        case Verb::apply:        // node_change.cpp
+        case Verb::maintenance:
+        case Verb::confirm:
+        case Verb::outdate: break;
+        }
+        return refuse("not for groups");
+    }
+
+    CommandVerdict online(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
+        GroupDecision const before = d;
+        if (!r) {
+            d.held_offline.clear();
+        } else {
+            auto const needed = with_dependencies(g, r->name);
+            if (!d.wanted_online)
+                for (auto const& other_one : g.resources) d.held_offline.insert(other_one.name);
+            for (auto const& n : needed) d.held_offline.erase(n);
+        }
+        d.wanted_online = true;
+        for (auto const& each : g.resources)
+            if (!r || with_dependencies(g, r->name).contains(each.name)) ++d.reset_orders[each.name];
+        return changed();
+    }
+
+    CommandVerdict offline(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
+        GroupDecision const before = d;
+        if (!r) {
+            d.wanted_online = false;
+        } else {
+            for (auto const& n : with_dependents(g, r->name)) d.held_offline.insert(n);
+        }
+        return d == before ? nothing("") : changed();  // ordered already; it may still be on its way
+    }
+
+    CommandVerdict move(GroupSpec const& g, GroupDecision& d) {
+        NodeIndex to = other(d.owner);
+        if (!c_.to.empty()) {
+            auto const named = find_node(view_.spec, c_.to);
+            if (!named) return refuse("there is no node '" + c_.to + "'; the nodes are " + name(NodeIndex::a) + " and " + name(NodeIndex::b));
+            to = *named;
+        }
+        if (to == d.owner) {
+            if (d.draining_to) return refuse("group " + g.name + " is on its way to " + name(*d.draining_to) + "; wait for it, then move it back");
+            return nothing("group " + g.name + " is on " + name(to) + " already");
+        }
+        if (!g.possible[at(to)]) return refuse("group " + g.name + " is not possible on " + name(to) + " (attribute possible)");
+        if (old_copy(g, d_, to)) return refuse_old_copy(g, to);
+        if (!view_.member(to)) return refuse(name(to) + " is down: start clusterd there first");
+        if (d_.paused[at(to)]) return refuse(name(to) + " is paused: clusterctl resume " + name(to));
+        if (ResourceSpec const* r = d.draining_to ? nullptr : blocked_only_on(view_.spec, g, d, view_.facts(to), view_.facts(d.owner)))
+            return refuse("group " + g.name + " cannot run on " + name(to) + " now. " + describe_obstacle(view_.spec, *r, view_.facts(to)));
+        if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return refuse(name(to) + " is being stopped");
+        if (view_.reports[at(to)] && view_.reports[at(to)]->giving_up) return refuse(name(to) + " can't stop something: see 'clusterctl status'");
+        d.away_by_failure = d.away_by_failure && g.preferred == to;  // until it is home: the move may be called off
+        d.drained_from.reset();
+        d.draining_to = to;
+        d.cause = "moved by " + (c_.user.empty() ? std::string("an operator") : c_.user);
+        return changed();
+    }
+
+    CommandVerdict fail(GroupSpec const&, ResourceSpec const& r, GroupDecision& d) {
+        Report const* report = view_.reports[at(d.owner)];
+        auto const it = report ? report->resources.find(r.name) : decltype(report->resources.find(r.name)){};
+        if (!report || it == report->resources.end() || it->second.state != ResourceState::online)
+            return refuse(r.name + " is not online, so it can't be made to fail");
+        ++d.fail_orders[r.name];
+        return changed();
+    }
+
+    static void order_reset(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
+        for (auto const& each : g.resources)
+            if (!r || r->name == each.name) ++d.reset_orders[each.name];
+    }
+
+    CommandVerdict reset(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
+        order_reset(g, r, d);
+        d.failovers.clear();
+        return changed();
+    }
+
+    CommandVerdict pause(NodeIndex node) {
+        bool const was = d_.paused[at(node)];
+        d_.paused[at(node)] = true;
+        bool any = !was;
+        NodeIndex const to = other(node);
+        if (c_.drain) {
+            if (!view_.member(to) || d_.paused[at(to)]) return undo_pause(node, was, name(to) + " can't take the groups: it is " + (view_.member(to) ? "paused" : "down"));
+            if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return undo_pause(node, was, name(to) + " can't take the groups: it is being stopped");
+            for (auto const& g : view_.spec.groups) {
+                auto const it = d_.groups.find(g.name);
+                if (it == d_.groups.end() || it->second.owner != node || it->second.draining_to || !g.possible[at(to)]) continue;
+                if (it->second.maintenance_until != 0) {
+                    d_.paused[at(node)] = was;
+                    return refuse_in_maintenance(g.name);
+                }
+                if (old_copy(g, d_, to)) {
+                    d_.paused[at(node)] = was;
+                    return refuse_old_copy(g, to);
+                }
+                it->second.draining_to = to;
+                it->second.drained_from = node;
+                it->second.cause = name(node) + " is paused and drained";
+                any = true;
+            }
+        }
+        return any ? changed() : nothing(c_.drain ? "" : name(node) + " is paused already");  // what drains may still be on its way
+    }
+    CommandVerdict undo_pause(NodeIndex node, bool was, std::string why) {
+        d_.paused[at(node)] = was;
+        return refuse(std::move(why));
+    }
+
+    CommandVerdict resume(NodeIndex node) {
+        bool any = d_.paused[at(node)] || !d_.losses[at(node)].empty();
+        d_.paused[at(node)] = false;
+        d_.losses[at(node)].clear();
+        if (c_.failback) {
+            if (!view_.member(node)) return refuse(name(node) + " is down: nothing can be moved back to it");
+            if (view_.reports[at(node)] && view_.reports[at(node)]->leaving) return refuse(name(node) + " is being stopped: nothing can be moved back to it");
+            for (auto& [group, d] : d_.groups) {
+                GroupSpec const* g = find_group(view_.spec, group);
+                if (d.drained_from != node || d.owner == node || d.draining_to || d.maintenance_until != 0 || !g || !possible_now(*g, d_, node)) continue;
+                d.draining_to = node;  // drained_from stays until it is home: then a second try finds it
+                d.cause = name(node) + " is resumed: the group goes back";
+                any = true;
+            }
+        }
+        return any ? changed() : nothing(c_.failback ? "" : name(node) + " is not paused");
+    }
+
+    PlanView const& view_;
+    Command const& c_;
+    Decision& d_;
+};
+
+}  // namespace
+
+CommandVerdict apply_command(PlanView const& view, Command const& command, Decision& decision) {
+    return Commanding(view, command, decision).run();
+}
+
+}  // namespace clusterd

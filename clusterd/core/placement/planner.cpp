@@ -1,0 +1,349 @@
+#include "clusterd/core/placement/planner.hpp"
+
+#include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/membership/fencing.hpp"
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/warm.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+
+bool all_stopped(GroupSpec const& group, Report const& report) {
+    return std::all_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& r) {
+        auto const it = report.resources.find(r.name);
+        return is_warm(r) || (it != report.resources.end() && it->second.stopped);
+    });
+}
+
+bool failback_open(FailbackSpec const& f, int minute) {
+    switch (f.kind) {
+    case FailbackSpec::Kind::never: return false;
+    case FailbackSpec::Kind::immediate: return true;
+    case FailbackSpec::Kind::window:
+        return f.from_minute <= f.to_minute ? minute >= f.from_minute && minute < f.to_minute : minute >= f.from_minute || minute < f.to_minute;
+    }
+    return false;
+}
+
+namespace {
+bool among(std::set<std::string> const* groups, GroupSpec const& g) { return groups && groups->contains(g.name); }
+}  // namespace
+
+bool permits_are_over(PlanView const& view, GroupSpec const& g) { return view.may_take_over && (!waits_for_fence(g) || view.peer_stopped); }
+
+bool may_stay(PlanView const& view, GroupSpec const& g, GroupDecision const& d) {
+    Report const* own = view.reports[at(view.self)];
+    if (d.draining_to == view.self) return own && all_stopped(g, *own) && !among(view.let_go, g);
+    return !among(view.released, g) || permits_are_over(view, g);
+}
+
+namespace {
+
+class Planning {
+public:
+    Planning(PlanView const& view, Decision const& current) : view_(view), current_(current) { plan_.next.id = current.id; }
+
+    Plan run() {
+        drop_unknown_groups();
+        prune_losses();
+        for (auto const& g : view_.spec.groups) {
+            auto const found = decision().groups.find(g.name);
+            GroupDecision const* d = found != decision().groups.end() ? &found->second : nullptr;
+            if (!d) d = &place(g, edit(g));
+            if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
+            if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), "its time is over");
+            consider(g, *d);
+        }
+        return std::move(plan_);
+    }
+
+private:
+    // The leader plans at every step, and nearly always all is as it should be: it is copied at the first change.
+    Decision const& decision() const { return plan_.changed ? plan_.next : current_; }
+    Decision& edit() {
+        if (!plan_.changed) plan_.next = current_;
+        plan_.changed = true;
+        return plan_.next;
+    }
+    GroupDecision& edit(GroupSpec const& g) { return edit().groups[g.name]; }
+
+    std::string const& name(NodeIndex n) const { return name_of(view_.spec, n); }
+    bool leaving(NodeIndex n) const { return view_.reports[at(n)] && view_.reports[at(n)]->leaving; }
+    bool paused(NodeIndex n) const { return decision().paused[at(n)]; }
+    bool giving_up(NodeIndex n) const { return view_.reports[at(n)] && view_.reports[at(n)]->giving_up; }
+    bool able(GroupSpec const& g, NodeIndex n) const { return view_.member(n) && possible_now(g, decision(), n) && !paused(n) && !leaving(n) && !giving_up(n); }
+    void because(Severity s, GroupSpec const& g, std::string text, EventKind kind, std::string evidence = {}) {
+        plan_.reasons.push_back({s, g.name, std::move(text), kind, std::move(evidence)});
+    }
+
+    void drop_unknown_groups() {
+        auto const known = static_cast<std::size_t>(std::count_if(view_.spec.groups.begin(), view_.spec.groups.end(), [this](GroupSpec const& g) { return current_.groups.contains(g.name); }));
+        if (known < current_.groups.size()) std::erase_if(edit().groups, [this](auto const& e) { return !find_group(view_.spec, e.first); });
+    }
+
+    // A group that is to be kept apart from `g` has its home on `n`: it lives there, moves there, or is to be placed there.
+    bool crowded(GroupSpec const& g, NodeIndex n) const {
+        return any_apart() && std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), [&](GroupSpec const& h) {
+            if (h.name == g.name || (h.apart != g.name && g.apart != h.name)) return false;
+            auto const d = decision().groups.find(h.name);
+            return d == decision().groups.end() ? h.preferred == n : d->second.draining_to.value_or(d->second.owner) == n;
+        });
+    }
+    bool kept_apart(GroupSpec const& g) const {
+        auto const names_it = [&](GroupSpec const& h) { return h.apart == g.name; };
+        return any_apart() && (!g.apart.empty() || std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), names_it));
+    }
+    bool any_apart() const {  // hardly ever: then no group is compared with all others
+        if (!any_apart_) any_apart_ = std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), [](GroupSpec const& g) { return !g.apart.empty(); });
+        return *any_apart_;
+    }
+    // Is `n` where it belongs: the preferred node, or, of one without, any that those it is kept apart from leave to it.
+    bool home(GroupSpec const& g, NodeIndex n) const { return g.preferred ? *g.preferred == n : kept_apart(g); }
+
+    // First owner: the preferred, else the first possible node of the file that is up; with `apart`, one without the other group if there is one.
+    GroupDecision& place(GroupSpec const& g, GroupDecision& d) {
+        NodeIndex owner = g.preferred.value_or(NodeIndex::a);
+        auto const suits = [&](NodeIndex n) { return able(g, n) && !crowded(g, n); };
+        if (!suits(owner)) {
+            if (suits(other(owner)) || (!able(g, owner) && able(g, other(owner)))) owner = other(owner);
+        }
+        d.owner = owner;
+        d.wanted_online = g.start != GroupSpec::Start::manual;
+        d.away_by_failure = g.preferred ? owner != *g.preferred : kept_apart(g) && !able(g, other(owner));
+        keep_offline(g, d);
+        d.cause = "first start";
+        because(Severity::info, g, "first start: " + name(owner) + " owns it", EventKind::first_start);
+        return d;
+    }
+
+    // What an operator took offline in the group that it came from: node_change.cpp has left it there.
+    void keep_offline(GroupSpec const& g, GroupDecision& d) {
+        for (auto const& [name, from] : current_.groups)
+            for (auto const& r : g.resources) {
+                if (!from.held_offline.contains(r.name)) continue;
+                d.held_offline.insert(r.name);
+                auto& groups = edit().groups;
+                if (auto const still = groups.find(name); still != groups.end()) still->second.held_offline.erase(r.name);
+            }
+    }
+
+    std::int64_t oldest(GroupSpec const& g) const { return view_.now.wall_ms - to_ms(g.failover_period); }
+    static auto& time_of(auto& entry) {
+        if constexpr (requires { entry.wall_ms; }) return entry.wall_ms;
+        else return entry;
+    }
+    bool outdated(auto const& entries, std::int64_t oldest_kept) const {
+        auto const from_the_future = [this](auto const& e) { return time_of(e) > view_.now.wall_ms; };
+        return !entries.empty() && (time_of(entries.front()) <= oldest_kept || std::any_of(entries.begin(), entries.end(), from_the_future));
+    }
+    // An entry from the future (the clock was set back) would count for ever: it counts from now.
+    void forget_old(auto& entries, std::int64_t oldest_kept) const {
+        for (auto& e : entries) time_of(e) = std::min(time_of(e), view_.now.wall_ms);
+        while (!entries.empty() && time_of(entries.front()) <= oldest_kept) entries.erase(entries.begin());
+    }
+
+    void prune_losses() {
+        auto const kept = view_.now.wall_ms - to_ms(flap_window);
+        for (auto n : {NodeIndex::a, NodeIndex::b})
+            if (outdated(decision().losses[at(n)], kept)) forget_old(edit().losses[at(n)], kept);
+    }
+
+    GroupDecision& prune_ledger(GroupSpec const& g, GroupDecision& d) {
+        forget_old(d.failovers, oldest(g));
+        return d;
+    }
+
+    GroupDecision& end_maintenance(GroupSpec const& g, GroupDecision& d, std::string const& why) {
+        if (d.maintenance_until != 0) because(Severity::info, g, "the maintenance of group " + g.name + " ends: " + why, EventKind::maintenance_ended);
+        d.maintenance_until = 0;
+        return d;
+    }
+
+    void consider(GroupSpec const& g, GroupDecision const& d) {
+        if (!view_.member(d.owner)) {
+            take_over_if_allowed(g);
+        } else if (d.draining_to) {
+            finish_draining(g, d);
+        } else {
+            start_draining_if_due(g, d);
+        }
+    }
+
+    void take_over_if_allowed(GroupSpec const& g) {
+        NodeIndex const self = view_.self;
+        GroupDecision const& seen = decision().groups.at(g.name);
+        bool const let_go = seen.draining_to == self && among(view_.let_go, g);
+        if (std::string const* const mirror = old_copy(g, decision(), self); mirror && permits_are_over(g)) return tell_old_copy(g, seen, *mirror);
+        if (!able(g, self) || !(let_go || permits_are_over(g))) return;
+        GroupDecision& d = edit(g);
+        NodeIndex const from = d.owner;
+        end_maintenance(g, d, name(from) + " is gone");
+        d.owner = self;
+        d.draining_to.reset();
+        d.away_by_failure = g.preferred ? *g.preferred != self : kept_apart(g);
+        d.drained_from.reset();
+        d.cause = name(from) + " is gone";
+        because(Severity::warning, g, name(from) + (let_go ? " is gone, and had stopped it: " : " is gone and its permit is over: ") + name(self) + " takes over", EventKind::takeover);
+    }
+
+    void tell_old_copy(GroupSpec const& g, GroupDecision const& seen, std::string const& mirror) {
+        std::string const gone = name(seen.owner), why = gone + " is gone, and the copy of " + mirror + " on " + name(view_.self) + " lacks what was written there since the two were apart";
+        if (seen.cause == why) return;
+        edit(g).cause = why;
+        because(Severity::critical, g, why + ": it stays offline. Bring " + gone + " back; or, if its data is lost: clusterctl mirror accept-loss " + mirror, EventKind::old_copy);
+    }
+
+    void finish_draining(GroupSpec const& g, GroupDecision const& seen) {
+        NodeIndex const to = *seen.draining_to;
+        if (!able(g, to) && may_stay(g, seen)) return call_off(g, to, edit(g));
+        if (!view_.member(to)) return;
+        // The report counts only for the very decision that says so: an older one may be from before a restart.
+        Report const* r = view_.reports[at(seen.owner)];
+        if (!r || r->under != plan_.next.id || !all_stopped(g, *r)) return;
+        GroupDecision& d = edit(g);
+        because(Severity::info, g, "offline on " + name(d.owner) + ": " + name(to) + " owns it now (" + d.cause + ")", EventKind::handed_over);
+        d.away_by_failure = d.away_by_failure && (g.preferred ? *g.preferred != to : crowded(g, to));
+        if (d.drained_from == to) d.drained_from.reset();
+        d.owner = to;
+        d.draining_to.reset();
+    }
+
+    bool may_stay(GroupSpec const& g, GroupDecision const& d) const { return clusterd::may_stay(view_, g, d); }
+    bool permits_are_over(GroupSpec const& g) const { return clusterd::permits_are_over(view_, g); }
+
+    void call_off(GroupSpec const& g, NodeIndex to, GroupDecision& d) {
+        if (!d.failovers.empty() && d.cause.starts_with(failed_on(d.failovers.back()))) d.failovers.pop_back();  // there was none
+        d.draining_to.reset();
+        d.cause = name(to) + " can't take it any more";
+        because(Severity::warning, g, name(to) + " can't take it any more: it stays on " + name(d.owner), EventKind::move_called_off);
+    }
+
+    void drain(GroupSpec const& g, GroupDecision& d, NodeIndex to, Severity severity, std::string cause, EventKind kind = EventKind::moves_away, std::string evidence = {}) {
+        end_maintenance(g, d, cause);
+        d.draining_to = to;
+        d.cause = cause;
+        because(severity, g, cause + ": it moves from " + name(d.owner) + " to " + name(to), kind, std::move(evidence));
+    }
+
+    void start_draining_if_due(GroupSpec const& g, GroupDecision const& seen) {
+        NodeIndex const owner = seen.owner, to = other(owner);
+        if (!able(g, to)) return;
+        if (leaving(owner)) {
+            GroupDecision& d = edit(g);
+            d.away_by_failure = home(g, owner);
+            drain(g, d, to, Severity::info, name(owner) + " is being stopped");
+        } else if (giving_up(owner)) {
+            GroupDecision& d = edit(g);
+            d.away_by_failure = d.away_by_failure || home(g, owner);
+            drain(g, d, to, Severity::warning, name(owner) + " can't stop something and gives up");
+        } else if (seen.maintenance_until != 0) {
+            return;
+        } else if (std::string const* const mirror = old_copy(g, decision(), owner)) {
+            drain(g, edit(g), to, Severity::warning, "the copy of " + *mirror + " on " + name(owner) + " is old");
+        } else if (!g.possible[at(owner)]) {
+            drain(g, edit(g), to, Severity::info, "not possible on " + name(owner));
+        } else if (fails_here(g, seen)) {
+            Report const& report = *view_.reports[at(owner)];
+            if (!may_fail_over(g, seen, report, view_.now.wall_ms) || !can_run(g, seen, to)) return;  // it stays; the owner retries
+            if (leaves_for_obstacle(report, g)) leave_obstacle(g, seen, to);
+            else fail_over(g, edit(g), to);
+        } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
+                   view_.failback_hold(g) == Duration{0} && !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
+            drain(g, edit(g), to, Severity::info, "failback: " + name(to) + (g.preferred ? " is preferred and back" : " is back, and the group is to be kept apart"), EventKind::failback);
+        }
+    }
+
+    // Does failback bring it from `here` to `there`? Not to a group that it is to be kept apart from, if it lives without it now.
+    bool belongs(GroupSpec const& g, NodeIndex here, NodeIndex there) const {
+        if (crowded(g, there) && !crowded(g, here)) return false;
+        return g.preferred ? *g.preferred == there : crowded(g, here) && !crowded(g, there);
+    }
+
+    bool fails_here(GroupSpec const& g, GroupDecision const& d) const {
+        Report const* r = view_.reports[at(d.owner)];
+        return r && d.wanted_online && r->under == plan_.next.id && r->failed_groups.contains(g.name);
+    }
+
+    // Where it failed within the failover period it isn't sent home to: it would only fail again.
+    static bool failed_there(GroupDecision const& d, NodeIndex n) {
+        return std::any_of(d.failovers.begin(), d.failovers.end(), [n](LedgerEntry const& e) { return e.from == n; });
+    }
+
+    bool can_run(GroupSpec const& g, GroupDecision const& d, NodeIndex n) const { return !blocked_only_on(view_.spec, g, d, view_.facts(n), view_.facts(other(n))); }
+
+    // A node that has just joined is given nothing back before it has said what it runs, and has probed the group.
+    bool peer_ready(GroupSpec const& g, NodeIndex n) const {
+        Report const* r = view_.reports[at(n)];
+        auto const unknown = [r](ResourceSpec const& s) {
+            auto const it = r->resources.find(s.name);
+            return it != r->resources.end() && it->second.state == ResourceState::unknown;
+        };
+        return r && r->under == plan_.next.id && std::none_of(g.resources.begin(), g.resources.end(), unknown);
+    }
+
+    // This is no failure of the resource, so it is not counted, and the group may fail back as soon as the obstacle is gone.
+    void leave_obstacle(GroupSpec const& g, GroupDecision const& seen, NodeIndex to) {
+        NodeIndex const owner = seen.owner;
+        ResourceSpec const* r = find_by_name(view_.spec, view_.reports[at(owner)]->failed_groups.at(g.name)).resource;
+        if (!r || is_blocked(view_.spec, *r, view_.facts(to))) return;
+        GroupDecision& d = edit(g);
+        d.away_by_failure = d.away_by_failure || home(g, owner);
+        drain(g, d, to, Severity::warning, r->name + " is blocked on " + name(owner) + " (" + view_.reports[at(owner)]->resources.at(r->name).message + ")", EventKind::failover,
+              name(to) + " does not have this problem; the move does not count against failover-limit");
+        plan_.reasons.back().for_obstacle = true;
+    }
+
+    // What its node says of the resource that failed: "web-server: check http failed 2 times in a row: ...; ".
+    std::string failed_report(NodeIndex owner, std::string const& resource) const {
+        auto const& known = view_.reports[at(owner)]->resources;
+        auto const it = known.find(resource);
+        return it == known.end() || it->second.message.empty() ? "" : resource + ": " + it->second.message + "; ";
+    }
+
+    std::string failed_on(LedgerEntry const& e) const { return e.resource + " failed on " + name(e.from); }
+
+    void fail_over(GroupSpec const& g, GroupDecision& d, NodeIndex to) {
+        std::string const resource = view_.reports[at(d.owner)]->failed_groups.at(g.name);
+        d.failovers.push_back({view_.now.wall_ms, d.owner, resource});
+        d.away_by_failure = d.away_by_failure || home(g, d.owner);
+        if (g.failover_backoff && d.failovers.size() > backoff_ledger_size) d.failovers.erase(d.failovers.begin());
+        drain(g, d, to, Severity::error,
+              failed_on(d.failovers.back()) + (g.failover_backoff ? "" : " (failover " + std::to_string(d.failovers.size()) + " of " + std::to_string(g.failover_limit) + ")"),
+              EventKind::failover, failed_report(d.owner, resource) + name(to) + " is up, not paused and may have it");
+    }
+
+    PlanView const& view_;
+    Decision const& current_;
+    Plan plan_;
+    mutable std::optional<bool> any_apart_;
+};
+
+}  // namespace
+
+bool flaps(Decision const& d, NodeIndex n, std::int64_t wall_ms) {
+    auto const oldest = wall_ms - to_ms(flap_window);
+    auto const& times = d.losses[at(n)];
+    return std::count_if(times.begin(), times.end(), [&](std::int64_t t) { return t > oldest; }) >= static_cast<std::ptrdiff_t>(flaps_at);
+}
+
+Plan plan(PlanView const& view, Decision const& current) { return Planning(view, current).run(); }
+
+Settled::Seen Settled::seen(PlanView const& view) {
+    Seen s{view.joined, view.may_take_over, view.peer_stopped, view.now.wall_ms / 1000, view.networks, {}};
+    for (std::size_t n = 0; n < s.said.size(); ++n)
+        if (Report const* r = view.reports[n]) s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups};
+    return s;
+}
+
+bool Settled::is(PlanView const& view, DecisionPtr const& decision) const {
+    return decision && decision == decision_ && seen(view) == seen_;
+}
+
+void Settled::note(PlanView const& view, DecisionPtr const& decision) {
+    decision_ = decision;
+    seen_ = seen(view);
+}
+
+}  // namespace clusterd

@@ -1,0 +1,317 @@
+#include "clusterd/core/reconciler/reconciler.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/warm.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <string_view>
+#include <unordered_set>
+#include <utility>
+
+namespace clusterd {
+
+namespace {
+constexpr Duration kill_timeout = std::chrono::seconds(10);
+
+bool active(ResourceState s) { return s != ResourceState::offline; }
+}  // namespace
+
+bool Reconciler::quiet(std::set<std::string> const& resources) const {
+    return std::all_of(resources.begin(), resources.end(), [this](std::string const& name) {
+        auto const it = locals_.find(name);
+        return it == locals_.end() || (it->second.state == ResourceState::offline && is_idle(it->second));
+    });
+}
+
+bool Reconciler::may_be_running(std::string const& resource) const {
+    return !quiet({resource}) && (inherited_ || locals_.at(resource).was_used);
+}
+
+// ---- what is wanted here -------------------------------------------------------------------------------------------------------
+
+bool Reconciler::group_is_mine(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const {
+    if (!rights.may_run || !d) return false;
+    if (!owns(g.name, *d) || d->draining_to.value_or(self_) != self_ || !d->wanted_online) return false;
+    if (rights.leaving_now || (rights.peer_takes && !possible_now(g, *decision, other(self_)))) return false;
+    return !old_copy(g, *decision, self_);
+}
+
+void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way) {
+    bool const mine = group_is_mine(*g.spec, rights, decision, d), stays = stays_yet(now, g, rights, d);
+    bool const soon = comes(*g.spec, rights, decision, d);
+    for (Local* l : g.members) {
+        l->failed_ahead = l->failed_ahead && soon;
+        l->ahead = l->warm && soon && !l->failed_ahead;
+        l->stays = stays && (l->state == ResourceState::online || l->state == ResourceState::unknown);
+        l->wanted = (mine || l->ahead || l->stays) && l->spec->possible[at(self_)] && !l->gave_up && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
+    }
+    // What needs something that isn't wanted isn't wanted either.
+    for (bool shrank = mine || soon || stays; shrank;) {
+        shrank = false;
+        for (Local* l : g.members) {
+            if (!l->wanted || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->ahead && !n.warm); })) continue;
+            l->wanted = false;
+            shrank = true;
+        }
+    }
+}
+
+void Reconciler::forgive(Local& l) {
+    l.gave_up = false;
+    l.restarts.clear();
+    l.retry_at = forever;
+    l.retry_wall_ms = 0;
+    l.backoff = Duration{0};
+    l.start_after = long_ago;
+    l.repair.recent.clear();
+    l.waiting.confirmed = l.waiting.holds_start = false;
+}
+
+// `fail R` and `reset R` are counters in the decision: each rise is obeyed once, also if messages were lost in between.
+void Reconciler::take_orders(Now now, Local& l, GroupDecision const& d, bool mine, Effects& out) {
+    auto const value = [&](auto const& orders) {
+        auto const it = orders.find(l.spec->name);
+        return it == orders.end() ? std::uint64_t{0} : it->second;
+    };
+    auto const fails = value(d.fail_orders);
+    auto const resets = value(d.reset_orders);
+    bool const first = !l.orders_known;
+    bool const fail_now = !first && fails > l.fail_order;
+    bool const reset_now = !first && resets > l.reset_order;
+    l.orders_known = true;
+    l.fail_order = fails;
+    l.reset_order = resets;
+    if (reset_now) {
+        forgive(l);
+        if (l.state == ResourceState::offline) l.message.clear();
+    }
+    if (fail_now && mine && l.state == ResourceState::online) failed(now, l, "made to fail by an operator", true, out);
+}
+
+// What leaves its window, and what is given up no longer.
+void Reconciler::count_time(Now now, Local& l, GroupDecision const* d, Effects& out) {
+    ResourceSpec const& r = *l.spec;
+    while (!l.restarts.empty() && now.mono - l.restarts.front() >= r.restart.period) l.restarts.erase(l.restarts.begin());
+    if (l.backoff.count() != 0 && l.state == ResourceState::online && now.mono - l.online_since >= r.restart.period) l.backoff = Duration{0};
+    if (!l.gave_up) return;
+    bool const asked_for = d && owns(l.group->name, *d) && d->wanted_online && !d->held_offline.contains(r.name);
+    if (!asked_for) {  // another's now, or ordered offline: a fresh start if it comes back
+        l.gave_up = false;
+        if (l.state == ResourceState::offline) l.message.clear();
+        l.retry_at = forever;
+        l.retry_wall_ms = 0;
+        l.backoff = Duration{0};
+    } else if (now.mono >= l.retry_at) {
+        l.gave_up = false;
+        l.retry_at = forever;
+        l.retry_wall_ms = 0;
+        if (l.logged_at == l.gave_up_at) out.push_back(effect::RecordEvent{Severity::info, l.group->name, r.name, "tried again after it stayed failed", EventKind::retried});
+    }
+}
+
+void Reconciler::look_at_all() {
+    for (std::size_t i = 0; i < groups_.size(); ++i) due_.insert(due_.end(), i), untold_.insert(untold_.end(), i);
+}
+
+void Reconciler::let_go(std::set<std::string> const& groups) {
+    std::unordered_set<std::string_view> news;  // mostly one, of a thousand
+    std::set_symmetric_difference(groups.begin(), groups.end(), let_go_.begin(), let_go_.end(), std::inserter(news, news.end()));
+    for (std::size_t i = 0; i < groups_.size() && !news.empty(); ++i)
+        if (news.erase(groups_[i].spec->name) != 0) due_.insert(i), untold_.insert(i);
+    let_go_ = groups;
+}
+
+void Reconciler::follow(Decision const& before, Decision const& next) {
+    if (under_.decision != &before || under_.id != before.id || before.making_way != next.making_way || before.old_copies != next.old_copies || before.config != next.config) return;  // then all are looked at
+    for (std::size_t i = 0; i < groups_.size(); ++i) {
+        auto const was = before.groups.find(groups_[i].spec->name), is = next.groups.find(groups_[i].spec->name);
+        bool const both = was != before.groups.end() && is != next.groups.end();
+        if (!both || was->second != is->second) due_.insert(i), untold_.insert(i);
+    }
+    under_.decision = &next;
+    under_.id = next.id;
+}
+
+// Those whose time has come; and all, where what counts for all is another.
+void Reconciler::find_due(Now now, Rights const& rights, Decision const* decision) {
+    Under const under{decision, decision ? decision->id : DecisionId{}, rights.may_run, rights.may_start, rights.leaving_now, rights.peer_takes, rights.networks_down};
+    if (under != std::exchange(under_, under)) look_at_all();
+    if (now.mono < look_at_) return;
+    look_at_ = forever;
+    for (std::size_t i = 0; i < glances_.size(); ++i)
+        if (glances_[i].look <= now.mono) due_.insert(i);
+        else look_at_ = std::min(look_at_, glances_[i].look);
+}
+
+void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out) {
+    find_due(now, rights, decision);
+    due_.insert(staying_.begin(), staying_.end());
+    due_.insert(blocked_.begin(), blocked_.end());
+    std::set<std::size_t> again;  // something was begun there, and what follows from that is seen by the next look
+    for (std::size_t const i : due_) {
+        Group& g = groups_[i];
+        std::size_t const before = out.size();
+        GroupDecision const* d = nullptr;
+        if (decision) {
+            auto const it = decision->groups.find(g.spec->name);
+            if (it != decision->groups.end()) d = &it->second;
+        }
+        for (Local* l : g.members) {
+            if (d) take_orders(now, *l, *d, d->owner == self_, out);
+            count_time(now, *l, d, out);
+        }
+        mark_wanted(now, g, rights, decision, d, making_way);
+        if (g.stays_until != forever && g.stays_until != long_ago) staying_.insert(i);
+        else staying_.erase(i);
+        for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, self_);
+        if (weigh_obstacles(now, g, rights, d, out)) blocked_.insert(i);
+        else blocked_.erase(i);
+        if (ordered_) look_over(now, i);
+        if (out.size() != before) again.insert(i);
+    }
+    if (ordered_) order_groups(now, rights, decision);
+    for (std::size_t const i : due_) {
+        Group const& g = groups_[i];
+        std::size_t const before = out.size();
+        mark_founded(g);
+        for (Local* l : g.members) drive(now, *l, rights, out);
+        look_over(now, i);
+        if (out.size() != before) again.insert(i);
+    }
+    untold_.merge(due_);
+    due_ = std::move(again);
+}
+
+// What takes everything away from a node also takes this: a permit that ends, a clean stop, a move.
+bool Reconciler::hands_off(Rights const& rights, GroupDecision const* d, NodeIndex self) {
+    return d && d->maintenance_until != 0 && d->owner == self && !d->draining_to && rights.may_run && !rights.leaving_now && !rights.peer_takes;
+}
+
+void Reconciler::look_only(Now now, Local& l, Effects& out) {
+    if (l.state == ResourceState::online) return run_checks(l, true, out);
+    if (now.mono < l.not_before) return;
+    l.not_before = now.mono + look_pace;
+    act(now, l, ActionKind::probe, out);
+}
+
+bool Reconciler::needs_met(Local const& l) const {
+    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || (l.ahead && !n.warm); });
+}
+
+// All that rests on what is gone, however far above it: the topmost goes first, so each must know, not only the next one.
+void Reconciler::mark_founded(Group const& g) {
+    bool all_online = true;
+    for (Local* l : g.members) {
+        l->founded = true;
+        all_online = all_online && l->state == ResourceState::online;
+    }
+    for (bool shrank = !all_online; shrank;) {
+        shrank = false;
+        for (Local* l : g.members) {
+            bool const stands = fulfilled(l->needs, [l](Local const& n) { return (l->warm && !n.warm) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown)); });
+            if (!l->founded || stands) continue;
+            l->founded = false;
+            shrank = true;
+        }
+    }
+}
+
+// Nothing that can't be without this one is there any more.
+bool Reconciler::dependents_stopped(Local const& l) const {
+    auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
+    return std::none_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) {
+        return active(d->state) && !(d->warm && !l.warm) && !fulfilled(d->needs, still_there);  // one that isn't found out yet may be there
+    });
+}
+
+// Something is online that was started on an earlier run of this one, and is to go for that: were this one started now, it would stay. Where what is above it
+// can't be killed, it never goes, and isn't waited for.
+bool Reconciler::bears_what_is_to_go(Local const& l) const {
+    auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
+    return std::none_of(l.dependents.begin(), l.dependents.end(), [](Local const* d) { return d->kills > 1; }) &&
+           std::any_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) { return d->state == ResourceState::online && !(d->warm && !l.warm) && !fulfilled(d->needs, still_there); });
+}
+
+// One resource, one step towards what is wanted.
+void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
+    if (l.action != 0) return;
+    if (l.repair.pending()) drive_repair(now, l, rights, out);
+    if (l.repair.pending()) return;
+    if (l.hands_off) return look_only(now, l, out);
+    switch (l.state) {
+    case ResourceState::unknown:
+        if (now.mono >= l.not_before) act(now, l, ActionKind::probe, out);
+        break;
+    case ResourceState::online:
+        if (!(l.wanted && l.founded) && dependents_stopped(l) && !outlives(l)) act(now, l, ActionKind::stop, out);
+        else run_checks(l, is_to_be_checked(l), out);  // they run already, unless a new configuration has brought the first
+        break;
+    case ResourceState::failed:
+        if (now.mono < l.not_before || !dependents_stopped(l)) break;
+        act(now, l, l.kills > 0 ? ActionKind::kill : ActionKind::stop, out);
+        break;
+    case ResourceState::offline:
+        l.waiting.holds_start = l.waiting.holds_start && needs_met(l);
+        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.ahead || l.waits.empty()) && needs_met(l) && rights.may_start && now.mono >= l.start_after && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
+        else recheck_if_due(now, l, rights, out);
+        break;
+    case ResourceState::online_pending:
+    case ResourceState::offline_pending: break;  // never without an action under way
+    }
+}
+
+void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
+    l.action = next_action_++;
+    l.kind = kind;
+    Duration timeout{};
+    switch (kind) {
+    case ActionKind::start:
+        unseen_ = true;
+        l.begun_ahead = l.ahead;
+        timeout = l.spec->online_timeout;
+        set_state(now, l, ResourceState::online_pending, "", out);
+        break;
+    case ActionKind::stop:
+        timeout = l.spec->offline_timeout;
+        run_checks(l, false, out);
+        set_state(now, l, ResourceState::offline_pending, l.message, out);
+        break;
+    case ActionKind::kill:
+        timeout = kill_timeout;
+        run_checks(l, false, out);
+        set_state(now, l, ResourceState::offline_pending, l.message, out);
+        break;
+    default: timeout = l.spec->online_timeout; break;
+    }
+    out.push_back(effect::ResourceAction{kind, l.spec->name, l.action, timeout});
+}
+
+void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string message, Effects&) {
+    if (l.state != s) l.since_wall_ms = now.wall_ms;
+    if (l.state != s && s == ResourceState::online) l.online_since = now.mono;
+    if (l.state != s) l.but.clear(), l.repair.cause.clear();
+    if (l.state != s && s == ResourceState::online && l.state != ResourceState::unknown)
+        for (std::size_t i = 0; i < l.start_periods.size(); ++i) l.start_periods[i].begin(now.mono, l.spec->health[i]);
+    if (s == ResourceState::online || s == ResourceState::offline) l.kills = 0;  // it is known again, whoever did it
+    l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
+    l.state = s;
+    l.message = std::move(message);
+}
+
+// By clients' way to it, so not without its address: they would find the peer, or nobody.
+bool Reconciler::is_to_be_checked(Local const& l) {
+    return !l.ahead && (!l.warm || fulfilled(l.needs, [](Local const& n) { return n.state == ResourceState::online; }));
+}
+
+void Reconciler::run_checks(Local& l, bool run, Effects& out) {
+    if (l.checks_run == run || l.spec->health.empty()) return;
+    l.checks_run = run;
+    std::fill(l.failed_in_row.begin(), l.failed_in_row.end(), 0);
+    std::fill(l.unknown_in_row.begin(), l.unknown_in_row.end(), 0);
+    std::fill(l.health.begin(), l.health.end(), Health::none);
+    out.push_back(effect::Checks{l.spec->name, run});
+}
+
+}  // namespace clusterd

@@ -1,0 +1,277 @@
+// The reconciler compares what this node runs with what the decision wants of it, and works towards it: puts online, takes
+// offline, restarts, gives up. It also counts failures (docs/failures.md).
+//
+// Level-triggered: what is wanted is compared with what is, so a lost message costs time and nothing else. There may be thousands of resources and
+// a step at every heartbeat: reconcile() looks at a group where something of it has changed, its time has come, or what counts for all is another.
+// Promise: nothing is started without Rights.may_start, which the caller gives only with a valid permit and under a committed
+// decision of the term the node is joined or alone in.
+#pragma once
+
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/reconciler/recovery.hpp"
+#include "clusterd/core/model/status.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+namespace clusterd {
+
+struct Rights {
+    bool may_run = false;    // the permit holds, and it isn't about to end
+    bool may_start = false;  // and the decision acted on is of the present term
+    bool leaving_now = false;  // a clean stop, and no able peer takes the groups
+    bool peer_takes = false;   // leaving, but the peer takes what is possible there
+    bool joined = false;       // the peer is a member, too
+    bool fenced_in_vain = false;  // it is lost, and no device could switch it off
+    Report const* peer = nullptr;  // what it says it runs; null: nothing yet
+    Duration peer_unheard{0};      // for how long it has been known that only its heartbeats come, and no report
+    std::uint32_t networks_down = 0, peer_networks_up = ~0U;  // One bit for each <network>.
+};
+
+class Reconciler {
+public:
+    Reconciler(NodeIndex self, Incarnation incarnation) : self_(self), incarnation_(incarnation) {}
+    Reconciler(Reconciler const&) = delete;
+    Reconciler& operator=(Reconciler const&) = delete;
+
+    // A new configuration: resources that go on keep their state; new ones, and those that start anew, are to be found out.
+    void configure(std::shared_ptr<Spec const> spec, Now now);
+    void configure(Spec const& spec, Now now) { configure(std::make_shared<Spec const>(spec), now); }
+    // Of these nothing does, or may do, anything here. Names it doesn't know do nothing.
+    bool quiet(std::set<std::string> const& resources) const;
+    // It is not known to be stopped, and the cluster may have started it. A resource that is only being probed after a boot is not.
+    bool may_be_running(std::string const& resource) const;
+    // `making_way`: not wanted, whatever the decision says of their group; another one only with another decision or after configure().
+    void reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out);
+
+    // A decision is known by its place and id: whoever changes one in place says so.
+    void look_at_all();
+    // These groups drain on the peer to come here, and nothing of them is left there: they are this node's already.
+    void let_go(std::set<std::string> const& groups);
+    // `next` is to be reconciled under instead of `before`: of groups that both say the same of nothing is new.
+    void follow(Decision const& before, Decision const& next);
+
+    void on_changed(Now now, event::ResourceChanged const& e, Effects& out);
+    void on_health(Now now, event::HealthResult const& e, Effects& out);
+    // Everything was ended from outside (emergency stop): what is true now has to be found out.
+    void forget_states(Now now, bool proven, std::string const& why, Effects& out);
+    void recheck(Now now, std::string const& resource);  // Its obstacle may have changed.
+    void hear(Report const& news);  // What is new in the peer's report.
+
+    bool anything_running() const { return sum_.running != 0; }  // or being started, stopped, or not known
+    bool anything_online() const { return sum_.known != 0; }     // or being started or stopped, as far as known
+    // As anything_online(), and what isn't found out counts, too, where something may have been started since all was last proven to be stopped.
+    bool anything_may_be_here() const { return unseen_ ? anything_running() : anything_online(); }
+    void goes_on() { unseen_ = inherited_ = true; }  // a worker before this one, of the same incarnation, may have started things
+    std::uint32_t groups_online() const { return static_cast<std::uint32_t>(sum_.online); }
+    Instant next_wakeup(Now now) const;
+    Report const& report() const { return report_; }
+    // Of the group: a resource that was killed in vain, so that nothing proves that it has ended. Empty: none.
+    std::string unstoppable(GroupSpec const& g) const;
+    bool anything_unstoppable() const { return sum_.unstoppable != 0; }
+    // For a forecast: so many restarts of it are used.
+    void assume_restarts(Now now, std::string const& resource, int used);
+    bool refresh_report(Now now, DecisionId under, bool leaving, bool giving_up);  // true: it changed
+    struct News {                  // what refresh_report() has changed
+        bool whole = false;        // other resources are in it than before
+        std::uint64_t after = 0;   // the sequence before
+        std::vector<std::string const*> resources;
+    };
+    News const& news() const { return news_; }
+    SyncMessage told() const;  // that, for the peer
+    std::string const* group_of(std::string const& resource) const;  // null: it isn't known
+    ResourceState state_of(std::string const& resource) const { return locals_.at(resource).state; }
+
+private:
+    struct Local;
+    struct Needs {  // ResourceSpec::depends with its names looked up
+        Dependency::Kind kind = Dependency::Kind::all;
+        Local const* local = nullptr;  // of a name
+        std::vector<Needs> children;
+    };
+    struct Local {
+        ResourceSpec const* spec = nullptr;
+        GroupSpec const* group = nullptr;
+        std::size_t place = 0;                 // in groups_
+        Needs needs;
+        std::vector<Local const*> dependents;  // everything that needs it, directly or not
+        ResourceReport* told = nullptr;        // its part of report_
+        ResourceState state = ResourceState::unknown;
+        std::string message;
+        std::string but;           // online, but: what its driver told since
+        std::int64_t since_wall_ms = 0;
+        std::uint64_t action = 0;  // under way; 0 = none
+        ActionKind kind = ActionKind::probe;
+        std::vector<Instant> restarts;  // within spec->restart.period
+        Instant not_before = long_ago;   // pace of repeated probes and kills
+        Instant start_after = long_ago;  // restart delay
+        bool gave_up = false;           // restarts used up: failed until retry_at, reset, or another owner
+        Instant retry_at = forever;
+        std::int64_t retry_wall_ms = 0;
+        Duration backoff{0};           // of the retries; begins anew once it ran well for restart.period
+        Instant online_since = long_ago;
+        int kills = 0;                  // attempts to end it in a row, without success: a stop, then kills
+        int not_found_out = 0;          // probes in a row that didn't tell
+        bool checks_run = false;
+        std::vector<Health> health;
+        std::vector<int> failed_in_row, unknown_in_row;
+        std::uint64_t fail_order = 0, reset_order = 0;
+        bool orders_known = false;
+        bool wanted = false;
+        bool founded = true;      // what it needs, and what that needs, is online or being found out: else it is to go, and isn't started
+        bool maintained = false;  // its group is in maintenance: it isn't started
+        bool hands_off = false;   // and here, and it may stay: it is looked at and left alone
+        std::string waits;  // for which group its own waits, for people; empty: it doesn't
+        bool warm = false;        // warm.hpp: it can be there without what it needs
+        bool ahead = false;       // and is wanted here before its group
+        bool begun_ahead = false;   // the start under way was ahead when it was ordered
+        bool failed_ahead = false;  // that didn't succeed: it starts with its group
+        bool stays = false;         // online, and its group is to go: stays_yet()
+        bool was_used = false;      // It has been started or found online since everything was last proven stopped.
+        Waiting waiting;
+        Repair repair;
+        std::vector<StartPeriod> start_periods;  // One for each check.
+        Instant gave_up_at = long_ago, logged_at = long_ago;  // The last failure without a restart left, and the last one logged.
+    };
+    using Locals = std::map<std::string, Local>;
+
+    struct Group {
+        GroupSpec const* spec = nullptr;
+        std::vector<Local*> members;  // in the file's order
+        std::optional<std::size_t> after = {};  // its place in groups_
+        Instant yields_until = forever;  // to groups of higher priority that start, too; forever: to none
+        Instant stays_until = forever;   // though it is to go: stays_yet(); long_ago: no more; forever: it isn't to go
+        Instant leave_at = forever;         // The end of the ride-out, while the peer is the better node.
+        Local const* leaves_for = nullptr;  // The blocked resource for which a move is requested.
+    };
+    // Of a group, as it was when something of it last changed: reconciler_report.cpp.
+    struct Glance {
+        struct Sum {  // of a group each is 0 or 1
+            std::size_t running = 0, known = 0, online = 0, unstoppable = 0;  // known: to be running
+            void add(Sum const& s) { running += s.running, known += s.known, online += s.online, unstoppable += s.unstoppable; }
+            void take(Sum const& s) { running -= s.running, known -= s.known, online -= s.online, unstoppable -= s.unstoppable; }
+        } sum;
+        bool goes = false, begun = false;  // on_its_way(), begun()
+        Instant look = long_ago;  // it is looked at then, whatever else happens
+    };
+    // What counts for all groups.
+    struct Under {
+        Decision const* decision = nullptr;
+        DecisionId id;
+        bool may_run = false, may_start = false, leaving_now = false, peer_takes = false;
+        std::uint32_t networks_down = 0;
+        bool operator==(Under const&) const = default;
+    };
+
+    static constexpr Duration look_pace = std::chrono::seconds(5);  // at what isn't online in maintenance: an operator may start it by hand
+
+    static std::string evidence(Now now, Local const& l);  // evidence.cpp
+
+    // group_order.cpp: `after` and `priority`
+    void order_groups(Now now, Rights const& rights, Decision const* decision);
+    void let_wait(std::size_t place, std::string const& why);
+    GroupSpec const* waited_for(Group const& g, Rights const& rights, Decision const& decision) const;
+    bool comes_online(std::size_t place, Rights const& rights, Decision const& decision) const;
+    static bool on_its_way(Group const& g);
+    static bool begun(Group const& g);
+
+    // reconciler_warm.cpp
+    bool stays_yet(Now now, Group& g, Rights const& rights, GroupDecision const* d);
+    bool comes(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const;
+    bool outlives(Local const& l) const;
+    static bool is_to_be_checked(Local const& l);
+
+    // reconciler_waiting.cpp
+    static void note_obstacle(Now now, Local& l, event::ResourceChanged const& e);
+    void begin_waiting(Now now, Local& l, bool untouched, Effects& out);
+    static std::string const* shown_obstacle(Local const& l);
+    static Instant next_recheck(Local const& l);
+    void recheck_if_due(Now now, Local& l, Rights const& rights, Effects& out);
+    static void log_waiting(Local& l, Effects& out);
+    bool weigh_obstacles(Now now, Group& g, Rights const& rights, GroupDecision const* d, Effects& out);
+    Local const* better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const;
+    bool is_cut_off(Local const& subject) const;
+
+    // reconciler_repair.cpp
+    static bool is_repairable(Local const& l);
+    bool begin_repair(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
+    void drive_repair(Now now, Local& l, Rights const& rights, Effects& out);
+    void take_repair_result(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
+
+    // reconciler_report.cpp
+    void touched(Now now, Local const& l);
+    void look_over(Now now, std::size_t place);
+    static Instant wakeup(Now now, Group const& g);
+
+    // reconciler_config.cpp
+    void gather(Now now, Group& g, Locals& loose);
+    Local& take_in(Now now, GroupSpec const& g, ResourceSpec const& r, Locals& loose);
+    void take_places(Now now);
+    static void below(Needs const& needs, std::set<Local const*>& all);
+    Needs resolved(Dependency const& d) const;
+
+    void find_due(Now now, Rights const& rights, Decision const* decision);
+    void take_change(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
+    void take_health(Now now, Local& l, event::HealthResult const& e, Effects& out);
+    template <class There>
+    static bool fulfilled(Needs const& n, There const& there);
+    bool owns(std::string const& group, GroupDecision const& d) const { return d.owner == self_ || (d.draining_to == self_ && let_go_.contains(group)); }
+    bool group_is_mine(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const;
+    void mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way);
+    void count_time(Now now, Local& l, GroupDecision const* d, Effects& out);
+    void take_orders(Now now, Local& l, GroupDecision const& d, bool mine, Effects& out);
+    static bool hands_off(Rights const& rights, GroupDecision const* d, NodeIndex self);
+    void look_only(Now now, Local& l, Effects& out);
+    void drive(Now now, Local& l, Rights const& rights, Effects& out);
+    bool dependents_stopped(Local const& l) const;
+    bool bears_what_is_to_go(Local const& l) const;
+    static bool is_idle(Local const& l) { return l.action == 0 || l.waiting.rechecking; }
+    bool needs_met(Local const& l) const;     // what it needs is online: it may be started
+    static void mark_founded(Group const& g);
+    void act(Now now, Local& l, ActionKind kind, Effects& out);
+    void set_state(Now now, Local& l, ResourceState s, std::string message, Effects& out);
+    void run_checks(Local& l, bool run, Effects& out);
+    void failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out);
+    void give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out);
+    void forgive(Local& l);
+    Health health_of(Local const& l) const;
+    ResourceState shown_state(Local const& l) const;
+
+    NodeIndex self_;
+    Incarnation incarnation_;
+    Locals locals_;
+    std::shared_ptr<Spec const> spec_;  // Local and Group point into it
+    std::vector<Group> groups_;     // as in spec_
+    std::vector<Glance> glances_;   // as groups_
+    std::map<std::size_t, Instant> wakes_;  // by place, of the few that wait for a time: for next_wakeup()
+    Glance::Sum sum_;               // of them all
+    bool ordered_ = false;          // some group waits for another, or has priority
+    std::set<std::size_t> due_;     // places in groups_: what reconcile() looks at
+    std::set<std::size_t> staying_; // likewise, of those that stay yet: what the peer says of them counts
+    std::set<std::size_t> blocked_; // Likewise for groups of which something is blocked on either node.
+    std::set<std::size_t> untold_;  // likewise: what refresh_report() does
+    Instant look_at_ = long_ago;    // the earliest Glance::look, or before it
+    Under under_;
+    std::set<std::string> let_go_;  // by the peer
+    News news_;
+    Report report_;
+    bool reshaped_ = false;         // report_ lists other resources than it did when it was last told
+    std::uint64_t next_action_ = 1;
+    bool unseen_ = false;
+    bool inherited_ = false;  // An earlier worker may have started resources.
+};
+
+// As names.hpp's: is it fulfilled, given which resources count as there?
+template <class There>
+bool Reconciler::fulfilled(Needs const& n, There const& there) {
+    auto const child = [&](Needs const& c) { return fulfilled(c, there); };
+    switch (n.kind) {
+    case Dependency::Kind::name: return there(*n.local);
+    case Dependency::Kind::all: return std::all_of(n.children.begin(), n.children.end(), child);
+    case Dependency::Kind::any: return std::any_of(n.children.begin(), n.children.end(), child);
+    }
+    return false;
+}
+
+}  // namespace clusterd

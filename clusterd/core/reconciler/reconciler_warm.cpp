@@ -1,0 +1,52 @@
+// What is warm starts ahead of its group, and ends after it: warm.hpp. A part of the reconciler.
+#include "clusterd/core/reconciler/reconciler.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/warm.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+
+// The group is to go to the peer, and what is online of it serves on here until what is warm is online there: once, and no longer than that may take.
+// Nothing is started for it: what has stopped may be the peer's already. A group that doesn't serve, or is to free a node that gives up, goes at once.
+bool Reconciler::stays_yet(Now now, Group& g, Rights const& rights, GroupDecision const* d) {
+    bool const goes = d && d->owner == self_ && d->draining_to == other(self_) && d->wanted_online && rights.may_run && !rights.leaving_now;
+    if (!goes) {
+        g.stays_until = forever;
+        return false;
+    }
+    if (g.stays_until == forever) {
+        Duration longest{};
+        for (Local const* l : g.members)
+            if (l->warm) longest = std::max(longest, l->spec->online_timeout);
+        g.stays_until = now.mono + longest;
+    }
+    auto const serves = [&](Local const* l) {
+        bool const asked_for = !l->warm && l->spec->possible[at(self_)] && !d->held_offline.contains(l->spec->name);
+        return !asked_for || l->state == ResourceState::online || l->state == ResourceState::unknown;
+    };
+    bool const known = std::none_of(g.members.begin(), g.members.end(), [](Local const* l) { return l->state == ResourceState::unknown; });
+    bool const ready = rights.joined && rights.peer && known && warmed_up(*g.spec, report_, *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided
+    if (ready || report_.giving_up || now.mono >= g.stays_until || !std::all_of(g.members.begin(), g.members.end(), serves)) g.stays_until = long_ago;
+    return g.stays_until != long_ago;
+}
+
+// The group is on its way here, and the peer hasn't let it go yet.
+bool Reconciler::comes(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const {
+    if (!d || d->owner == self_ || d->draining_to != self_ || !d->wanted_online || let_go_.contains(g.name)) return false;
+    return rights.may_run && !rights.leaving_now && !rights.peer_takes && !old_copy(g, *decision, self_);
+}
+
+// It serves as long as the address is there that clients have for it.
+bool Reconciler::outlives(Local const& l) const {
+    if (!l.warm) return false;
+    std::set<Local const*> needed;
+    below(l.needs, needed);
+    return std::any_of(needed.begin(), needed.end(), [](Local const* n) {
+        bool const there = n->state != ResourceState::offline && n->state != ResourceState::failed;
+        return !n->warm && !n->wanted && there;
+    });
+}
+
+}  // namespace clusterd

@@ -1,0 +1,69 @@
+#include "clusterd/platform/net/curl_library.hpp"
+
+#include <dlfcn.h>
+#include <mutex>
+
+namespace clusterd {
+
+namespace {
+
+CurlLibrary library{};
+
+std::string load() {
+    void* const handle = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
+    if (!handle) return std::string("libcurl can't be loaded (package libcurl4): ") + ::dlerror();
+    std::string missing;
+    auto const find = [&](auto& function, char const* name) {
+        void* const found = ::dlsym(handle, name);
+        if (!found) missing = name;
+        function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(found);
+    };
+    find(library.global_init, "curl_global_init");
+    find(library.easy_init, "curl_easy_init");
+    find(library.easy_reset, "curl_easy_reset");
+    find(library.easy_setopt, "curl_easy_setopt");
+    find(library.easy_getinfo, "curl_easy_getinfo");
+    find(library.easy_perform, "curl_easy_perform");
+    find(library.easy_pause, "curl_easy_pause");
+    find(library.easy_strerror, "curl_easy_strerror");
+    find(library.easy_cleanup, "curl_easy_cleanup");
+    find(library.multi_init, "curl_multi_init");
+    find(library.multi_add_handle, "curl_multi_add_handle");
+    find(library.multi_remove_handle, "curl_multi_remove_handle");
+    find(library.multi_perform, "curl_multi_perform");
+    find(library.multi_poll, "curl_multi_poll");
+    find(library.multi_info_read, "curl_multi_info_read");
+    find(library.multi_cleanup, "curl_multi_cleanup");
+    find(library.slist_append, "curl_slist_append");
+    find(library.slist_free_all, "curl_slist_free_all");
+    find(library.getdate, "curl_getdate");
+    if (!missing.empty()) return "libcurl has no " + missing + ": it is too old";
+    return library.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? "" : "libcurl can't be initialised";
+}
+
+}  // namespace
+
+Result<Done> load_curl() {
+    static std::once_flag once;
+    static std::string why_not;
+    std::call_once(once, [] { why_not = load(); });
+    return why_not.empty() ? Result<Done>(Done{}) : Error{why_not};
+}
+
+CurlLibrary const& curl() { return library; }
+
+void allow_only_http(CURL* easy) {
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
+    library.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+    library.easy_setopt(easy, CURLOPT_PROTOCOLS, static_cast<long>(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
+}
+
+void abandon_resolver_on_timeout([[maybe_unused]] CURL* easy) {
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    library.easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+#endif
+}
+
+}  // namespace clusterd

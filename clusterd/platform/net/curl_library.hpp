@@ -1,0 +1,40 @@
+// libcurl, loaded when the first request is made. Linked, it would bring 29 libraries into every clusterd-worker and agent host, also where nothing is asked by
+// HTTP, and triple the time that a new one takes to start after a crash (docs/adr/0017-curl-for-the-witness.md). Called by the witness, by agents/ and by clusterctl for a daemon that is far away.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+
+#include <curl/curl.h>
+
+namespace clusterd {
+
+struct CurlLibrary {
+    decltype(&::curl_global_init) global_init;
+    decltype(&::curl_easy_init) easy_init;
+    decltype(&::curl_easy_reset) easy_reset;
+    decltype(&::curl_easy_setopt) easy_setopt;  // unlike the macro of that name it checks no types: numbers are long or curl_off_t
+    decltype(&::curl_easy_getinfo) easy_getinfo;
+    decltype(&::curl_easy_perform) easy_perform;
+    decltype(&::curl_easy_pause) easy_pause;
+    decltype(&::curl_easy_strerror) easy_strerror;
+    decltype(&::curl_easy_cleanup) easy_cleanup;
+    decltype(&::curl_multi_init) multi_init;
+    decltype(&::curl_multi_add_handle) multi_add_handle;
+    decltype(&::curl_multi_remove_handle) multi_remove_handle;
+    decltype(&::curl_multi_perform) multi_perform;
+    decltype(&::curl_multi_poll) multi_poll;
+    decltype(&::curl_multi_info_read) multi_info_read;
+    decltype(&::curl_multi_cleanup) multi_cleanup;
+    decltype(&::curl_slist_append) slist_append;
+    decltype(&::curl_slist_free_all) slist_free_all;
+    decltype(&::curl_getdate) getdate;
+};
+
+Result<Done> load_curl();   // any number of times, from any thread
+CurlLibrary const& curl();  // once that has worked
+
+void allow_only_http(CURL* easy);  // HTTP and HTTPS
+// Without this, a name server that does not respond holds a request past its timeout. It has no effect before libcurl 7.87.
+void abandon_resolver_on_timeout(CURL* easy);
+
+}  // namespace clusterd

@@ -1,0 +1,103 @@
+// `clusterctl mirror ...`: which copy of a disk that DRBD mirrors is old. DRBD itself, and the driver, say so and take it back; an operator can do without what
+// a copy lacks.
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/give.hpp"
+#include "clusterd/programs/clusterctl/terminal.hpp"
+#include "clusterd/wire/status.hpp"
+
+#include <fmt/format.h>
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <thread>
+
+namespace clusterd::tool {
+namespace {
+
+Status status_of(Options const& options) {
+    Daemon daemon(options.socket);
+    auto const status = parse_status(daemon.get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error()};
+    return *status;
+}
+
+int outdate(Options const& options, std::string const& mirror, std::string to, bool on) {
+    Command command;
+    command.verb = Verb::outdate;
+    command.target = mirror;
+    command.to = std::move(to);
+    command.on = on;
+    return give(options, command);
+}
+
+// DRBD's handler fence-peer: what is written waits for it. As long as this node may run nothing, so may the disk; after that, a minute for the cluster to say yes.
+int fence_peer(Options options) {
+    constexpr int peer_is_outdated = 4, no_word = 1;  // drbd.conf(5)
+    constexpr auto patience = std::chrono::minutes(1);
+    char const* const mirror = std::getenv("DRBD_RESOURCE");
+    if (mirror == nullptr) throw Stop{exit_usage, "DRBD_RESOURCE isn't set: only DRBD runs this, as its handler fence-peer"};
+    options.timeout = std::chrono::seconds(10);
+    options.silent = true;
+    for (auto until = std::chrono::steady_clock::now() + patience; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
+        try {
+            Status const s = status_of(options);
+            if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0) until = std::chrono::steady_clock::now() + patience;
+            else if (outdate(options, mirror, s.nodes[at(other(s.self))].name, true) == exit_done) return peer_is_outdated;
+        } catch (Stop const& stop) {
+            std::fprintf(stderr, "clusterctl: %s\n", stop.message.c_str());
+        }
+    }
+    return no_word;
+}
+
+// Of the other node's copy: for the driver, which says by it what it has seen.
+int mark(Options const& options, std::string const& mirror) {
+    Status const s = status_of(options);
+    auto const old = s.old_copies.find(mirror);
+    if (old != s.old_copies.end() && old->second.node != s.self) std::printf("%s\n", old->second.mark.c_str());
+    return exit_done;
+}
+
+int accept_loss(Options const& options, std::string const& mirror) {
+    Status const s = status_of(options);
+    auto const old = s.old_copies.find(mirror);
+    if (old == s.old_copies.end()) throw Stop{exit_refused, fmt::format("no copy of {} is old: there is nothing to lose", mirror)};
+    std::string const &node = s.nodes[at(old->second.node)].name, &newer = s.nodes[at(other(old->second.node))].name;
+    if (NodeState const there = s.nodes[at(other(old->second.node))].state; there != NodeState::down && there != NodeState::unknown)
+        throw Stop{exit_refused, fmt::format("{} is there, and has what {} lacks: nothing needs to be lost. Once DRBD reaches both, the copy is brought up to date", newer, node)};
+    std::fprintf(stderr,
+                 "The copy of %s on %s is from before %s. All that %s has written since is lost when %s goes on with it: the two\n"
+                 "can't be put together again. If %s can be brought back, do that instead. Type %s to go on: ",
+                 mirror.c_str(), node.c_str(), local_time(old->second.since_wall_ms, wall_now_ms()).c_str(), newer.c_str(), node.c_str(), newer.c_str(), mirror.c_str());
+    std::string typed;
+    std::getline(std::cin, typed);
+    if (typed != mirror) {
+        std::fputs("\n", stderr);
+        throw Stop{exit_refused, fmt::format("refused: '{}' was expected; nothing was done", mirror)};
+    }
+    return outdate(options, mirror, old->second.mark, false);
+}
+
+}  // namespace
+
+void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const verb = app.add_subcommand("mirror", "Disks that DRBD mirrors: which copy is old");
+    verb.require_subcommand();
+    auto const name = std::make_shared<std::string>(), which = std::make_shared<std::string>();
+    auto const add = [&](char const* word, char const* help, int (*run)(Options const&, std::string const&)) {
+        auto const sub = verb.add_subcommand(word, help);
+        sub.add_option("NAME", *name, "DRBD's name for it, as r0").required();
+        sub.callback([&options, &chosen, name, run] { chosen = [&options, name, run] { return run(options, *name); }; });
+    };
+    add("accept-loss", "Go on with an old copy, because the newer one is lost for good; asks for a typed confirmation", &accept_loss);
+    verb.add_subcommand("fence-peer", "For DRBD, as its handler of that name: the other node's copy is old from now on").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
+    add("mark", "For clusterd: by which mark the other node's copy counts as old", &mark);
+    auto const caught_up = verb.add_subcommand("caught-up", "For clusterd: that copy is up to date again");
+    caught_up.add_option("NAME", *name, "DRBD's name for it").required();
+    caught_up.add_option("MARK", *which, "What `mark` said before that was looked at").required();
+    caught_up.callback([&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,180 @@
+// See new_quorum_disk.hpp. What happens in the cluster meanwhile: docs/protocol.md, "Another quorum disk".
+#include "clusterd/programs/clusterctl/new_quorum_disk.hpp"
+
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/give.hpp"
+#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/config_hash.hpp"
+#include "clusterd/wire/disk.hpp"
+#include "clusterd/wire/quorum_look.hpp"
+#include "clusterd/wire/status.hpp"
+#include "config/parse.hpp"
+
+#include <fmt/format.h>
+
+#include <signal.h>
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+namespace clusterd::tool {
+namespace {
+
+constexpr Duration patience = std::chrono::seconds(10);  // both nodes have read it within two
+
+Status status_of(Daemon& daemon) {
+    auto status = parse_status(daemon.get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error()};
+    return *status;
+}
+
+QuorumVote vote_of(Daemon& daemon) {
+    auto const vote = parse_quorum_vote(daemon.get("/v1/quorum"));
+    if (!vote) throw Stop{exit_failed, vote.error()};
+    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node doesn't know its cluster yet: it waits for its peer or the quorum disk"};
+    return *vote;
+}
+
+int name_in_configuration(Options options, std::string const& counts, std::string xml) {
+    Command command;
+    command.verb = Verb::apply;
+    command.config = unread_config(std::move(xml));
+    command.base = hash_config(counts);
+    options.silent = true;
+    return give(options, std::move(command));
+}
+
+bool comes_to_count(Daemon& daemon, StoreId disk) {
+    using Clock = std::chrono::steady_clock;
+    for (auto const until = Clock::now() + patience; Clock::now() < until; std::this_thread::sleep_for(std::chrono::milliseconds(50)))
+        if (vote_of(daemon).disk == disk) return true;
+    return false;
+}
+
+// One that a node doesn't reach would leave the cluster without a third vote. The nodes keep it open, for the moment in which it counts.
+void expect_both_to_read(Daemon& daemon, QuorumPlace const& place, StoreId disk) {
+    Reply const reply = daemon.request("POST", "/v1/quorum/look?wait_ms=8000", quorum_place_json(place), std::chrono::seconds(20));
+    if (!reply.ok()) throw Stop{exit_failed, error_of(reply.body)};
+    auto const nodes = parse_quorum_look(reply.body);
+    if (!nodes) throw Stop{exit_failed, nodes.error()};
+    for (auto const& seen : *nodes) {
+        std::string const why = seen.disk == 0 ? seen.error : seen.disk != disk ? "there it is another disk than here" : "";
+        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused, and {1} doesn't become the quorum disk: {0} doesn't read it: {2}", seen.node, place.path, why)};
+    }
+}
+
+std::string escaped(std::string const& text) {
+    std::string out;
+    for (char const c : text) out += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '"' ? "&quot;" : std::string(1, c);
+    return out;
+}
+
+}  // namespace
+
+std::string with_quorum_disk(std::string const& xml, std::string const& path) {
+    constexpr auto none = std::string::npos;
+    std::size_t at = 0;
+    do {  // what stands in a comment isn't the element
+        std::size_t const comment = xml.find("<!--", at);
+        at = xml.find("<quorum", at);
+        if (comment < at) at = xml.find("-->", comment);
+        else if (at != none) break;
+    } while (at != none);
+    // Its attributes: name="value" or name='value'.
+    for (std::size_t name = at == none ? none : at + std::string_view("<quorum").size(); name != none;) {
+        name = xml.find_first_not_of(" \t\r\n", name);
+        std::size_t const quote = xml.find_first_of("\"'>", name);
+        if (quote == none || xml[quote] == '>') break;
+        std::size_t const end = xml.find(xml[quote], quote + 1);
+        if (end == none) break;
+        std::string_view const word = std::string_view(xml).substr(name, xml.find_first_of(" \t\r\n=", name) - name);
+        if (word == "disk" || word == "url") return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), is_witness(path) ? "url" : "disk", escaped(path), xml.substr(end + 1));
+        name = end + 1;
+    }
+    throw Stop{exit_refused, "the configuration that counts has no <quorum disk=\"...\">: how a cluster gets its first one is in docs/tasks.md, \"Change what is fixed\""};
+}
+
+void check_new_quorum_disk(Options const& options, Spec const& wanted) {
+    Daemon daemon(options.socket);
+    QuorumVote const vote = vote_of(daemon);
+    std::string const& path = *wanted.quorum_disk;
+    auto const there = quorum_show(path, nullptr, wanted.witness);
+    std::string why = there ? std::string() : there.error();
+    if (there && there->header.uuid != vote.cluster) why = path + " wasn't made for this cluster";
+    // One that was in use before has missed what was decided since.
+    bool const used = there && std::any_of(there->decisions.begin(), there->decisions.end(), [](DecisionView const& d) { return d.state != DecisionView::State::none; });
+    if (used && there->header.disk != vote.disk) why = path + " isn't the quorum disk any more";
+    if (why.empty()) {
+        if (there->header.disk != vote.disk && status_of(daemon).permit == PermitSource::joined) expect_both_to_read(daemon, {path, wanted.witness}, there->header.disk);
+        return;
+    }
+    throw Stop{exit_refused, fmt::format("refused: {}. Leave <quorum> as 'clusterctl show config' has it; or, to use that disk from now on: clusterctl quorum replace {}", why, path)};
+}
+
+namespace {
+
+// The one before is named again. What couldn't be used isn't left where another try would take it for a disk that both nodes see.
+bool take_back(Options const& options, std::string const& counts, std::string const& before, InitReport const& made, std::string const& path) {
+    if (name_in_configuration(options, counts, before) != exit_done) return false;
+    quorum_undo(path, made);
+    return true;
+}
+
+}  // namespace
+
+int replace_quorum_disk(Options const& options, InitRequest request) {
+    Daemon daemon(options.socket);
+    Status const before = status_of(daemon);
+    if (before.permit != PermitSource::joined) throw Stop{exit_refused, "refused: another quorum disk needs both nodes, each with the other as a member; see clusterctl status"};
+    std::string const xml = daemon.get("/v1/config");
+    if (request.path.empty()) request.path = before.quorum.disk;
+    std::string const next = with_quorum_disk(xml, request.path);
+    auto const named = parse_config(next, "the configuration with it");
+    if (!named.spec) throw Stop{exit_refused, fmt::format("refused: {}", named.problems.empty() ? "the configuration with it isn't valid" : clusterd::format(named.problems.front(), "the configuration with it"))};
+    QuorumVote const vote = vote_of(daemon);
+    request.cluster = before.cluster;
+    request.uuid = vote.cluster;
+    request.access = named.spec->witness;
+    if (auto const there = quorum_show(request.path, nullptr, request.access); request.path != before.quorum.disk && there && there->header.disk == vote.disk && vote.disk != 0)
+        throw Stop{exit_refused, fmt::format("refused: {} is the quorum disk already, under another name than {}. To have it named so: clusterctl edit", request.path, before.quorum.disk)};
+    signal(SIGHUP, SIG_IGN);  // half done, the cluster may have no third vote: a connection that is lost doesn't end it
+    auto const made = quorum_init(request);
+    if (!made) throw Stop{exit_failed, made.error()};
+    if (!made->warning.empty()) std::fprintf(stderr, "clusterctl: warning: %s\n", made->warning.c_str());
+    if (std::uint64_t const room = made->header.geometry.config_area - area_header_bytes; next.size() > room) {
+        quorum_undo(request.path, *made);
+        throw Stop{exit_refused, fmt::format("refused: the configuration has {} bytes, and {} holds {}: it takes a device of 64 MiB or more", next.size(), request.path, room)};
+    }
+    bool const elsewhere = request.path != before.quorum.disk;
+    if (elsewhere) {
+        try {
+            expect_both_to_read(daemon, {request.path, request.access}, made->header.disk);
+        } catch (Stop const& stop) {
+            quorum_undo(request.path, *made);
+            throw Stop{stop.code, stop.message + (made->overwritten.empty() ? "" : fmt::format(". What {} carried, {}, is overwritten", request.path, made->overwritten))};
+        }
+        if (int const code = name_in_configuration(options, xml, next); code != exit_done) {
+            if (code == exit_refused) quorum_undo(request.path, *made);  // else it may be decided yet, and is the third vote then
+            return code;
+        }
+    }
+    std::string why;
+    try {
+        if (comes_to_count(daemon, made->header.disk)) {
+            if (options.json) std::printf("{\"disk\":%s,\"before\":%s}\n", json_text(request.path).c_str(), json_text(before.quorum.disk).c_str());
+            else std::printf("%s is the quorum disk now%s.\n", request.path.c_str(), elsewhere ? fmt::format("; {} isn't needed any more", before.quorum.disk).c_str() : "");
+            return exit_done;
+        }
+        why = status_of(daemon).quorum.message;
+    } catch (Stop const& stop) {
+        why = stop.message;
+    }
+    interrupted = false;  // it may be why, and what was begun is ended all the same
+    // The one before can only go on where the vote is still its own.
+    bool const again = elsewhere && vote_of(daemon).disk == vote.disk && take_back(options, next, xml, *made, request.path);
+    throw Stop{exit_failed, fmt::format("its vote didn't come to count within {} s: {}. Do both nodes reach {}? {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes doesn't read it" : why, request.path,
+                                        again ? before.quorum.disk + " is the quorum disk again" : "No disk has a vote now: see 'clusterctl status' on both nodes")};
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,42 @@
+// See own_addresses.hpp.
+#include "clusterd/programs/clusterctl/own_addresses.hpp"
+
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/wire/node_addresses.hpp"
+#include "config/interfaces.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+namespace clusterd::tool {
+namespace {
+
+bool would_take_over(ResourceSpec const& resource, NodeAddress const& own) {
+    if (resource.type != "ip-address") return false;
+    auto const floating = parse_address_prefix(resource.attributes.at("address"));
+    auto const present = parse_gateway(own.address.substr(0, own.address.find('/')));
+    if (!floating || !present || floating->address != *present) return false;
+    return !is_link_local(*present) || interface_on(resource.attributes.at("interface"), own.node) == own.interface;
+}
+
+}  // namespace
+
+void warn_about_own_addresses(Options const& options, Spec const& proposed) {
+    Daemon daemon(options.socket);
+    Reply const reply = daemon.request("GET", "/v1/addresses", "", answer_within());
+    auto const addresses = parse_node_addresses(reply.body);
+    if (!reply.ok() || !addresses) return;
+    std::fflush(stdout);
+    for (GroupSpec const& group : proposed.groups)
+        for (ResourceSpec const& resource : group.resources)
+            for (NodeAddress const& own : *addresses)
+                if (would_take_over(resource, own))
+                    fmt::print(
+                        stderr,
+                        "warning: {0} is already configured on {1} of {2}. If it is {2}'s own address, do not use it for {3}: "
+                        "clusterd removes it from {2} whenever {3} is not online there, which ends all connections to it.\n",
+                        own.address, own.interface, own.node, resource.name);
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,37 @@
+// See protection_text.hpp.
+#include "clusterd/programs/clusterctl/protection_text.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd::tool {
+namespace {
+
+struct Kind {
+    Protection protection;
+    Tone tone;
+    std::string_view meaning;
+};
+constexpr Kind kinds[] = {
+    {Protection::reservation, Tone::good, "reserved by the owner; the disk refuses the other node's writes"},
+    {Protection::fence, Tone::good, "taken over only once the other node has been fenced"},
+    {Protection::watchdog, Tone::warn, "watchdog: a node that hangs is reset, maybe after the other one took over"},
+    {Protection::permit, Tone::warn, "permit only: a node that hangs and wakes up can still write to the disk"},
+};
+
+}  // namespace
+
+std::string protection_text(Status const& status, Paint const& paint) {
+    std::string out;
+    for (Kind const& kind : kinds) {
+        std::string groups;
+        for (auto const& g : status.groups)
+            if (g.shared_disk && g.protection == kind.protection) groups += (groups.empty() ? "" : ", ") + g.name;
+        if (groups.empty()) continue;
+        out += "  " + paint(kind.tone, wrapped(fmt::format("{}: {}", groups, kind.meaning), paint.width - 2, 4)) + "\n";
+        if (kind.protection == Protection::permit)
+            out += "  " + wrapped("> It couldn't with <disk protection=\"reservation\"> or a fence device; a <watchdog> would reset it soon after (no hardware for that: modprobe softdog)", paint.width - 2, 4) + "\n";
+    }
+    return out.empty() ? out : "\n" + paint(Tone::faint, "SHARED DISKS") + "\n" + out;
+}
+
+}  // namespace clusterd::tool

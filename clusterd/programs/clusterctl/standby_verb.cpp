@@ -1,0 +1,118 @@
+// `clusterctl check-standby`: could each node take over what the other one has, now? Both look again and say what they lack.
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/terminal.hpp"
+#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/readiness.hpp"
+#include "clusterd/wire/status.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+namespace clusterd::tool {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+constexpr auto patience = std::chrono::seconds(15);
+
+Readinesses known(Daemon& daemon) {
+    auto both = parse_readinesses(daemon.get("/v1/readiness"));
+    if (!both) throw Stop{exit_failed, both.error() + "; are clusterctl and clusterd of the same version?"};
+    return std::move(*both);
+}
+
+std::uint64_t round_of(std::optional<Readiness> const& r) { return r ? r->round : 0; }
+
+Status status_of(Daemon& daemon) {
+    auto status = parse_status(daemon.get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error() + "; are clusterctl and clusterd of the same version?"};
+    return std::move(*status);
+}
+
+bool is_member(NodeStatus const& node) { return (node.state == NodeState::up || node.state == NodeState::paused) && !node.leaving; }
+bool is_up(Status const& s) { return is_member(s.nodes[at(other(s.self))]); }
+
+// What each has seen since it was asked; of one that didn't answer, nothing.
+Readinesses fresh(Daemon& daemon) {
+    Readinesses const before = known(daemon);
+    daemon.post("/v1/readiness", "");
+    auto const deadline = Clock::now() + patience;
+    while (true) {
+        Readinesses now = known(daemon);
+        bool const own = round_of(now.own) != round_of(before.own), peer = round_of(now.peer) != round_of(before.peer);
+        bool const all = own && (peer || !is_up(status_of(daemon)));
+        if (all || Clock::now() >= deadline || interrupted) {
+            if (!own) now.own.reset();
+            if (!peer) now.peer.reset();
+            return now;
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+}
+
+// The standby looks up the accounts that the owner has reported, so it can answer a new one only in the next round.
+bool accounts_are_unanswered(Readinesses const& both) {
+    if (!both.own || !both.peer) return false;
+    auto const unanswered = [](Readiness const& owner, Readiness const& standby) {
+        return std::any_of(owner.settings.begin(), owner.settings.end(), [&](auto const& asked) {
+            auto const answers = [&](auto const& s) { return s.resource == asked.resource && s.setting.kind == asked.setting.kind && s.setting.name == asked.setting.name; };
+            return std::none_of(standby.settings.begin(), standby.settings.end(), answers);
+        });
+    };
+    return unanswered(*both.own, *both.peer) || unanswered(*both.peer, *both.own);
+}
+
+void print_items(std::vector<Readiness::Item> const& items, char const* label, Paint const& paint) {
+    for (auto const& [resource, lack] : items) {
+        std::printf("  %s\n", wrapped(fmt::format("{}{}{}", label, resource.empty() ? "" : resource + ": ", lack.what), paint.width, 4).c_str());
+        if (!lack.todo.empty()) std::printf("    %s%s\n", paint.utf8 ? "\u2192 " : "> ", wrapped(lack.todo, paint.width, 6).c_str());
+    }
+}
+
+// Ready, or all that it lacks.
+bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint const& paint) {
+    auto const line = [&](Tone tone, char const* sign, std::string const& text) { std::printf("%s%s\n", paint(tone, sign).c_str(), wrapped(text, paint.width, 2).c_str()); };
+    std::string const& name = node.name;
+    if (!is_member(node) || !r) {
+        char const* const why = node.state == NodeState::seeking && !node.leaving ? "has no quorum" : is_member(node) ? "doesn't answer" : "is not up";
+        line(Tone::bad, "! ", fmt::format("{} {}: it can't take anything over. See 'clusterctl status'.", name, why));
+        return false;
+    }
+    if (!r->lacks.empty()) line(Tone::bad, "! ", fmt::format("{} could not take over all that it stands by for:", name));
+    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready; it stands by for nothing just now.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
+    print_items(r->lacks, "", paint);
+    print_items(r->remarks, "Note: ", paint);
+    return r->lacks.empty();
+}
+
+int check(Options const& options) {
+    Daemon daemon(options.socket);
+    catch_interrupts();
+    Readinesses both = fresh(daemon);
+    if (accounts_are_unanswered(both)) both = fresh(daemon);
+    Status const status = status_of(daemon);
+    NodeStatus const &own = status.nodes[at(status.self)], &peer = status.nodes[at(other(status.self))];
+    bool ready = false;
+    if (options.json) {
+        std::printf("%s\n", readinesses_json(both).c_str());
+        ready = is_member(own) && is_member(peer) && both.own && both.own->lacks.empty() && both.peer && both.peer->lacks.empty();
+    } else {
+        Paint const paint = stdout_paint();
+        bool const own_ready = print_node(own, both.own, paint);
+        ready = print_node(peer, both.peer, paint) && own_ready;
+    }
+    return ready ? exit_done : exit_failed;
+}
+
+}  // namespace
+
+void add_standby(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const verb = app.add_subcommand("check-standby", "Could each node take over now? Programs, accounts, units, servers, devices, mount points, interfaces, ports, the third vote");
+    verb.callback([&options, &chosen] { chosen = [&options] { return check(options); }; });
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,107 @@
+// See status_of_one.hpp.
+#include "clusterd/programs/clusterctl/status_of_one.hpp"
+
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/status_text.hpp"
+#include "clusterd/wire/status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+
+namespace clusterd::tool {
+namespace {
+
+struct StatusSelection {
+    std::string summary;  // "web is online on alpha."
+    std::vector<GroupStatus> groups;
+};
+
+std::string place_of_group(Status const& status, GroupStatus const& group) {
+    std::string text = group.owner ? " on " + status.nodes[at(*group.owner)].name : "";
+    if (group.draining_to) text += ", moving to " + status.nodes[at(*group.draining_to)].name;
+    if (!group.wanted_online) text += fmt::format(". 'clusterctl start {}' starts the group", group.name);
+    if (group.maintenance_until != 0) text += ". The group is in maintenance";
+    return text + ".";
+}
+
+StatusSelection select_by_name(Status const& status, std::string const& name) {
+    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+        if (status.nodes[at(node)].name != name) continue;
+        StatusSelection selection{{}, status.groups};
+        std::erase_if(selection.groups, [node](GroupStatus const& group) { return group.owner != node; });
+        std::size_t const count = selection.groups.size();
+        selection.summary = fmt::format("Node {} is {} and owns {} group{}.", name, spell(status.nodes[at(node)].state), count,
+                                        count == 1 ? "" : "s");
+        return selection;
+    }
+    for (GroupStatus const& group : status.groups) {
+        if (group.name == name)
+            return {fmt::format("Group {} is {}{}", name, spell(group.state), place_of_group(status, group)), {group}};
+        auto const resource = std::ranges::find(group.resources, name, &ResourceStatus::name);
+        if (resource == group.resources.end()) continue;
+        GroupStatus narrowed = group;
+        narrowed.resources = {*resource};
+        return {fmt::format("Resource {} of group {} is {}{}", name, group.name, spell(resource->report.state),
+                            place_of_group(status, group)),
+                {narrowed}};
+    }
+    throw Stop{exit_refused, fmt::format("there is no group, resource or node '{}'; 'clusterctl status' shows all of them", name)};
+}
+
+std::string selected_groups_text(std::vector<GroupStatus> const& groups, Paint const& paint) {
+    Table table;
+    table.add({{"RESOURCE", Tone::faint},
+               {"TYPE", Tone::faint},
+               {"STATE", Tone::faint},
+               {"HEALTH", Tone::faint},
+               {"RESTARTS", Tone::faint},
+               {"SINCE", Tone::faint}});
+    std::string notes;
+    auto const note = [&](std::string const& name, std::string const& text) {
+        if (!text.empty()) notes += wrapped(name + ": " + text, paint.width, 2) + "\n";
+    };
+    for (GroupStatus const& group : groups) {
+        note(group.name, group.note);
+        for (ResourceStatus const& resource : group.resources) {
+            ResourceReport const& report = resource.report;
+            Tone const tone = report.state == ResourceState::online   ? Tone::good
+                              : report.state == ResourceState::failed ? Tone::bad
+                                                                      : Tone::warn;
+            table.add({{resource.name},
+                       {resource.type},
+                       {std::string(spell(report.state)), tone},
+                       {report.health == Health::none ? "-" : std::string(spell(report.health))},
+                       {std::to_string(report.restarts_in_window)},
+                       {local_time(report.since_wall_ms, wall_now_ms())}});
+            note(resource.name, report.message);
+            if (resource.stale_ms > 0) note(resource.name, "its owner last reported " + for_people(resource.stale_ms) + " ago");
+        }
+    }
+    return "\n" + table.text(paint) + (notes.empty() ? "" : "\n" + notes);
+}
+
+}  // namespace
+
+int print_status_of_one(Options const& options, std::string const& name) {
+    auto status = parse_status(Daemon(options.socket).get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error() + "; are clusterctl and clusterd of the same version?"};
+    StatusSelection selection = select_by_name(*status, name);
+    if (options.json) {
+        status->groups = std::move(selection.groups);
+        std::printf("%s\n", status_json(*status).c_str());
+        return exit_done;
+    }
+    Paint const paint = stdout_paint();
+    Headline const cluster = headline(*status, wall_now_ms());
+    std::string text = paint(Tone::strong, wrapped(selection.summary, paint.width, 0)) + "\n";
+    if (!selection.groups.empty()) text += selected_groups_text(selection.groups, paint);
+    text +=
+        "\n" + paint(cluster.tone, wrapped(fmt::format("Cluster {}: {}", status->cluster, cluster.text), paint.width, 2)) + "\n";
+    if (cluster.tone != Tone::good) text += "'clusterctl status' shows the cause and the next step.\n";
+    std::fputs(text.c_str(), stdout);
+    return exit_done;
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,168 @@
+// Lays the status out in 80 columns.
+#include "clusterd/programs/clusterctl/status_text.hpp"
+
+#include "clusterd/programs/clusterctl/watch.hpp"
+#include "clusterd/wire/status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdint>
+
+namespace clusterd::tool {
+namespace {
+
+Tone tone_of(std::string_view state) {
+    if (state == "online" || state == "up" || state == "ok") return Tone::good;
+    if (state == "failed" || state == "down" || state == "uninitialised") return Tone::bad;
+    if (state == "offline" || state == "none") return Tone::faint;
+    return Tone::warn;
+}
+Table::Cell cell(std::string_view state) {
+    return {std::string(state), tone_of(state)};
+}
+
+std::string name_or(Status const& s, std::optional<NodeIndex> node, std::string_view otherwise) {
+    return node ? s.nodes[at(*node)].name : std::string(otherwise);
+}
+
+std::string permit_text(Status const& s) {
+    if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0) return "no permit";
+    if (s.permit == PermitSource::joined) return "permit from its peer";
+    return s.quorum.state == QuorumState::none || s.quorum.state == QuorumState::failed ? "permit of its own" : "permit from the quorum disk";
+}
+
+std::string nodes_text(Status const& s, Paint const& paint) {
+    Table table({20, 10, 39, 5, 0});
+    table.add({{"NODE", Tone::faint}, {"STATE", Tone::faint}, {"LINK", Tone::faint}, {"STATE", Tone::faint}, {"", Tone::faint}});
+    for (auto const i : {NodeIndex::a, NodeIndex::b}) {
+        NodeStatus const& n = s.nodes[at(i)];
+        std::string_view const state = n.leaving ? "leaving" : i != s.self && s.facts.peer_stopped_wall_ms != 0 ? "stopped" : spell(n.state);
+        bool first = true;
+        for (auto const& l : n.links) {
+            std::string const since = l.up ? "" : l.last_heard_ms < 0 ? "never heard" : for_people(l.last_heard_ms) + " ago";
+            table.add({{first ? n.name + (i == s.self ? " *" : "") : "", Tone::strong},
+                       first ? cell(state) : Table::Cell{},
+                       {l.address},
+                       cell(l.up ? "up" : "down"),
+                       {since, Tone::faint}});
+            first = false;
+        }
+        if (first) table.add({{n.name, Tone::strong}, cell(state)});
+    }
+    return table.text(paint);
+}
+
+// What would end a node that can't end itself.
+std::string devices_text(Status const& s, Paint const& paint) {
+    std::string out;
+    if (!s.watchdog_device.empty())
+        out += fmt::format("{}     {}  {}  {}\n", paint(Tone::faint, "WATCHDOG"), printable(s.watchdog_device), paint(Tone::good, "armed"), for_people(s.watchdog_ms));
+    for (auto const& f : s.fences) {
+        if (f.node == s.self) continue;  // the other node's to try
+        std::string_view const state = spell(f.state);
+        out += fmt::format("{}        {}  {}\n", paint(Tone::faint, "FENCE"), printable(f.name), paint(f.state == FenceState::ready ? Tone::good : f.state == FenceState::failed ? Tone::bad : Tone::warn, state));
+    }
+    return out;
+}
+
+// A slot keeps its last content for ever, so only its age tells whether its node is running.
+std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::int64_t now_ms) {
+    bool const measured = node != s.self && s.facts.peer_slot_age_ms >= 0;
+    std::int64_t const age = measured ? s.facts.peer_slot_age_ms : std::max<std::int64_t>(now_ms - slot.wall_ms, 0);
+    auto const& links = s.nodes[at(node)].links;
+    bool const there = node == s.self || std::any_of(links.begin(), links.end(), [](LinkStatus const& l) { return l.up; });
+    bool const current = there ? age < 1000 : s.facts.peer_writes_slot;
+    std::string const& name = s.nodes[at(node)].name;
+    if (current) return fmt::format("on the disk, {} is {} (written {} ago)", name, spell(slot.state), for_people(age));
+    return fmt::format("on the disk, {} last wrote {} ago (it was {} then)", name, for_people(age), spell(slot.state));
+}
+
+std::string quorum_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
+    QuorumStatus const& q = s.quorum;
+    std::string out = paint(Tone::faint, is_witness(q.disk) ? "WITNESS    " : "QUORUM DISK") + "  ";
+    if (q.state == QuorumState::none) return out + "none\n" + devices_text(s, paint);
+    std::string disk = printable(q.disk);
+    if (columns_of(disk) > 42) disk = (paint.utf8 ? "\u2026" : "~") + disk.substr(disk.size() - 41);
+    std::string_view const state = s.facts.disk_checked ? spell(q.state) : "not read yet";
+    out += fmt::format("{}  {}", disk, paint(tone_of(state), state));
+    bool const readable = q.state == QuorumState::ok || q.state == QuorumState::slow;
+    if (readable && q.latency_ms >= 0) out += fmt::format("  {} ms", q.latency_ms);
+    out += '\n' + devices_text(s, paint);
+    // Where this node isn't joined, what stands on the disk is what it waits for. If the disk can't be read, that is not known.
+    if (s.role == Role::joined || !readable) return out;
+    for (auto const i : {NodeIndex::a, NodeIndex::b}) {
+        auto const& slot = q.slots[at(i)];
+        if (slot && slot->incarnation != 0) out += "  " + wrapped(slot_text(s, i, *slot, now_ms), paint.width, 4) + "\n";
+    }
+    return out;
+}
+
+std::string where(Status const& s, GroupStatus const& g) {
+    if (g.draining_to) return fmt::format("{} -> {}", name_or(s, g.owner, "-"), name_or(s, g.draining_to, "-"));
+    return g.owner ? "on " + name_or(s, g.owner, "-") : "no owner";
+}
+
+std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
+    if (s.groups.empty()) return "No groups are configured, or the configuration isn't known yet.\n";
+    Table table({paint.terminal ? 24 : 200, 20, 15, 11, 16});  // a program gets whole names
+    table.add({{"GROUP, RESOURCE", Tone::faint},
+               {"TYPE", Tone::faint},
+               {"STATE", Tone::faint},
+               {"HEALTH", Tone::faint},
+               {"SINCE", Tone::faint}});
+    for (auto const& g : s.groups) {
+        bool const idle = !g.wanted_online && g.state == GroupState::offline;
+        table.add({{g.name, Tone::strong},
+                   {where(s, g), Tone::strong},
+                   idle ? Table::Cell{"offline", Tone::faint} : cell(spell(g.state)),
+                   g.maintenance_until != 0 ? Table::Cell{"maintenance", Tone::warn} : Table::Cell{}});
+        for (auto const& r : g.resources) {
+            std::string const health = r.report.health == Health::none ? "-" : std::string(spell(r.report.health));
+            table.add({{"  " + r.name},
+                       {r.type, Tone::faint},
+                       cell(r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state)),
+                       {health, health == "-" ? Tone::faint : tone_of(health)},
+                       {local_time(r.report.since_wall_ms, now_ms), Tone::faint}});
+        }
+    }
+    return table.text(paint);
+}
+
+// Wraps first, so that no line ends within a colour.
+std::string painted_lines(Paint const& paint, Tone tone, std::string const& text) {
+    std::string out;
+    for (std::size_t at = 0; at < text.size();) {
+        std::size_t const end = std::min(text.find('\n', at), text.size());
+        out += paint(tone, text.substr(at, end - at)) + "\n";
+        at = end + 1;
+    }
+    return out;
+}
+
+}  // namespace
+
+std::string concern_text(Concern const& c, Paint const& paint) {
+    std::string out = paint(c.tone, c.tone == Tone::plain ? "  " : "! ") + wrapped(c.finding.message, paint.width, 2) + "\n";
+    if (!c.finding.next.empty()) out += (paint.utf8 ? "  \u2192 " : "  > ") + wrapped(c.finding.next, paint.width, 4) + "\n";
+    return out;
+}
+
+std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms, int rows, std::string const& chosen) {
+    Paint paint = given;
+    if (!paint.terminal) paint.width = 1000;  // and whole lines: a command that is to be run isn't broken in two
+    Headline const head = headline(s, now_ms);
+    std::string const top = paint(Tone::strong, printable(s.cluster)) + ": " + painted_lines(paint, head.tone, wrapped(head.text, paint.width, columns_of(s.cluster) + 2));
+    std::string const leads = s.leader ? (*s.leader == s.self ? "it leads" : name_or(s, s.leader, "") + " leads") : "nobody leads";
+    std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
+    std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms);
+    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen);
+    std::string root, others;
+    for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);
+    auto const paragraph = [](std::string const& text) { return text.empty() ? text : "\n" + text; };
+    std::string const whole = top + seen + paragraph(pair) + paragraph(groups) + paragraph(root + others);
+    if (rows == 0 || std::count(whole.begin(), whole.end(), '\n') <= rows) return whole;
+    return top + root + paragraph(groups) + paragraph(seen + pair) + paragraph(others);
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,37 @@
+// clusterd-remote: clusterd's API over TLS, for clients with a certificate. A program of its own, off unless its unit is enabled.
+//
+// It has no rights but those of the groups it runs in (clusterd: look), which the daemon sees by its credentials as it does anybody's; so what
+// faces the network, OpenSSL included, is neither root's nor in the process that keeps the permit. docs/adr/0014-openssl.md.
+#include "clusterd/programs/remote/server.hpp"
+
+#include <CLI/CLI.hpp>
+
+#include <systemd/sd-daemon.h>
+#include <cstdio>
+#include <exception>
+
+int main(int argc, char** argv) {
+    using namespace clusterd::remote;
+    Settings settings;
+    CLI::App app{"Serves clusterd's API to other machines, over TLS, to clients whose certificate is signed by an authority of yours.", "clusterd-remote"};
+    app.add_option("--address", settings.address, "Address to listen on")->capture_default_str();
+    app.add_option("--port", settings.port, "TCP port")->capture_default_str();
+    app.add_option("--certificate", settings.certificate, "This node's certificate and those up to its authority (PEM)")->required()->type_name("FILE");
+    app.add_option("--key-file", settings.key, "The certificate's key (PEM)")->required()->type_name("FILE");
+    app.add_option("--clients-ca", settings.clients_ca, "Whose clients may look (PEM)")->required()->type_name("FILE");
+    app.add_option("--revoked", settings.revoked, "The authority's list of revoked certificates (PEM)")->type_name("FILE");
+    app.add_option("--operator", settings.operators, "A client that may operate as well, by its certificate's common name; takes group clusterd-admin")->type_name("NAME");
+    app.add_option("--socket", settings.socket, "The daemon's socket")->capture_default_str()->type_name("PATH");
+    CLI11_PARSE(app, argc, argv);
+    try {
+        Server server(settings);
+        std::printf("clusterd-remote: listening on %s port %u\n", settings.address.c_str(), static_cast<unsigned>(server.port()));
+        std::fflush(stdout);
+        sd_notify(0, "READY=1");
+        server.run();
+        return 0;
+    } catch (std::exception const& e) {
+        std::fprintf(stderr, "clusterd-remote: %s\n", e.what());
+        return 1;
+    }
+}

@@ -1,0 +1,64 @@
+// Tells whoever the configuration names (<alert>) of this node's own events. The peer tells of its own, so nothing comes twice for there being
+// two nodes.
+//
+// The worker makes one and gives it every event that it records itself. An agent host does the telling, since that may block
+// (clusterd/programs/agent/alert.hpp); here is decided what is told to whom, and when it is tried again:
+//   * one alert at a time to each, in order; what fails is tried again after 1 s, then 2 s, up to 1 min, for 15 min in all;
+//   * of what waits the newest 100 are kept;
+//   * that alerts fail is an event, once, about which no alert is sent.
+#pragma once
+
+#include "clusterd/adapters/metrics/counts.hpp"
+#include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/host_message.hpp"
+#include "config/telling.hpp"
+
+#include <deque>
+#include <functional>
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+class Alerts {
+public:
+    struct Callbacks {
+        std::function<void(host::Alert const&)> send;                       // answered() tells what came of it
+        std::function<void(std::uint64_t ticket)> hangs;                    // it wasn't answered in its time: nobody waits for it any more
+        std::function<void(Severity, std::string const& message)> note;  // for the record
+    };
+    // All of them outlive it.
+    Alerts(Loop& loop, metrics::Counts& counts, Callbacks callbacks) : loop_(loop), counts_(counts), callbacks_(std::move(callbacks)) {}
+
+    void configure(std::string const& cluster, std::vector<AlertSpec> const& wanted);  // what waits for one that stays goes on waiting
+    void tell(EventRecord const& event);
+    void answered(std::uint64_t ticket, std::string const& error);  // empty: it got through
+    std::vector<std::string> warnings() const;
+
+private:
+    struct Waiting {
+        std::vector<std::pair<std::string, std::string>> fields;
+        Instant since;
+    };
+    struct Receiver {
+        AlertSpec spec;
+        std::deque<Waiting> waiting;  // the first one is under way where there is a ticket
+        std::uint64_t ticket = 0;
+        Loop::HandlePtr timer;        // of the answer that is awaited, or of the next try
+        int failures = 0;             // in a row
+        bool told = false;            // that it fails
+        std::string error;
+    };
+    void next(Receiver& r);
+    void failed(Receiver& r, std::string const& error);
+
+    Loop& loop_;
+    metrics::Counts& counts_;
+    Callbacks callbacks_;
+    std::string cluster_;
+    std::vector<std::unique_ptr<Receiver>> receivers_;
+    std::uint64_t last_ticket_ = 0;
+};
+
+}  // namespace clusterd

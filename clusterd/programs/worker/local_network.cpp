@@ -1,0 +1,121 @@
+// See local_network.hpp.
+#include "clusterd/programs/worker/local_network.hpp"
+
+#include "clusterd/platform/net/subnets.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "config/interfaces.hpp"
+#include "config/attributes.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace clusterd {
+namespace {
+
+std::vector<ResourceSpec const*> resources_possible_on(Spec const& spec, NodeIndex node, std::string_view type) {
+    std::vector<ResourceSpec const*> all;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.type == type && resource.possible[at(node)]) all.push_back(&resource);
+    return all;
+}
+
+// A group with an address for each site can run on this node, although the network of the other site's address is not here.
+bool serves_the_other_site(Spec const& spec, NetworkSpec const& network, NodeIndex self) {
+    return std::any_of(spec.groups.begin(), spec.groups.end(), [&](GroupSpec const& group) {
+        auto const is_elsewhere = [&](ResourceSpec const& r) { return !r.possible[at(self)] && uses_network(r, network); };
+        return group.possible[at(self)] && std::any_of(group.resources.begin(), group.resources.end(), is_elsewhere);
+    });
+}
+
+// `subnets` are those of the floating addresses on the network. Empty if no floating address or route leads to the target.
+std::string next_hop_to(IpAddress const& target, std::vector<IpPrefix> const& subnets,
+                        std::vector<ResourceSpec const*> const& routes, std::string const& interface, std::string const& node) {
+    auto const is_on_link = [&](IpAddress const& address) {
+        return std::any_of(subnets.begin(), subnets.end(), [&](IpPrefix const& subnet) { return in_subnet(address, subnet); });
+    };
+    if (is_on_link(target)) return format_address(target);
+    std::string hop;
+    int longest = -1;
+    for (ResourceSpec const* route : routes) {
+        Attributes const attributes(route->attributes);
+        auto const destination = parse_network(attributes.text("destination"));
+        auto const gateway = parse_gateway(attributes.text("gateway"));
+        if (!destination || !in_subnet(target, *destination) || destination->length <= longest) continue;
+        bool const same_interface = !interface.empty() && interface_on(attributes.text("interface"), node) == interface;
+        if (!same_interface && !(gateway && is_on_link(*gateway))) continue;
+        hop = format_address(gateway ? *gateway : target);
+        longest = destination->length;
+    }
+    return hop;
+}
+
+}  // namespace
+
+std::vector<AddressKeeper::Address> floating_addresses(Spec const& spec, NodeIndex self, Interfaces const& interfaces) {
+    std::vector<AddressKeeper::Address> all;
+    for (GroupSpec const& group : spec.groups) {
+        for (ResourceSpec const& resource : group.resources) {
+            if (resource.type != "ip-address") continue;
+            Attributes const attributes(resource.attributes);
+            auto const prefix = parse_address_prefix(attributes.text("address"));
+            if (!prefix) continue;
+            std::string const named = interface_on(attributes.text("interface"), name_of(spec, self));
+            auto const found = named.empty()
+                                   ? interfaces.find(net::link_for_floating_address(interfaces.addresses(), prefix->address))
+                                   : interfaces.find(named);
+            all.push_back(
+                {group.name, resource.name, *prefix, found ? found->name : named, attributes.yes("probe-conflict", true)});
+        }
+    }
+    return all;
+}
+
+std::vector<NodeAddress> own_addresses(std::string const& node, Interfaces const& interfaces,
+                                       std::vector<AddressKeeper::Address> const& floating) {
+    std::set<std::pair<IpAddress, std::string>> managed;
+    auto const key = [](IpAddress const& address, std::string const& interface) {
+        return std::pair(address, is_link_local(address) ? interface : std::string());
+    };
+    for (auto const& a : floating) managed.insert(key(a.address.address, a.interface));
+    auto present = interfaces.addresses();
+    // A container host has a link-local address for each container. If the list must be cut, those go first.
+    std::stable_partition(present.begin(), present.end(), [](auto const& a) { return !is_link_local(a.address); });
+    std::vector<NodeAddress> own;
+    for (net::AddressOnLink const& a : present) {
+        std::string const interface = interfaces.find(a.link).value_or(Interface{}).name;
+        std::string const address = format_address(a.address);
+        if (address == "::1" || address == "127.0.0.1" || managed.contains(key(a.address, interface))) continue;
+        if (own.size() < most_addresses_per_node) own.push_back({node, interface, address + "/" + std::to_string(a.prefix)});
+    }
+    return own;
+}
+
+LocalNetworks local_networks(Spec const& spec, NodeIndex self) {
+    LocalNetworks local{spec.networks, {}};
+    if (local.networks.empty()) return local;
+    std::string const& node = name_of(spec, self);
+    auto const addresses = resources_possible_on(spec, self, "ip-address");
+    auto const routes = resources_possible_on(spec, self, "route");
+    for (NetworkSpec& network : local.networks) {
+        std::string interface = interface_on(network.interface, node);
+        std::vector<IpPrefix> subnets;
+        for (ResourceSpec const* address : addresses) {
+            if (!uses_network(*address, network)) continue;
+            Attributes const attributes(address->attributes);
+            if (auto const prefix = parse_address_prefix(attributes.text("address"))) subnets.push_back(*prefix);
+            if (interface.empty()) interface = interface_on(attributes.text("interface"), node);
+        }
+        network.interface = interface;
+        if (subnets.empty() && serves_the_other_site(spec, network, self)) network = {network.name, {}, {}};  // always healthy
+        auto& hops = local.next_hops.emplace_back();
+        for (std::string const& literal : network.ping) {
+            auto const target = parse_address(literal);
+            std::string const hop = target ? next_hop_to(*target, subnets, routes, interface, node) : std::string();
+            if (!hop.empty()) hops[literal] = hop;
+        }
+    }
+    return local;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,63 @@
+// Could this node take over now, and could the other one? Each looks at itself every minute and when asked, and tells the other. What
+// lacks is shown in the status of both, before a failover needs it; `clusterctl check-standby` shows all of it.
+//
+// The worker makes one and passes on what hosts and peer say. Decides nothing that the core knows of.
+#pragma once
+
+#include "clusterd/core/model/decision.hpp"
+#include "clusterd/adapters/hosts/hosts.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/wire/readiness.hpp"
+
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+class Standby {
+public:
+    struct Callbacks {
+        std::function<ConfigPtr()> config;         // that counts
+        std::function<DecisionPtr()> decision;     // who has what; null: nothing is decided yet
+        std::function<std::vector<Lack>()> node;   // what the node itself lacks
+        std::function<void(std::string)> tell;     // a line for the peer; lost where it can't be reached
+        std::function<void(Readiness const&)> peer_reported;
+    };
+    // The loop, the hosts and all that the callbacks use outlive it.
+    // A takeover has to write to `directories`.
+    Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories);
+
+    void look();                        // now; again every minute
+    void peer_up() { tell_own(); }      // it may have missed what was told
+    bool take(std::string const& line); // from the peer: false where the line isn't about this
+    void look_on_both();                // an operator asks
+    Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
+    std::vector<std::string> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
+
+private:
+    void look_at_group(GroupSpec const& group, bool owned);
+    void look_at_directories();
+    void take_inspection(std::string const& resource, Inspection found);
+    void finish();
+    void tell_own();
+
+    Loop& loop_;
+    Hosts& hosts_;
+    NodeIndex self_;
+    Callbacks callbacks_;
+    std::vector<std::string> directories_;
+    Readinesses both_;              // as the nodes have reported it
+    Readiness next_;                // being put together
+    std::set<std::string> awaited_;  // resources; the empty name stands for the directories
+    std::set<std::string> owned_;    // of these only the settings are wanted
+    bool asked_again_ = false;       // while a look was in progress, which may have missed the newest change
+    std::unique_ptr<IoThread> thread_;  // exists while the directories are checked
+    std::uint64_t rounds_ = 0;
+    std::int64_t clock_apart_ms_ = 0;
+    Loop::HandlePtr patience_, pace_;
+};
+
+}  // namespace clusterd

@@ -1,0 +1,122 @@
+// See unit_condition.hpp.
+#include "resources/commands/unit_condition.hpp"
+
+#include "clusterd/platform/os/unit_files.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+// The file has to be complete after a power cut, because the next boot is when it matters most.
+bool write_drop_in_durably(std::filesystem::path const& path, std::string const& text) {
+    std::error_code error;
+    std::filesystem::create_directories(path.parent_path(), error);
+    std::string const draft = path.string() + ".new";
+    int const fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (fd < 0) return false;
+    bool const written = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && fsync(fd) == 0;
+    close(fd);
+    if (written && rename(draft.c_str(), path.c_str()) == 0) return true;
+    int const reason = errno;
+    unlink(draft.c_str());
+    errno = reason;
+    return false;
+}
+
+// The condition of a resource that had this unit under another name can never be met.
+bool remove_other_drop_ins(std::filesystem::path const& directory, std::string const& own_name) {
+    bool removed = false;
+    std::error_code error;
+    for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end; it.increment(error)) {
+        std::string const name = it->path().filename();
+        if (name != own_name && name.starts_with(unit_files::drop_in_prefix) && unlink(it->path().c_str()) == 0) removed = true;
+    }
+    return removed;
+}
+
+std::string run_dir_of_agent_host() {
+    char const* const given = std::getenv("CLUSTERD_RUN_DIR");
+    return given != nullptr ? given : "/run/clusterd";
+}
+
+}  // namespace
+
+UnitCondition::UnitCondition(std::string resource, std::string unit)
+    : resource_(std::move(resource)),
+      unit_(std::move(unit)),
+      run_dir_(run_dir_of_agent_host()),
+      markers_(unit_files::marker_root(run_dir_) / resource_) {}
+
+std::string UnitCondition::drop_in_text() const {
+    return unit_files::drop_in_title(resource_, unit_) +
+           "# The unit can start only on the node where the cluster runs it, or on its owner during maintenance.\n"
+           "# clusterd removes this file when the resource is removed from the configuration.\n"
+           "[Unit]\n" +
+           unit_files::condition_prefix(run_dir_) + resource_ + "\n";
+}
+
+Result<bool> UnitCondition::install(std::string const& id) const {
+    bool removed = false;
+    for (auto const& directory : unit_files::unit_directories())
+        removed = remove_other_drop_ins(directory / (id + ".d"), unit_files::drop_in_name(resource_)) || removed;
+    auto const written = install_on_triggered(id);
+    return written ? Result<bool>(*written || removed) : written;
+}
+
+bool UnitCondition::belongs_to_another_resource(std::string const& id) const {
+    for (auto const& directory : unit_files::unit_directories())
+        for (auto const& file : unit_files::entries_of_directory(directory / (id + ".d"))) {
+            std::string const name = file.filename();
+            if (name.starts_with(unit_files::drop_in_prefix) && name != unit_files::drop_in_name(resource_)) return true;
+        }
+    return false;
+}
+
+Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
+    std::string const name = unit_files::drop_in_name(resource_);
+    std::string const text = drop_in_text();
+    auto const directories = unit_files::unit_directories();
+    for (auto const& directory : directories) {
+        auto const path = directory / (id + ".d") / name;
+        if (unit_files::read_text(path) == text) return false;
+        if (write_drop_in_durably(path, text)) return true;
+    }
+    return Error{fmt::format("cannot write {}: {}. Without this file the unit could start on the standby",
+                             (directories.back() / (id + ".d") / name).string(), std::strerror(errno))};
+}
+
+bool UnitCondition::uninstall(std::string const& id) const {
+    bool removed = false;
+    for (auto const& directory : unit_files::unit_directories())
+        removed = unit_files::remove_drop_in(directory / (id + ".d") / unit_files::drop_in_name(resource_)) || removed;
+    return removed;
+}
+
+Result<Done> UnitCondition::allow_start() const {
+    auto const marker = markers_ / unit_files::started_marker;
+    if (unit_files::create_marker(marker)) return Done{};
+    return Error{fmt::format("cannot create {}: {}. Without this file systemd does not start the unit", marker.string(),
+                             std::strerror(errno))};
+}
+
+void UnitCondition::forbid_start() const {
+    unlink((markers_ / unit_files::started_marker).c_str());
+}
+
+bool UnitCondition::start_allowed() const {
+    return access((markers_ / unit_files::started_marker).c_str(), F_OK) == 0;
+}
+
+bool UnitCondition::in_maintenance() const {
+    return access((markers_ / unit_files::maintenance_marker).c_str(), F_OK) == 0;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,39 @@
+// The service driver's part of the condition that lets a unit start only on its owner. unit_files.hpp describes the whole.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+
+#include <filesystem>
+#include <string>
+
+namespace clusterd {
+
+class UnitCondition {
+public:
+    // `unit` is the name in the configuration.
+    UnitCondition(std::string resource, std::string unit);
+
+    // Writes the drop-in for the unit whose Id is `id`. True if a file has changed, so that systemd has to reload.
+    Result<bool> install(std::string const& id) const;
+    // The same for the service that the resource's timer or socket starts. The drop-ins of other resources stay.
+    Result<bool> install_on_triggered(std::string const& id) const;
+    // True if the unit has the condition of another resource.
+    bool belongs_to_another_resource(std::string const& id) const;
+    // Removes the drop-in. True if there was one.
+    bool uninstall(std::string const& id) const;
+
+    Result<Done> allow_start() const;
+    void forbid_start() const;
+    bool start_allowed() const;  // by allow_start(), which may have been called in an earlier agent host
+    bool in_maintenance() const;
+
+private:
+    std::string drop_in_text() const;
+
+    std::string resource_;
+    std::string unit_;
+    std::string run_dir_;
+    std::filesystem::path markers_;
+};
+
+}  // namespace clusterd

@@ -1,0 +1,60 @@
+// See login_sessions.hpp.
+#include "resources/common/login_sessions.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <filesystem>
+#include <fstream>
+#include <set>
+#include <sstream>
+
+namespace clusterd {
+namespace {
+
+std::set<std::string> words_outside_comments(std::string const& script) {
+    std::set<std::string> words;
+    std::istringstream lines(script);
+    for (std::string line; std::getline(lines >> std::ws, line);) {
+        if (line.starts_with('#')) continue;
+        auto const separates = [](unsigned char c) { return std::isalnum(c) == 0 && c != '_' && c != '-'; };
+        std::replace_if(line.begin(), line.end(), separates, ' ');
+        std::istringstream parts(line);
+        for (std::string word; parts >> word;) words.insert(word);
+    }
+    return words;
+}
+
+std::string beginning_of(std::string const& path) {
+    std::error_code error;
+    if (!std::filesystem::is_regular_file(path, error)) return {};
+    std::string text(std::size_t{1} << 20, '\0');
+    std::ifstream file(path, std::ios::binary);
+    text.resize(static_cast<std::size_t>(file.read(text.data(), static_cast<std::streamsize>(text.size())).gcount()));
+    return text;
+}
+
+bool opens_sessions(std::string const& script) {
+    std::set<std::string> const words = words_outside_comments(script);
+    auto const mentions = [&](std::initializer_list<char const*> names) {
+        return std::any_of(names.begin(), names.end(), [&](char const* name) { return words.contains(name); });
+    };
+    // The MySQL agents switch users in a library that they share.
+    return mentions({"su", "runuser", "sudo", "mysql-common"}) &&
+           !mentions({"busctl", "dbus-send", "gdbus", "machinectl", "firewall-cmd", "nmcli", "podman", "systemd-run"});
+}
+
+}  // namespace
+
+bool ocf_agent_opens_sessions(std::string const& path) {
+    return opens_sessions(beginning_of(path));
+}
+
+bool command_opens_sessions(std::string const& command) {
+    std::string program;
+    std::istringstream(command) >> program;
+    std::string magic(2, '\0');
+    if (program.starts_with('/')) std::ifstream(program).read(magic.data(), 2);
+    return opens_sessions(command + "\n" + (magic == "#!" ? beginning_of(program) : ""));
+}
+
+}  // namespace clusterd

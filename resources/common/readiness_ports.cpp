@@ -1,0 +1,71 @@
+// Finds programs on the standby that listen on a port which the resource will need. The ports are those of `ready` and of the
+// health checks that are aimed at the resource itself.
+#include "config/values.hpp"
+#include "config/attributes.hpp"
+#include "resources/common/readiness_parts.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <fstream>
+#include <map>
+#include <sstream>
+
+namespace clusterd {
+namespace {
+
+// For each port, whether a listener on the loopback address is in the way too.
+using NeededPorts = std::map<unsigned long, bool>;
+
+void add_checked_port(HealthSpec const& check, InspectionRequest const& request, NeededPorts& ports) {
+    Attributes const attributes(check.attributes);
+    std::string host = attributes.text("address", attributes.text("server"));
+    auto port = static_cast<unsigned long>(attributes.number("port", 0));
+    if (auto const url = parse_url(attributes.text("url"))) {
+        host = url->host;
+        port = url->port;
+    }
+    auto const has_host = [&host](std::vector<std::string> const& list) {
+        return std::find(list.begin(), list.end(), host) != list.end();
+    };
+    bool const is_loopback = host == "localhost" || host == "127.0.0.1" || host == "::1";
+    if (port != 0 && (is_loopback || has_host(request.addresses) || has_host(request.dns_names))) ports[port] |= is_loopback;
+}
+
+void report_listeners(char const* table, NeededPorts& ports, Inspection& found) {
+    std::ifstream file(table);
+    for (std::string line; std::getline(file, line);) {
+        std::istringstream words(line);
+        std::string skipped;
+        std::string local;
+        std::string state;
+        words >> skipped >> local >> skipped >> state;
+        std::size_t const colon = local.find(':');
+        if (state != "0A" || colon == std::string::npos) continue;
+        auto const needed = ports.find(std::strtoul(local.c_str() + colon + 1, nullptr, 16));
+        if (needed == ports.end()) continue;
+        std::string const address = local.substr(0, colon);  // in hexadecimal, in words of the host's byte order
+        bool const is_wildcard = address.find_first_not_of('0') == std::string::npos;
+        bool const is_loopback = address == "0100007F" || address == "00000000000000000000000001000000";
+        if (!is_wildcard && !(is_loopback && needed->second)) continue;
+        found.lacks.push_back({fmt::format("another program takes connections on port {} here", needed->first),
+                               fmt::format("ss -ltnp sport = :{}", needed->first)});
+        ports.erase(needed);
+    }
+}
+
+}  // namespace
+
+void inspect_ports(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
+    NeededPorts ports;
+    if (auto const ready = parse_ready(Attributes(resource.attributes).text("ready")); ready && ready->port != 0)
+        ports[ready->port] = true;
+    // A script or an agent may only reconfigure a server that runs on both nodes.
+    bool const is_server = resource.type == "process" || resource.type == "service";
+    for (HealthSpec const& check : resource.health)
+        if (is_server || check.type == "tcp") add_checked_port(check, request, ports);
+    for (char const* table : {"/proc/net/tcp", "/proc/net/tcp6"})
+        if (!ports.empty()) report_listeners(table, ports, found);
+}
+
+}  // namespace clusterd

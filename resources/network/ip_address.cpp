@@ -1,0 +1,287 @@
+// Puts an address on an interface, watches it and takes it off. See ip_address.hpp.
+#include "resources/network/ip_address.hpp"
+
+#include "clusterd/platform/guard/client.hpp"
+#include "resources/network/address_watch.hpp"
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/net/neighbours.hpp"
+#include "clusterd/platform/net/subnets.hpp"
+
+#include <fmt/format.h>
+
+#include <poll.h>
+#include <unistd.h>
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr milliseconds start_patience{50};  // for an answer where nobody was asked ahead, or somebody answered: clients are waiting
+// `ip address flush` repeats until the interface is empty. An address that came back at once would be removed again and again.
+constexpr milliseconds before_repair{30};
+constexpr int asks_ahead = 3;
+constexpr milliseconds between_asks{3};     // start() may be waiting already
+constexpr Duration answered_within = milliseconds(10);  // of what is asked ahead: no start goes on sooner
+constexpr milliseconds permit_patience{1000};  // for a permit with enough left for a lifetime
+constexpr Duration asked_keeps = std::chrono::seconds(2);  // whom prepare() asked may be another one's answer by then
+
+class IpAddressDriver final : public Driver {
+public:
+    IpAddressDriver(ResourceSpec const& resource, DriverContext context) : name_(resource.name), context_(std::move(context)) {
+        Attributes const attributes(resource.attributes);
+        text_ = attributes.text("address");
+        interface_ = attributes.text("interface");
+        announcements_ = std::clamp(attributes.number("announce", 5), 0, 100);
+        ask_neighbours_ = attributes.yes("probe-conflict", true);
+        auto const permit = parse_duration(attributes.text("permit"));
+        if (permit && context_.permit_end)
+            lifetime_ = {.renew_every = *permit / 4, .alone = !attributes.yes("gate", true), .permit_end = context_.permit_end};
+        if (auto prefix = parse_address_prefix(text_))
+            wanted_ = *prefix;
+        else
+            broken_ = prefix.error();
+    }
+
+    ~IpAddressDriver() override { end_watch(); }
+
+    DriverOutcome probe(Instant) override {
+        if (!broken_.empty()) return {ResourceState::failed, broken_, false};
+        auto const stands = present();
+        if (!stands) return unknown(stands.error());
+        if (stands->empty()) {
+            end_watch();
+            return {ResourceState::offline, {}, true};
+        }
+        auto const link = find_interface();
+        if (!link) return unknown(link.error());
+        if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
+        // Known to the guard in any case: an emergency stop may have forgotten it, and whoever put it there may be gone.
+        [[maybe_unused]] auto const owned = own(**link);
+        return watch(**link, 0, has_lifetime(stands->front()), stands->front().deprecated);
+    }
+
+    std::string obstacle(Instant) override {
+        auto const link = find_interface();
+        return link && broken_.empty() ? unfit(*link) : std::string();
+    }
+
+    void announce(int times) override {
+        if (watching_) watch_->announce_again(watching_, times);
+    }
+
+    // Asks, and leaves: what is answered until start() is read there. The peer's answers mean nothing: it may have had the address rightly until a
+    // moment ago, and that it has it no more is the cluster's to know, not the network's.
+    void prepare(Instant) override {
+        ahead_.reset();
+        auto const link = broken_.empty() ? find_interface() : Result<std::optional<net::Link>>(Error{broken_});
+        if (!ask_neighbours_ || !link || !unfit(*link).empty() || !(*link)->resolves) return;
+        auto const stands = present();
+        if (!stands || !stands->empty()) return;
+        auto but_from = net::local_macs();
+        auto ears = net::Listener::open(**link, wanted_.address.v6);
+        if (!but_from || !ears) return;
+        if (context_.peer_macs)
+            for (net::Mac const& mac : context_.peer_macs()) but_from->push_back(mac);
+        (*ears)->listen_for({wanted_.address}, *but_from);
+        asked_at_ = boot_now();
+        for (int i = 0; i < asks_ahead; ++i) {
+            if (!(*ears)->ask(wanted_.address)) return;
+            if (i + 1 < asks_ahead && readable((*ears)->fd(), between_asks)) break;
+        }
+        ahead_ = std::move(*ears);
+    }
+
+    DriverOutcome start(Instant deadline) override {
+        if (!broken_.empty()) return {ResourceState::failed, broken_, false};
+        bool const repair = watching_ != 0 && !watch_->watches(watching_);  // It was here until a moment ago, so nobody is asked.
+        if (repair) std::this_thread::sleep_for(patience(before_repair, deadline));
+        auto const link = find_interface();
+        if (!link) return failed(link.error());
+        if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, why, false};
+        auto const stands = present();
+        if (!stands) return failed(stands.error());
+        if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
+        if (stands->empty()) {
+            if (ask_neighbours_ && !repair && !free_by_what_was_asked_ahead(**link)) {
+                auto const other = net::who_else_has(wanted_.address, **link, patience(start_patience, deadline));
+                if (!other) return failed(other.error());
+                if (*other)
+                    return failed(fmt::format("another machine, {}, answers for it on {}; take it off there",
+                                              net::format_mac(**other), (*link)->name));
+            }
+        }
+        ahead_.reset();
+        // Named to the guard also where it stands already: an earlier host may have died in between.
+        if (auto const owned = own(**link); !owned)
+            return failed("the guard can't remember it: " + owned.error());
+        bool const deprecated = stands->empty() ? has_other_source(**link) : stands->front().deprecated;
+        if (stands->empty()) {
+            if (!wanted_.address.v6) net::keep_secondaries((*link)->index);  // for the guard, which may have to remove it
+            std::uint32_t const lifetime = first_lifetime(deadline);
+            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("too little is left of the permit to put it online");
+            if (auto const added = net::add_address(wanted_.address, wanted_.length, (*link)->index, lifetime, deprecated); !added)
+                return failed(added.error());
+        }
+        return watch(**link, announcements_, stands->empty() || has_lifetime(stands->front()), deprecated);
+    }
+
+    // From wherever it stands: an address of the cluster may not be on this node while it is offline here.
+    DriverOutcome stop(Instant) override {
+        if (!broken_.empty()) return {ResourceState::offline, {}, true};  // nothing could ever be started
+        end_watch();
+        ahead_.reset();
+        auto const stands = present();
+        if (!stands) return unknown(stands.error());
+        std::string errors;
+        for (net::AddressOnLink const& a : *stands) {
+            auto const removed = net::remove_address(wanted_.address, a.prefix, a.link);
+            if (!removed) errors += fmt::format("{}{}: {}", errors.empty() ? "" : "; ", net::link_name(a.link), removed.error());
+        }
+        auto const left = present();
+        if (!left) return unknown(left.error());
+        if (!left->empty())
+            return failed(fmt::format("still stands on {} ({})", net::link_name(left->front().link),
+                                      errors.empty() ? "someone adds it again" : errors));
+        // A record too many costs nothing: the sweep finds nothing to remove.
+        if (owned_on_.empty()) owned_on_ = interface_.empty() && !stands->empty() ? net::link_name(stands->front().link) : interface_;
+        disown();
+        return {ResourceState::offline, {}, true};
+    }
+
+private:
+    DriverOutcome failed(std::string const& why) const { return {ResourceState::failed, fmt::format("{}: {}", text_, why), true}; }
+    DriverOutcome unknown(std::string const& why) const {
+        return {ResourceState::unknown, fmt::format("{}: {}", text_, why), true};
+    }
+
+    Result<std::vector<net::AddressOnLink>> present() const { return net::find_floating_address(wanted_.address, interface_); }
+
+    Result<std::optional<net::Link>> find_interface() const {
+        if (!interface_.empty()) return net::find_link(interface_);
+        auto const local = net::list_addresses();
+        if (!local) return Error{local.error()};
+        return net::find_link(net::link_for_floating_address(*local, wanted_.address));
+    }
+
+    bool has_other_source(net::Link const& link) const {
+        if (!wanted_.address.v6) return false;
+        auto const local = net::list_addresses();
+        return local && net::should_be_deprecated(*local, wanted_.address, link.index);
+    }
+
+    // An interface that is found by subnet may be another one at each start.
+    Result<Done> own(net::Link const& link) {
+        if (owned_on_ != link.name) disown();
+        owned_on_ = link.name;
+        return context_.guard.own_address(name_, text_, owned_on_);
+    }
+
+    void disown() {
+        if (!owned_on_.empty()) [[maybe_unused]] auto const disowned = context_.guard.disown_address(name_, text_, std::exchange(owned_on_, {}));
+    }
+
+    static bool readable(int fd, milliseconds patience) {
+        pollfd p{fd, POLLIN, 0};
+        return poll(&p, 1, static_cast<int>(patience.count())) == 1;
+    }
+
+    // False: nobody was asked, too long ago, or somebody answered. Then it is asked now, and everybody's answer counts.
+    bool free_by_what_was_asked_ahead(net::Link const& link) {
+        auto const ears = std::exchange(ahead_, nullptr);
+        if (!ears || ears->link() != link || boot_now() - asked_at_ > asked_keeps) return false;
+        readable(ears->fd(), milliseconds(ms_left(asked_at_ + answered_within)));
+        return !ears->next();
+    }
+
+    static milliseconds patience(milliseconds most, Instant deadline) {
+        return deadline == forever ? most : std::min(most, milliseconds(ms_left(deadline)));
+    }
+
+    // May be renewed? An IPv6 address that was added to last is left so: giving it a lifetime now would give one to the network's route,
+    // too, which the node's own address needs.
+    bool has_lifetime(net::AddressOnLink const& stands) const { return !wanted_.address.v6 || !stands.lasts; }
+
+    // In seconds, from its first moment on; 0: none. Waits for a fresh permit where what is known of it is too short.
+    std::uint32_t first_lifetime(Instant deadline) const {
+        if (lifetime_.renew_every.count() == 0) return 0;
+        Instant const until = boot_now() + patience(permit_patience, deadline);
+        for (;;) {
+            std::uint32_t const seconds = net::lifetime_for(lifetime_.permit_end() - boot_now(), lifetime_.alone);
+            if (seconds > 0 || boot_now() >= until) return seconds;
+            std::this_thread::sleep_for(milliseconds(5));
+        }
+    }
+
+    // Why the interface can't carry it; empty: it can.
+    std::string unfit(std::optional<net::Link> const& link) const {
+        if (!link && interface_.empty())
+            return fmt::format("{}: no interface of this node has an address in its subnet; configure one, or set the attribute 'interface'", text_);
+        std::string const why = net::link_obstacle(link ? link->name : interface_, link.has_value(), link && link->up, link && link->carrier);
+        return why.empty() ? why : fmt::format("{}: {}", text_, why);
+    }
+
+    // Where it stands but not as asked for; empty: it stands nowhere or rightly.
+    std::string misplaced(std::vector<net::AddressOnLink> const& stands, std::optional<net::Link> const& link) const {
+        for (net::AddressOnLink const& a : stands) {
+            if (link && a.link == link->index && a.prefix == wanted_.length) continue;
+            return fmt::format(
+                "{}: stands on {} as /{}, not on {} as /{}; take it off there, or take this resource offline, which does so", text_,
+                net::link_name(a.link), a.prefix, link ? link->name : interface_.empty() ? "the interface of its subnet" : interface_, wanted_.length);
+        }
+        return {};
+    }
+
+    // Watches first and looks then: what is removed in between is seen by one of the two.
+    DriverOutcome watch(net::Link const& link, int announcements, bool with_lifetime, bool deprecated) {
+        if (watching_ && announcements == 0 && watch_->watches(watching_)) return {ResourceState::online, {}, true};
+        end_watch();
+        auto shared = net::AddressWatch::shared();
+        if (!shared) return failed(shared.error());
+        watch_ = *shared;
+        auto const about = [text = text_](std::string const& why) { return why.empty() ? why : fmt::format("{}: {}", text, why); };
+        auto lost = [changed = context_.changed, about](std::string const& why, bool restart_here) {
+            changed({ResourceState::failed, about(why), restart_here, restart_here ? std::string() : about(why)});
+        };
+        auto blocked = [changed = context_.changed, about](std::string const& why) { changed({ResourceState::online, {}, true, about(why)}); };
+        watching_ = watch_->watch({wanted_.address, wanted_.length, link, std::move(lost), announcements, context_.may_announce,
+                                   with_lifetime ? lifetime_ : net::Lifetime{}, std::move(blocked), deprecated});
+        auto const stands = present();
+        if (!stands) return unknown(stands.error());
+        if (!stands->empty()) return {ResourceState::online, {}, true};
+        end_watch();
+        return failed("it was gone at once after it had been added; does another program manage the interface?");
+    }
+
+    void end_watch() {
+        if (watching_) watch_->forget(watching_);
+        watching_ = 0;
+        watch_.reset();
+    }
+
+    std::string const name_;
+    DriverContext const context_;
+    std::string text_, interface_;  // without an interface, it is found by subnet
+    std::string owned_on_;          // the interface that the guard was told
+    int announcements_ = 0;
+    bool ask_neighbours_ = true;
+    net::Lifetime lifetime_;
+    IpPrefix wanted_;
+    std::string broken_;  // why the address can't be read; config/ has refused it before
+    std::shared_ptr<net::AddressWatch> watch_;
+    std::uint64_t watching_ = 0;  // 0 = not
+    std::unique_ptr<net::Listener> ahead_;  // of prepare(): what was answered waits in it. Until the next start or stop
+    Instant asked_at_ = long_ago;
+};
+
+}  // namespace
+
+DriverPtr make_ip_address_driver(ResourceSpec const& resource, DriverContext context) {
+    return std::make_unique<IpAddressDriver>(resource, std::move(context));
+}
+
+}  // namespace clusterd

@@ -1,0 +1,182 @@
+// See route.hpp.
+#include "resources/network/route.hpp"
+
+#include "clusterd/platform/net/netlink.hpp"
+#include "clusterd/platform/net/routes.hpp"
+#include "clusterd/platform/net/subnets.hpp"
+#include "resources/network/address_watch.hpp"
+#include "config/attributes.hpp"
+#include "resources/network/route_watch.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+// The kernel gives the route of a local IPv6 subnet the metric 256, and network managers give it 100 or more.
+constexpr std::uint32_t usual_ipv6_metric = 1024, metric_before_ipv6_subnets = 1;
+
+class RouteDriver final : public Driver {
+public:
+    RouteDriver(ResourceSpec const& resource, DriverContext context) : name_(resource.name), context_(std::move(context)) {
+        Attributes const attributes(resource.attributes);
+        text_ = attributes.text("destination");
+        interface_ = attributes.text("interface");
+        if (auto const to = parse_network(text_))
+            wanted_.to = *to;
+        else
+            broken_ = say(to.error());  // config/ has refused it before
+        if (auto const gateway = parse_gateway(attributes.text("gateway"))) wanted_.gateway = *gateway;
+        if (auto const source = parse_address(attributes.text("source"))) wanted_.source = *source;
+        wanted_.metric = static_cast<std::uint32_t>(parse_integer_or(attributes.text("metric"), wanted_.to.address.v6 ? 1024 : 0));
+        if (wanted_.to.address.v6 && wanted_.metric == 0) wanted_.metric = 1024;  // as the kernel reads it
+        sets_ipv6_source_ = wanted_.to.address.v6 && wanted_.source && !wanted_.gateway && attributes.text("metric").empty();
+        if (sets_ipv6_source_) wanted_.metric = metric_before_ipv6_subnets;
+        wanted_.table = static_cast<std::uint32_t>(parse_integer_or(attributes.text("table"), 254));
+    }
+    ~RouteDriver() override { watch_.end(); }
+
+    DriverOutcome probe(Instant) override {
+        watch_.end();
+        DriverOutcome const outcome = look();
+        return outcome.state == ResourceState::online ? watch(obstacle(forever)) : outcome;
+    }
+
+    // If no interface is named and none is found, the subnet may come with an address of the group, so that is no obstacle.
+    std::string obstacle(Instant) override {
+        if (!broken_.empty()) return {};
+        auto const link = find_interface();
+        if (!link || (!*link && interface_.empty())) return {};
+        std::string const why = net::link_obstacle(*link ? (*link)->name : interface_, link->has_value(), *link && (*link)->up, *link && (*link)->carrier);
+        return why.empty() ? why : say(why);
+    }
+
+    // Also repairs in place: a route of the cluster's that was changed is replaced.
+    DriverOutcome start(Instant deadline) override {
+        watch_.end();
+        if (!broken_.empty()) return {ResourceState::failed, broken_, false};
+        if (std::string const why = obstacle(deadline); !why.empty()) return {ResourceState::failed, why, false};
+        DriverOutcome before = look();
+        if (before.state == ResourceState::online) return watch({});
+        if (before.state == ResourceState::failed) before = stop(deadline);
+        if (before.state != ResourceState::offline) return {ResourceState::failed, before.message, before.restart_here};
+        net::Route route = wanted_;
+        if (!interface_.empty() || !wanted_.gateway) {
+            auto const link = find_interface();
+            if (!link) return {ResourceState::failed, say(link.error()), true};
+            if (!*link) return {ResourceState::failed, say("no interface of this node has its subnet or its source address; let it depend on the ip-address"), true};
+            route.link = (*link)->index;
+        }
+        if (auto const added = net::add_route(route); !added) return {ResourceState::failed, say(added.error()), true};
+        DriverOutcome const after = look();
+        if (after.state != ResourceState::online) return {ResourceState::failed, after.state == ResourceState::offline ? say("it was gone at once after it had been added") : after.message, true};
+        return watch({});
+    }
+
+    // All of the cluster's to that network with that metric: also one that was changed.
+    DriverOutcome stop(Instant) override {
+        watch_.end();
+        last_link_ = 0;
+        if (!broken_.empty()) return {ResourceState::offline, {}, true};  // nothing could ever be started
+        std::string errors;
+        for (int attempt = 0; attempt < 3; ++attempt) {
+            auto const stand = standing();
+            if (!stand) return {ResourceState::unknown, say(stand.error()), true};
+            if (stand->empty()) return {ResourceState::offline, {}, true};
+            for (net::Route const& route : *stand)
+                if (auto const removed = net::remove_route(route); !removed) errors = ": " + removed.error();
+        }
+        return {ResourceState::failed, say("it still stands" + errors), true};
+    }
+
+private:
+    static std::int64_t parse_integer_or(std::string const& text, std::int64_t fallback) {
+        auto const n = parse_integer(text);
+        return n ? *n : fallback;
+    }
+    std::string say(std::string const& what) const { return fmt::format("route to {}: {}", text_, what); }
+
+    Result<std::vector<net::Route>> standing() const {
+        auto found = net::find_routes(wanted_.to, wanted_.table);
+        // Version 0.1.0 added such a route with the usual metric.
+        if (found) std::erase_if(*found, [this](net::Route const& r) { return r.metric != wanted_.metric && !(sets_ipv6_source_ && r.metric == usual_ipv6_metric); });
+        return found;
+    }
+
+    // The named interface. Otherwise the one that the route last used, or the one in the subnet of its gateway, destination or source.
+    Result<std::optional<net::Link>> find_interface() const {
+        if (!interface_.empty()) return net::find_link(interface_);
+        if (auto last = net::find_link(last_link_); !last || *last) return last;
+        auto const local = net::list_addresses();
+        if (!local) return Error{local.error()};
+        int link = net::link_by_subnet(*local, wanted_.gateway.value_or(wanted_.to.address));
+        if (link == 0 && !wanted_.gateway && wanted_.source) link = net::link_for_floating_address(*local, *wanted_.source);
+        return net::find_link(link);
+    }
+
+    bool is_on_named_interface(net::Route const& route) const {
+        if (interface_.empty()) return true;
+        auto const link = net::find_link(interface_);
+        return !link || (*link && (*link)->index == route.link);
+    }
+
+    DriverOutcome look() const {
+        if (!broken_.empty()) return {ResourceState::failed, broken_, false};
+        auto const stand = standing();
+        if (!stand) return {ResourceState::unknown, say(stand.error()), true};
+        if (stand->empty()) return {ResourceState::offline, {}, true};
+        net::Route const& route = stand->front();
+        if (route.gateway != wanted_.gateway || route.source != wanted_.source || !is_on_named_interface(route))
+            return {ResourceState::failed, say(fmt::format("stands as {}; take this resource offline, which takes it off", net::format_route(route))), true};
+        return {ResourceState::online, {}, true};
+    }
+
+    // Why it isn't there any more.
+    DriverOutcome lost(std::string const& blocked_by) const {
+        if (!blocked_by.empty()) return {ResourceState::failed, blocked_by, false, blocked_by};
+        if (wanted_.source) {
+            auto const stands = net::find_address(*wanted_.source);
+            if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("it went with its source address {}", format_address(*wanted_.source))), true};
+        }
+        return {ResourceState::failed, say("it was removed by someone else, or with its interface or gateway's network"), true};
+    }
+
+    // Listens first and looks then: what is removed in between is seen by one of the two.
+    // A route stays while its interface has no carrier. `reported` is the obstacle that the cluster knows of.
+    DriverOutcome watch(std::string reported) {
+        if (auto const stand = standing(); stand && !stand->empty()) last_link_ = stand->front().link;
+        auto const begun = watch_.begin(wanted_.to.address.v6, [this, reported]() mutable {
+            DriverOutcome outcome = look();
+            if (outcome.state == ResourceState::unknown) return true;  // the next event tells
+            std::string const blocked_by = obstacle(forever);
+            if (outcome.state == ResourceState::online) {
+                if (std::exchange(reported, blocked_by) != blocked_by) context_.changed({ResourceState::online, {}, true, blocked_by});
+                return true;
+            }
+            if (outcome.state == ResourceState::offline) outcome = lost(blocked_by);
+            context_.changed(std::move(outcome));
+            return false;
+        });
+        if (!begun) return {ResourceState::failed, say(begun.error()), true};
+        return {ResourceState::online, {}, true};
+    }
+
+    std::string const name_;
+    DriverContext const context_;
+    std::string text_, interface_, broken_;
+    net::Route wanted_;
+    bool sets_ipv6_source_ = false;
+    int last_link_ = 0;  // changed only while nothing is watched
+    RouteWatch watch_;
+};
+
+}  // namespace
+
+DriverPtr make_route_driver(ResourceSpec const& resource, DriverContext context) {
+    return std::make_unique<RouteDriver>(resource, std::move(context));
+}
+
+}  // namespace clusterd

@@ -1,0 +1,150 @@
+// Whether this node's Samba could serve a share as the owner's does.
+#include "config/shares.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "resources/storage/fstab.hpp"
+#include "resources/common/inspection_tools.hpp"
+#include "resources/common/readiness_parts.hpp"
+#include "resources/shares/samba_words.hpp"
+#include "resources/common/server_settings.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <mutex>
+#include <set>
+#include <sstream>
+
+namespace clusterd {
+namespace {
+
+constexpr std::size_t most_samba_files = 50;
+constexpr std::size_t most_listed_samba_users = 20;
+
+struct SambaFacts {
+    std::string configuration;
+    bool responds = false;
+    InspectionOutput testparm;
+    std::map<std::string, std::string> global;   // names in lower case and without spaces
+    std::optional<std::set<std::string>> users;  // unset if Samba does not keep them in a local file
+    Instant gathered = long_ago;
+
+    std::string parameter(std::string const& name) const {
+        auto const found = global.find(name);
+        return found == global.end() ? "" : smb_folded(found->second);
+    }
+    bool is_domain_member() const {
+        return parameter("security") == "ads" || parameter("security") == "domain" || parameter("serverrole") == "member server";
+    }
+};
+
+SambaFacts gather_samba_facts(std::string const& configuration) {
+    SambaFacts facts;
+    facts.configuration = configuration;
+    facts.testparm = run_for_inspection({"testparm", "-s", configuration});
+    facts.global = testparm_section(facts.testparm.output, "global").value_or(facts.global);
+    facts.responds = pong_pid(run_for_inspection({"smbcontrol", "-s", configuration, "-t", "3", "smbd", "ping"}).output) != 0;
+    std::string const backend = facts.parameter("passdbbackend");
+    if (!facts.is_domain_member() && (backend.empty() || backend.starts_with("tdbsam"))) {
+        InspectionOutput const listed = run_for_inspection({"pdbedit", "-s", configuration, "-d", "0", "-L"});
+        std::set<std::string> users;
+        std::istringstream lines(listed.output);
+        for (std::string line; std::getline(lines, line);)
+            if (line.find(':') < line.find(' ')) users.insert(line.substr(0, line.find(':')));
+        if (listed.exit_code == 0) facts.users = std::move(users);
+    }
+    facts.gathered = boot_now();
+    return facts;
+}
+
+// All shares are inspected at the same moment. Those that arrive while Samba is being queried share the result.
+SambaFacts current_samba_facts() {
+    static std::mutex mutex;
+    static SambaFacts newest;
+    std::string const configuration = path_for_tests_or("CLUSTERD_SMB_CONF", "/etc/samba/smb.conf");
+    Instant const asked = boot_now();
+    std::lock_guard const lock(mutex);
+    if (newest.gathered < asked || newest.configuration != configuration) newest = gather_samba_facts(configuration);
+    return newest;
+}
+
+// testparm prints only the last include line of a section, so the files are read.
+bool samba_includes(std::string const& configuration, std::string const& wanted) {
+    std::vector<std::string> files{configuration};
+    for (std::size_t i = 0; i < files.size() && i < most_samba_files; ++i)
+        for (std::string const& file : samba_included_files(read_inspected_file(files[i]).value_or(""))) {
+            std::error_code error;
+            if (plain_path(file) == wanted || std::filesystem::weakly_canonical(file, error) == wanted) return true;
+            files.push_back(file);
+        }
+    return false;
+}
+
+std::string summary_of_samba_users(std::set<std::string> const& users) {
+    std::string const all = fmt::format("{}", fmt::join(users, ", "));
+    if (users.size() <= most_listed_samba_users) return users.empty() ? "none" : all;
+    std::uint32_t checksum = 0;
+    for (char const c : all) checksum = checksum * 31 + static_cast<unsigned char>(c);
+    return fmt::format("{} users, checksum {:08x}", users.size(), checksum);
+}
+
+void add_samba_settings(SambaFacts const& facts, Inspection& found) {
+    if (facts.users)
+        found.settings.push_back({Setting::server, "Samba's users (pdbedit -L)", summary_of_samba_users(*facts.users)});
+    std::vector<std::string> mapping;
+    for (auto const& [name, value] : facts.global)
+        if (name.starts_with("idmapconfig")) mapping.push_back(name.substr(11) + " = " + value);
+    found.settings.push_back(
+        {Setting::server, "Samba's idmap config", fmt::format("{}", fmt::join(mapping, "; ")).substr(0, 1000)});
+}
+
+// The backends tdb and autorid hand out numbers in the order in which each node first meets an account or a domain.
+void check_samba_idmap(SambaFacts const& facts, Inspection& found) {
+    if (!facts.is_domain_member()) return;
+    std::string const domain = facts.parameter("workgroup").empty() ? "workgroup" : facts.parameter("workgroup");
+    std::string backend = facts.parameter("idmapconfig" + domain + ":backend");
+    if (backend.empty()) backend = facts.parameter("idmapconfig*:backend");
+    if (!backend.empty() && backend != "tdb" && backend != "autorid") return;
+    auto& list = backend == "autorid" ? found.remarks : found.lacks;
+    list.push_back({fmt::format("Samba maps domain accounts with the idmap backend {}, which numbers them separately on each node, "
+                                "so files can change their owner at a move",
+                                backend.empty() ? "tdb" : backend),
+                    fmt::format("on both nodes, set \"idmap config {} : backend\" to rid or ad, with the same range; existing "
+                                "files then need their new owners",
+                                domain)});
+}
+
+void check_samba_interfaces(SambaFacts const& facts, InspectionRequest const& request, Inspection& found) {
+    if (facts.parameter("bindinterfacesonly") != "yes") return;
+    for (std::string const& address : request.addresses)
+        if (facts.parameter("interfaces").find(address) == std::string::npos)
+            return found.lacks.push_back(
+                {fmt::format("smbd would not listen on {}, because \"bind interfaces only\" is set", address),
+                 "remove that line from " + facts.configuration + ", then run: systemctl restart smbd"});
+}
+
+}  // namespace
+
+void inspect_samba(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
+    auto const lack = [&found](std::string what, std::string todo) { found.lacks.push_back({std::move(what), std::move(todo)}); };
+    for (char const* program : {"smbd", "smbcontrol", "testparm", "smbstatus"})
+        if (find_program(program).empty()) return lack(std::string(program) + " isn't installed", "install the package samba");
+    SambaFacts const facts = current_samba_facts();
+    if (facts.testparm.exit_code != 0)
+        return lack("Samba's configuration cannot be loaded: " + facts.testparm.last_line(),
+                    "see testparm -s " + facts.configuration);
+    add_samba_settings(facts, found);
+    if (request.runs_here) return;
+    if (!facts.responds && !request.provided) lack("smbd is not running, or does not respond", "systemctl enable --now smbd");
+    std::string const include = path_for_tests_or("CLUSTERD_SAMBA_DIRECTORY", "/run/samba") + "/clusterd.conf";
+    if (!comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
+        !samba_includes(facts.configuration, include))
+        lack(facts.configuration + " does not include the cluster's shares",
+             fmt::format("add the line \"include = {}\" to its section [global], then run: systemctl reload smbd", include));
+    std::string const share = share_name(resource.attributes, resource.name);
+    if (testparm_section(facts.testparm.output, share) && !testparm_section(read_inspected_file(include).value_or(""), share))
+        lack(fmt::format("Samba has a share [{}] of its own on this node", share), "remove it from " + facts.configuration);
+    check_samba_idmap(facts, found);
+    check_samba_interfaces(facts, request, found);
+}
+
+}  // namespace clusterd

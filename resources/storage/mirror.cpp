@@ -1,0 +1,166 @@
+// See mirror.hpp. DRBD's programs are run, by the guard; nothing of DRBD is linked.
+#include "resources/storage/mirror.hpp"
+
+#include "config/attributes.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "resources/common/inspection_tools.hpp"
+#include "resources/storage/mirror_words.hpp"
+#include "resources/common/one_shot.hpp"
+#include "resources/common/status_watch.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/wait.h>
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <thread>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration look_takes = std::chrono::seconds(30), peer_steps_down = std::chrono::seconds(30), marks_every = std::chrono::seconds(10);
+
+// Beside this program, or where the package has it.
+std::string clusterctl() {
+    std::error_code why;
+    auto const here = std::filesystem::read_symlink("/proc/self/exe", why).parent_path();
+    auto const beside = here / "clusterctl";
+    return std::filesystem::exists(beside, why) ? beside.string() : "/usr/bin/clusterctl";
+}
+
+class Mirror final : public Driver {
+public:
+    Mirror(ResourceSpec const& resource, DriverContext context)
+        : resource_(resource), context_(std::move(context)), attributes_(resource_.attributes), drbd_(attributes_.text("drbd")), watch_(context_.guard, context_.events, context_.changed) {
+        char const* const run = std::getenv("CLUSTERD_RUN_DIR");
+        settings_.env = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", fmt::format("CLUSTERD_SOCKET={}/clusterd.sock", run ? run : "/run/clusterd")};
+    }
+
+    DriverOutcome probe(Instant deadline) override {
+        watch_.end();
+        OneShot shot(context_.guard, context_.events);
+        auto const state = look(shot, before_deadline(deadline));
+        if (!state) return {ResourceState::unknown, say(state.error()), true};
+        if (state->primary) return watched();
+        drop_empty_cgroup(context_.guard, resource_.name);
+        return {ResourceState::offline, {}, true};
+    }
+
+    DriverOutcome start(Instant deadline) override {
+        watch_.end();
+        Instant const until = before_deadline(deadline);
+        OneShot shot(context_.guard, context_.events);
+        shot.keep(256 << 10);
+        auto state = look(shot, until);
+        // A node that lost its permit lets go of it only after all else.
+        for (Instant const patience = std::min(until, boot_now() + peer_steps_down); state && state->peer_primary && boot_now() < patience; state = look(shot, until)) std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        if (!state) return {ResourceState::failed, say(state.error()), false};
+        if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD doesn't run {0} on this node: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
+        auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
+        if (!dump) return {ResourceState::failed, say(dump.error()), false};
+        if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().what + ": " + lacks.front().todo), false};
+        if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}: it lacks what the other one has", state->disk)), false};
+        if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster hasn't decided that it is old; see clusterctl status"), true};
+        if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};
+        return watched();
+    }
+
+    DriverOutcome stop(Instant deadline) override {
+        watch_.end();
+        Instant const until = before_deadline(deadline);
+        OneShot shot(context_.guard, context_.events);
+        auto const state = look(shot, until);
+        if (!state) return {ResourceState::unknown, say(state.error()), true};
+        if (state->primary)
+            if (auto const done = run(shot, "stop", {"drbdadm", "secondary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), true};
+        drop_empty_cgroup(context_.guard, resource_.name);
+        return {ResourceState::offline, {}, true};
+    }
+
+    std::string obstacle(Instant deadline) override {
+        if (find_program("drbdsetup").empty()) return {};  // the start reports that
+        OneShot shot(context_.guard, context_.events);
+        auto const state = look(shot, std::min(before_deadline(deadline), boot_now() + look_takes));
+        if (state && !state->primary) drop_empty_cgroup(context_.guard, resource_.name);
+        return state ? mirror_obstacle(*state, drbd_) : std::string();
+    }
+
+private:
+    std::string say(std::string const& what) const { return fmt::format("mirror {}: {}", resource_.name, what); }
+
+    // `kind`: the guard runs a status or stop also where nothing may be online.
+    Result<std::string> run(OneShot& shot, char const* kind, std::vector<std::string> argv, Instant until) const {
+        std::string const command = argv[0] + " " + argv[argv[1] == "-d" ? 2 : 1];
+        OneShotResult const result = shot.run(resource_.name, kind, std::move(argv), settings_, until);
+        if (result.succeeded()) return result.output;
+        if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}; install the package drbd-utils", command, result.error)};
+        if (result.end != OneShotResult::End::exited) return Error{command + " took too long; look into dmesg"};
+        return Error{fmt::format("{} {}: {}", command, exit_in_words(result.wait_status), result.output)};
+    }
+    Result<MirrorState> look(OneShot& shot, Instant until) const {
+        auto const events = run(shot, "status", {"drbdsetup", "events2", "--now", "--statistics", drbd_}, until);
+        if (!events) {
+            if (!std::filesystem::exists("/proc/drbd")) return MirrorState{};  // the kernel's module isn't even loaded
+            return Error{events.error()};
+        }
+        return read_mirror_state(*events);
+    }
+
+    // DRBD asks that itself, but for a peer that it remembers as outdated, of which the cluster may have been told otherwise since (accept-loss).
+    bool peer_counts_as_old(OneShot& shot, Instant until) const {
+        CommandSettings settings = settings_;
+        settings.env.push_back("DRBD_RESOURCE=" + drbd_);
+        OneShotResult const result = shot.run(resource_.name, "start", {clusterctl(), "mirror", "fence-peer"}, settings, until);
+        return result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 4;
+    }
+
+    DriverOutcome watched() {
+        told_.clear();
+        behind_ = {};
+        watch_.begin({{attributes_.duration("check-every", std::chrono::seconds(5)), [this](OneShot& shot) { return look_again(shot); }}, {marks_every, [this](OneShot& shot) { return tell_caught_up(shot); }}});
+        return {ResourceState::online, {}, true};
+    }
+    DriverOutcome look_again(OneShot& shot) {
+        auto const state = look(shot, boot_now() + look_takes);
+        if (!state) return {ResourceState::unknown, say(state.error()), true};
+        if (!state->primary) return {ResourceState::failed, say("DRBD isn't primary here any more: somebody else changed that"), true};
+        Instant const now = boot_now();
+        double const seconds = std::chrono::duration<double>(now - behind_.at).count();
+        double const speed = behind_.kib > state->behind_kib ? static_cast<double>(behind_.kib - state->behind_kib) / seconds : 0;
+        behind_ = {now, state->behind_kib};
+        std::string const trouble = mirror_trouble(*state, drbd_, speed);
+        if (trouble != told_) context_.changed({ResourceState::online, trouble.empty() ? trouble : say(trouble), true});
+        told_ = trouble;
+        return {ResourceState::online, {}, true};
+    }
+
+    // First by which mark the peer's copy counts as old, and then whether it does still: a mark that is set in between is another one, and stays.
+    DriverOutcome tell_caught_up(OneShot& shot) const {
+        DriverOutcome const well{ResourceState::online, {}, true};
+        auto const until = [] { return boot_now() + look_takes; };
+        auto mark = run(shot, "status", {clusterctl(), "mirror", "mark", drbd_}, until());
+        while (mark && !mark->empty() && mark->back() == '\n') mark->pop_back();
+        if (!mark || mark->empty()) return well;
+        if (auto const state = look(shot, until()); state && state->primary && state->mirrored()) [[maybe_unused]] auto const said = run(shot, "status", {clusterctl(), "mirror", "caught-up", drbd_, *mark}, until());
+        return well;
+    }
+
+    ResourceSpec const resource_;
+    DriverContext const context_;
+    Attributes const attributes_;
+    std::string const drbd_;
+    CommandSettings settings_;
+    std::string told_;  // what isn't well, last time; the watch's
+    struct {
+        Instant at = long_ago;
+        std::uint64_t kib = 0;
+    } behind_;  // likewise
+    StatusWatch watch_;
+};
+
+}  // namespace
+
+DriverPtr make_mirror_driver(ResourceSpec const& resource, DriverContext context) { return std::make_unique<Mirror>(resource, std::move(context)); }
+
+}  // namespace clusterd

@@ -1,0 +1,115 @@
+#include "resources/storage/mirror_words.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include <sstream>
+
+namespace clusterd {
+namespace {
+
+// Of "role:Primary suspended:no".
+std::string field(std::string const& line, std::string_view name) {
+    std::istringstream words(line);
+    for (std::string word; words >> word;)
+        if (word.size() > name.size() && word.starts_with(name) && word[name.size()] == ':') return word.substr(name.size() + 1);
+    return {};
+}
+
+// Of "fencing   resource-and-stonith;", wherever it stands; a word without value is "yes". DRBD 9 may have a value for each connection: then
+// the first one counts that is not among `good`.
+std::string option(std::string_view dump, std::string_view name, std::initializer_list<std::string_view> good = {}) {
+    std::string value;
+    std::istringstream lines{std::string(dump)};
+    for (std::string line; std::getline(lines, line);) {
+        std::istringstream words(line);
+        std::string word, rest;
+        if (!(words >> word) || (word != name && word != std::string(name) + ";")) continue;
+        std::getline(words >> std::ws, rest);
+        if (!rest.empty() && rest.back() == ';') rest.pop_back();
+        value = rest.empty() ? "yes" : rest;
+        if (std::find(good.begin(), good.end(), value) == good.end()) break;
+    }
+    return value;
+}
+
+// DRBD 9 may have further peers without a disk, such as a tiebreaker. They say nothing about the other node's copy.
+std::set<std::string> diskless_peers(std::string_view events) {
+    std::set<std::string> ids;
+    std::istringstream lines{std::string(events)};
+    for (std::string line; std::getline(lines, line);)
+        if (line.starts_with("exists peer-device ") && field(line, "peer-client") == "yes") ids.insert(field(line, "peer-node-id"));
+    return ids;
+}
+
+void worst(std::string& known, std::string state) {
+    if (known.empty() || known == "UpToDate") known = std::move(state);
+}
+
+std::string in_words(double seconds) {
+    if (seconds < 90) return fmt::format("{:.0f} s", seconds);
+    return seconds < 5400 ? fmt::format("{:.0f} min", seconds / 60) : fmt::format("{:.1f} h", seconds / 3600);
+}
+
+}  // namespace
+
+MirrorState read_mirror_state(std::string_view events) {
+    MirrorState s;
+    std::set<std::string> const diskless = diskless_peers(events);
+    std::istringstream lines{std::string(events)};
+    for (std::string line; std::getline(lines, line);) {
+        if (diskless.contains(field(line, "peer-node-id"))) continue;
+        if (line.starts_with("exists resource ")) {
+            s.there = true;
+            s.primary = field(line, "role") == "Primary";
+            s.frozen = field(line, "suspended") != "no";
+        } else if (line.starts_with("exists connection ")) {
+            s.connection = field(line, "connection");
+            s.peer_primary = field(line, "role") == "Primary";
+        } else if (line.starts_with("exists device ")) {
+            worst(s.disk, field(line, "disk"));
+        } else if (line.starts_with("exists peer-device ")) {
+            worst(s.peer_disk, field(line, "peer-disk"));
+            std::string const behind = field(line, "out-of-sync");
+            std::uint64_t kib = 0;
+            std::from_chars(behind.data(), behind.data() + behind.size(), kib);
+            s.behind_kib += kib;
+        }
+    }
+    return s;
+}
+
+std::vector<Lack> what_mirror_lacks(std::string_view dump) {
+    std::vector<Lack> lacks;
+    auto const lack = [&](std::string what, std::string todo) { lacks.push_back({std::move(what), std::move(todo) + " in its file in /etc/drbd.d on both nodes, then: drbdadm adjust all"}); };
+    if (option(dump, "fencing", {"resource-and-stonith"}) != "resource-and-stonith") lack("DRBD goes on without its peer before the cluster knows", "disk { fencing resource-and-stonith; } (in DRBD 9: net { fencing resource-and-stonith; })");
+    if (option(dump, "fence-peer").find("clusterctl mirror fence-peer") == std::string::npos) lack("DRBD doesn't tell the cluster when it goes on without its peer", "handlers { fence-peer \"/usr/bin/clusterctl mirror fence-peer\"; }");
+    if (std::string const two = option(dump, "allow-two-primaries", {"no"}); !two.empty() && two != "no") lack("DRBD allows two primaries", "no allow-two-primaries");
+    if (std::string const protocol = option(dump, "protocol", {"C"}); !protocol.empty() && protocol != "C") lack("protocol " + protocol + " says written before the peer has it: a power cut loses that", "protocol C;");
+    for (char const* const policy : {"after-sb-0pri", "after-sb-1pri", "after-sb-2pri"})
+        if (std::string const value = option(dump, policy, {"disconnect", "discard-zero-changes"}); !value.empty() && value != "disconnect" && value != "discard-zero-changes") lack(fmt::format("{} {} throws data away by itself", policy, value), fmt::format("{} disconnect;", policy));
+    return lacks;
+}
+
+std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
+    if (!s.there) return fmt::format("DRBD doesn't run {0} on this node: systemctl enable --now drbd, or drbdadm up {0}", name);
+    if (s.primary || s.disk == "UpToDate" || s.disk == "Consistent") return {};
+    return fmt::format("this node's copy of {0} is {1}, and DRBD has to attach or synchronize it first; see drbdadm status {0}", name, s.disk.empty() ? "not attached" : s.disk);
+}
+
+std::string mirror_trouble(MirrorState const& s, std::string const& name, double kib_per_second) {
+    if (s.frozen) return "what is written waits: DRBD has lost its peer, and asks the cluster whether it may go on alone";
+    if (s.connection == "StandAlone")
+        return fmt::format("not mirrored: DRBD has given its peer up, mostly since both copies were written to apart (split brain; dmesg says). Nothing is mended by itself. The node whose data is to be thrown away: "
+                           "drbdadm disconnect {0}; drbdadm connect --discard-my-data {0}. Then here: drbdadm connect {0}", name);
+    if (s.connection != "Connected") return fmt::format("not mirrored: DRBD doesn't reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);
+    if (s.disk != "UpToDate") return fmt::format("this node's own disk is {}: it works with the other node's. Look into dmesg, or move the group", s.disk.empty() ? "not there" : s.disk);
+    if (s.peer_disk == "UpToDate") return {};
+    if (s.behind_kib == 0) return fmt::format("not mirrored: the other node's disk is {}", s.peer_disk);
+    std::string const left = kib_per_second > 0 ? ", about " + in_words(static_cast<double>(s.behind_kib) / kib_per_second) : std::string();
+    return fmt::format("the other node's disk is being brought up to date: {:.1f} MiB are left{}", static_cast<double>(s.behind_kib) / 1024, left);
+}
+
+}  // namespace clusterd

@@ -1,0 +1,66 @@
+#!/usr/bin/python3
+"""Checks that no #include of the product runs upward or sideways through the layers."""
+import pathlib
+import re
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+
+# Bottom to top. A module may include itself and the modules of earlier rows. Modules of one row do not include each other.
+LAYERS = [
+    ["clusterd/core/model"],
+    ["clusterd/core/membership", "clusterd/core/reconciler"],
+    ["clusterd/core/placement"],
+    ["clusterd/core/node"],
+    ["clusterd/wire", "clusterd/simulation", "config"],
+    ["clusterd/platform/os"],
+    ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard"],
+    ["clusterd/adapters/" + name for name in ("api", "gate", "hosts", "link", "metrics", "quorum", "store")]
+    + ["resources", "agents"],
+    ["clusterd/programs/" + name for name in ("agent", "clusterctl", "disk", "guard", "remote", "worker")],
+]
+LEVELS = {module: level for level, row in enumerate(LAYERS) for module in row}
+EVERYWHERE = "clusterd/revision.hpp"
+
+
+def module_of(path):
+    return next((module for module in LEVELS if path.startswith(module + "/")), None)
+
+
+def violation(path, included):
+    """Why `path` must not include `included`, or None."""
+    user, used = module_of(path), module_of(included)
+    if used is None:
+        return None if included == EVERYWHERE else f"{path} includes {included}, which is in no layer"
+    if user == used or LEVELS[used] < LEVELS[user]:
+        return None
+    return f"{path} includes {included}, but {used} is not below {user}"
+
+
+def product_files():
+    for top in ("clusterd", "resources", "agents", "config"):
+        for pattern in ("*.cpp", "*.hpp", "*.inc"):
+            yield from (str(path.relative_to(ROOT)) for path in (ROOT / top).rglob(pattern))
+
+
+class Layers(unittest.TestCase):
+    maxDiff = None
+
+    def test_every_file_is_in_a_layer(self):
+        self.assertEqual([path for path in product_files() if not module_of(path)], [EVERYWHERE])
+
+    def test_includes_run_downward(self):
+        includes = [(path, included) for path in product_files() if module_of(path)
+                    for included in re.findall(r'^#\s*include "([^"]+)"', (ROOT / path).read_text(), re.MULTILINE)]
+        self.assertGreater(len(includes), 500)
+        self.assertEqual([found for found in (violation(*pair) for pair in includes) if found], [])
+
+    def test_upward_and_sideways_includes_are_found(self):
+        self.assertTrue(violation("clusterd/core/model/ids.hpp", "clusterd/wire/bytes.hpp"))
+        self.assertTrue(violation("agents/tcp.cpp", "resources/driver.hpp"))
+        self.assertTrue(violation("clusterd/adapters/gate/gate.cpp", "../link/link.hpp"))
+        self.assertIsNone(violation("agents/tcp.cpp", "clusterd/platform/net/connection.hpp"))
+
+
+if __name__ == "__main__":
+    unittest.main()
