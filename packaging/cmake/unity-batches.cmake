@@ -3,6 +3,7 @@
 # Most are here because they define a file-local name that another file of the folder defines too. If a new file causes a
 # "redefinition" or "ambiguous" error, prefer a more specific name in that file to a new entry here.
 
+unity_batch(clusterd/core/reconciler reconciler_report)
 unity_batch(clusterd/platform/net neighbours routes)
 unity_batch(clusterd/programs/clusterctl check_verb concerns fence_verb new_quorum_disk rehearse_verb remote_request
             show_verb status_text)

@@ -10,6 +10,7 @@
 #include "clusterd/core/model/decision.hpp"
 #include "clusterd/core/model/event_kind.hpp"
 #include "clusterd/core/model/heartbeat.hpp"
+#include "clusterd/core/model/reason.hpp"
 #include "clusterd/core/model/report.hpp"
 
 #include <string>
@@ -82,6 +83,7 @@ struct CommandAnswer {                                               // back: ac
     bool accepted = false;
     DecisionId under;
     std::string message;
+    ReasonCode code = {};
 };
 struct History { FailoverRecord record; };
 }  // namespace sync
@@ -166,13 +168,14 @@ struct Checks { std::string resource; bool run = false; };            // start o
 // Its time is over unconfirmed: the shell gives the leader a command `apply` of this configuration, compared with `base`.
 struct RevertConfiguration { std::string xml; Hash base{}; };
 struct EmergencyStop { std::string reason; };                         // end everything of every resource, now
-struct CommandUpdate { std::string id; Outcome outcome = Outcome::running; std::string message; };
+struct CommandUpdate { std::string id; Outcome outcome = Outcome::running; std::string message; ReasonCode code = {}; };
 // evidence: what was known when it was decided, for who asks why; may be empty.
 struct RecordEvent {
     Severity severity = Severity::info;
     std::string group, resource, message;
     EventKind kind = EventKind::note;
     std::string evidence = {};
+    ReasonCode code = {};  // The reason that `message` was made from (record_of).
 };
 struct RecordFailover { FailoverRecord record; bool mine = true; };   // mine: give it an id; else it came from the peer with one
 struct Fence { std::uint64_t id = 0; std::string device; Duration timeout{}; };  // switch the peer off, and make sure; then FenceDone
@@ -182,5 +185,16 @@ using Effect = std::variant<effect::SendHeartbeat, effect::SendSync, effect::Say
                             effect::DiskStoreDecision, effect::DiskLoadDecisions, effect::Permit, effect::ResourceAction, effect::Checks,
                             effect::EmergencyStop, effect::RevertConfiguration, effect::CommandUpdate, effect::RecordEvent, effect::RecordFailover, effect::Fence, effect::Left>;
 using Effects = std::vector<Effect>;
+
+// What an event is about, and what was known when it was decided. Each may be empty.
+struct EventSubject {
+    std::string group = {}, resource = {}, evidence = {};
+};
+inline effect::RecordEvent record_of(Severity severity, EventKind kind, Reason const& reason, EventSubject about = {}) {
+    return {severity, std::move(about.group), std::move(about.resource), text_of(reason), kind, std::move(about.evidence), reason.code};
+}
+inline effect::CommandUpdate update_of(std::string id, Outcome outcome, Reason const& reason) {
+    return {std::move(id), outcome, text_of(reason), reason.code};
+}
 
 }  // namespace clusterd

@@ -1,6 +1,8 @@
 // A value, or why there is none. For what comes from outside and may be wrong; bugs are asserts.
 #pragma once
 
+#include "clusterd/core/model/reason.hpp"
+
 #include <string>
 #include <utility>
 #include <variant>
@@ -9,7 +11,10 @@ namespace clusterd {
 
 struct Error {
     std::string message;  // names the thing, what was expected and what to do next
+    ReasonCode code = {};  // Set for the errors that a caller reacts to. Callers never inspect the message.
 };
+
+inline Error error_of(Reason const& reason) { return {text_of(reason), reason.code}; }
 
 template <class T>
 class [[nodiscard]] Result {
@@ -22,6 +27,7 @@ public:
     T* operator->() { return &std::get<0>(v_); }
     T const* operator->() const { return &std::get<0>(v_); }
     std::string const& error() const { return std::get<1>(v_).message; }
+    Error const& failure() const { return std::get<1>(v_); }  // The message and its code, to pass on.
 
 private:
     std::variant<T, Error> v_;

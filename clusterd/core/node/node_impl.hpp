@@ -61,7 +61,7 @@ struct Node::Impl {
         sync::CommandAnswer answer;
     };
     std::vector<Answer> answers;        // once the decision under way is committed
-    std::vector<Reason> reasons;        // of the decision under way
+    std::vector<PlannedEvent> reasons;  // of the decision under way
     DecisionId proposal;                // its id
     FailbackHolds failback_holds;
     Settled settled;                    // leader: nothing is to be decided

@@ -28,19 +28,20 @@ struct PlanView {
     bool member(NodeIndex n) const { return joined || n == self; }
 };
 
-struct Reason {
+struct PlannedEvent {
     Severity severity = Severity::info;
     std::string group;
     std::string text;
     EventKind kind = EventKind::note;
     std::string evidence = {};  // what the rule looked at, with its counters
     bool for_obstacle = false;
+    ReasonCode code = {};  // The reason that `text` was made from.
 };
 
 struct Plan {
     bool changed = false;
     Decision next;  // only where it changed
-    std::vector<Reason> reasons;
+    std::vector<PlannedEvent> reasons;
 };
 
 [[nodiscard]] Plan plan(PlanView const& view, Decision const& current);

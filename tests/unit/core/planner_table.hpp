@@ -72,7 +72,7 @@ struct Table {
     bool joined = true, may_take_over = false;
     Now now = at_time(0s);
     std::set<std::string> let_go, released;
-    std::vector<Reason> reasons;
+    std::vector<PlannedEvent> reasons;
 };
 
 }  // namespace clusterd::policy

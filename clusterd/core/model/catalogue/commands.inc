@@ -1,0 +1,1 @@
+// Results and refusals of operators' commands. See all.inc for the form of an entry.

@@ -1,0 +1,1 @@
+// Roles, permits, commits and fencing. See all.inc for the form of an entry.
