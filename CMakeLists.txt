@@ -1,4 +1,4 @@
-# One target per room (docs/map.md says what each room is for). A room is a folder; its sources are all *.cpp in it.
+# One target per room (docs/internals/map.md says what each room is for). A room is a folder; its sources are all *.cpp in it.
 cmake_minimum_required(VERSION 3.25)
 project(clusterd VERSION 0.1.0 LANGUAGES CXX C)
 

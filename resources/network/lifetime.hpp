@@ -2,7 +2,7 @@
 //
 // Called by the ip-address driver and its watch. The kernel counts in whole seconds and takes an address off up to 250 ms late, and up to
 // 1250 ms where another address was added or renewed in the last second before (net/ipv4/devinet.c, check_lifetime: it looks once a second
-// at most). So with a permit under 1500 ms nothing is set (docs/protocol.md, "The address gate").
+// at most). So with a permit under 1500 ms nothing is set (docs/internals/protocol.md, "The address gate").
 #pragma once
 
 #include "clusterd/core/model/time.hpp"

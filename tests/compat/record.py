@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""Records the fixtures of a release by operating a pair of its programs in the lab. See docs/compatibility.md."""
+"""Records the fixtures of a release by operating a pair of its programs in the lab. See docs/internals/compatibility.md."""
 import argparse
 import datetime
 import json

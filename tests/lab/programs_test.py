@@ -1,4 +1,4 @@
-"""Does the build target lab-programs, all that packaging/demo builds, make every program that the lab wants? And does docs/lab-scenarios.md tell of every
+"""Does the build target lab-programs, all that packaging/demo builds, make every program that the lab wants? And does docs/internals/lab-scenarios.md tell of every
 scenario? NINJA BUILD-DIRECTORY."""
 import os
 import subprocess
@@ -11,6 +11,6 @@ commands = subprocess.run([ninja, "-C", build, "-t", "commands", "lab-programs"]
 missing = [name for name in OWN_PROGRAMS + DAEMONS if f"bin/{name}" not in commands]
 if missing:
     sys.exit(f"tests/lab/CMakeLists.txt: lab-programs doesn't make {', '.join(missing)}: add the target that does")
-with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/lab-scenarios.md")) as page:
+with open(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../docs/internals/lab-scenarios.md")) as page:
     if page.read() != scenarios_page():
-        sys.exit("docs/lab-scenarios.md is out of date: tests/lab/lab.py scenarios --page > docs/lab-scenarios.md")
+        sys.exit("docs/internals/lab-scenarios.md is out of date: tests/lab/lab.py scenarios --page > docs/internals/lab-scenarios.md")

@@ -1,4 +1,4 @@
-/* Decisions (docs/protocol.md, "Decisions"): who stores, learns, commits and acts on what, and when one group starts where. Without time.
+/* Decisions (docs/internals/protocol.md, "Decisions"): who stores, learns, commits and acts on what, and when one group starts where. Without time.
 
    What it promises: committed decisions never fork and never disappear (`committed`), and the group never runs on two nodes (`started`).
 

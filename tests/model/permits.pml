@@ -1,4 +1,4 @@
-/* Permits, arbitration, takeover and offers (docs/protocol.md), with time in ticks. Explored by Spin; tests/model/run says how.
+/* Permits, arbitration, takeover and offers (docs/internals/protocol.md), with time in ticks. Explored by Spin; tests/model/run says how.
 
    What it promises: see `check`. Within the bounds below, for every order of every step:
      - at most one node is alone with a valid permit;

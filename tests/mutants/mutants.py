@@ -6,7 +6,7 @@ that another one hides it.
 
 The build makes the worlds with all mutants in them (mutant_traces, mutant_pairs, mutant_unit_core, mutant_exhaustive, mutant_sim_run); this runs them,
 first the one that expected.txt says notices, down to the walk or seed that does. Only where that doesn't notice, all of it is tried.
---all runs everything on every mutant; --record writes expected.txt and --markdown docs/mutants.md from what was found.
+--all runs everything on every mutant; --record writes expected.txt and --markdown docs/internals/mutants.md from what was found.
 Exit 0: all were noticed, but for those that break nothing (equivalent.py says why). 1: one
 survived, or its text is gone.
 """
@@ -26,7 +26,7 @@ import rules  # noqa: E402
 from equivalent import EQUIVALENT  # noqa: E402
 
 EXPECTED = os.path.join(HERE, "expected.txt")
-PAGE = os.path.join(ROOT, "docs", "mutants.md")
+PAGE = os.path.join(ROOT, "docs", "internals", "mutants.md")
 WORLDS = ["traces", "pairs", "unit", "exhaustive", "sim"]
 WALKS, DEPTH, SEEDS, MINUTES = 200000, 6, 2500, 10  # all of it only where expected.txt's hint doesn't notice any more
 # What the small world has no part of: two Memberships and a disk.
@@ -163,7 +163,7 @@ def parse():
     parser.add_argument("--only", help="names, separated by commas")
     parser.add_argument("--all", action="store_true", help="run every test on every mutant, not only until one notices")
     parser.add_argument("--record", action="store_true", help="write expected.txt")
-    parser.add_argument("--markdown", action="store_true", help="write docs/mutants.md")
+    parser.add_argument("--markdown", action="store_true", help="write docs/internals/mutants.md")
     parser.add_argument("--list", action="store_true")
     options = parser.parse_args()
     if options.markdown and options.only:

@@ -2,7 +2,7 @@
 //
 // nftables tables of our own drop, at raw priority, whatever is sent to (input) or comes from (output, ARP replies, neighbour
 // advertisements) a cluster address that isn't in a set whose elements time out. The worker says which addresses this node serves
-// (allow) and until when (permit); the gate renews the elements every renew_every. What it promises (docs/protocol.md, "The address gate"):
+// (allow) and until when (permit); the gate renews the elements every renew_every. What it promises (docs/internals/protocol.md, "The address gate"):
 //   1. an allowed address is silent from permit end - 15 ms on, to the kernel's timer granularity, without any of our processes running;
 //   2. a renewal that was delayed between reading the clock and the kernel's commit (a freeze) is undone at once afterwards;
 //   3. when someone removes our tables (`nft flush ruleset`), they are put back at once, counted and told.

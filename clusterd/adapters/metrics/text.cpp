@@ -1,4 +1,4 @@
-// See text.hpp. The only file that knows prometheus-cpp: of it the values and the serializer (docs/adr/0016-prometheus-cpp.md).
+// See text.hpp. The only file that knows prometheus-cpp: of it the values and the serializer (docs/internals/decisions/0016-prometheus-cpp.md).
 #include "clusterd/adapters/metrics/text.hpp"
 
 #include "clusterd/wire/causes.hpp"

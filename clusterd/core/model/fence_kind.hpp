@@ -1,4 +1,4 @@
-// Whether a fence device cuts a node's power or only its access to storage (docs/protocol.md, "Takeover").
+// Whether a fence device cuts a node's power or only its access to storage (docs/internals/protocol.md, "Takeover").
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"

@@ -1,4 +1,4 @@
-// Compares what keeps a group from running on each node: see "Waiting" in docs/protocol.md.
+// Compares what keeps a group from running on each node: see "Waiting" in docs/internals/protocol.md.
 #pragma once
 
 #include "clusterd/core/model/decision.hpp"

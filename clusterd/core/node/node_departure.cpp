@@ -41,7 +41,7 @@ bool Node::Impl::others_moved_away() const {
     });
 }
 
-// docs/protocol.md: where even killing can't be proven, the node gives up its permit instead of blocking for ever. The
+// docs/internals/protocol.md: where even killing can't be proven, the node gives up its permit instead of blocking for ever. The
 // peer then goes to the quorum disk and takes over once this permit is over; what was killed runs no code of its own any more, and
 // the gate is closed. This node takes part again once nothing is left.
 void Node::Impl::give_up_if_stuck(Now now, Effects& out) {

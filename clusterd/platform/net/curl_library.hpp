@@ -1,5 +1,5 @@
 // libcurl, loaded when the first request is made. Linked, it would bring 29 libraries into every clusterd-worker and agent host, also where nothing is asked by
-// HTTP, and triple the time that a new one takes to start after a crash (docs/adr/0017-curl-for-the-witness.md). Called by the witness, by agents/ and by clusterctl for a daemon that is far away.
+// HTTP, and triple the time that a new one takes to start after a crash (docs/internals/decisions/0017-curl-for-the-witness.md). Called by the witness, by agents/ and by clusterctl for a daemon that is far away.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

@@ -1,4 +1,4 @@
-// See new_quorum_disk.hpp. What happens in the cluster meanwhile: docs/protocol.md, "Another quorum disk".
+// See new_quorum_disk.hpp. What happens in the cluster meanwhile: docs/internals/protocol.md, "Another quorum disk".
 #include "clusterd/programs/clusterctl/new_quorum_disk.hpp"
 
 #include "clusterd/programs/clusterctl/daemon.hpp"

@@ -1,5 +1,5 @@
 // The machine's watchdog device: it resets the machine when the guard has it fed no more. The guard's last word, for when it is frozen or dead
-// itself, or can't prove that what it was to stop has stopped (docs/protocol.md, "Who enforces the end of a permit").
+// itself, or can't prove that what it was to stop has stopped (docs/internals/protocol.md, "Who enforces the end of a permit").
 //
 // Opened only if configured, on the worker's word, with the kernel's API (Documentation/watchdog/watchdog-api.rst). Fed while the permit
 // holds, and without one while nothing of a resource is left to run; so it resets at most its time-out after the last moment in which that

@@ -1,7 +1,7 @@
 // clusterd-remote: clusterd's API over TLS, for clients with a certificate. A program of its own, off unless its unit is enabled.
 //
 // It has no rights but those of the groups it runs in (clusterd: look), which the daemon sees by its credentials as it does anybody's; so what
-// faces the network, OpenSSL included, is neither root's nor in the process that keeps the permit. docs/adr/0014-openssl.md.
+// faces the network, OpenSSL included, is neither root's nor in the process that keeps the permit. docs/internals/decisions/0014-openssl.md.
 #include "clusterd/programs/remote/server.hpp"
 
 #include <CLI/CLI.hpp>

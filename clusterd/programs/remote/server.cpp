@@ -1,4 +1,4 @@
-// Boost.Beast over Boost.Asio's TLS; one coroutine a connection, all on one thread. Coroutines take their parameters by value (docs/adr/0014-openssl.md).
+// Boost.Beast over Boost.Asio's TLS; one coroutine a connection, all on one thread. Coroutines take their parameters by value (docs/internals/decisions/0014-openssl.md).
 #include "clusterd/programs/remote/server.hpp"
 
 #include <boost/asio/as_tuple.hpp>

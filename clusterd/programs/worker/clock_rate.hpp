@@ -1,4 +1,4 @@
-// How much faster or slower the other node's clock runs than this one's. Every permit rests on both running at nearly the same rate (docs/protocol.md:
+// How much faster or slower the other node's clock runs than this one's. Every permit rests on both running at nearly the same rate (docs/internals/protocol.md:
 // rho), and a clock that is being set right by slewing (chrony may do so by 8 %), or a broken one, doesn't. The worker shows it in status.
 //
 // Pure. Made of when heartbeats were sent and came: within each window the one that took least counts, and of the changes from window to window the

@@ -187,7 +187,7 @@ void Worker::watchdog_armed(GuardEvent const& e) {
 }
 
 // Without it nothing silences an address when all processes of ours are frozen, but its own lifetime, where the permit is long enough for
-// one (docs/protocol.md, "The address gate").
+// one (docs/internals/protocol.md, "The address gate").
 Result<Done> Worker::open_gate() {
     auto const opened = gate_->open();
     if (opened) return Done{};

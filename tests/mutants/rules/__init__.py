@@ -1,4 +1,4 @@
-"""The rules of docs/protocol.md, each broken in one way: what is left out or changed, and where in clusterd/core.
+"""The rules of docs/internals/protocol.md, each broken in one way: what is left out or changed, and where in clusterd/core.
 
 An edit is (file, text, instead). The part of the text in «» is what is replaced; the rest only says where it is. It is an expression, or,
 where it ends with a semicolon, statements. The text must occur once in its file, white space aside. plant.py puts all edits into one copy of the core, and

@@ -1,4 +1,4 @@
-// The planner against docs/protocol.md: first owners, takeover, and moves by draining.
+// The planner against docs/internals/protocol.md: first owners, takeover, and moves by draining.
 #include "tests/unit/core/planner_table.hpp"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // What can't be stopped, and can't be killed either: the node gives up its permit, so that the other one can take over
-// (docs/protocol.md), but only where that helps. Two whole nodes, simulated.
+// (docs/internals/protocol.md), but only where that helps. Two whole nodes, simulated.
 #include "tests/unit/core/pair.hpp"
 
 #include <gmock/gmock.h>
