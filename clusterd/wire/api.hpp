@@ -18,6 +18,7 @@ struct EventRecord {
     std::string node, severity, group, resource, message;  // severity as spell() writes it; group, resource may be empty
     std::string kind = "note";  // a name of event_kinds.hpp, or one that a newer clusterd wrote
     std::string evidence = {};  // what was known when it was decided; may be empty
+    std::string code = {};      // the name of its reason (core/model/reason.hpp); may be empty
     bool operator==(EventRecord const&) const = default;
 };
 
