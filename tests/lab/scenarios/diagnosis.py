@@ -204,7 +204,7 @@ def status_of_a_node_without_power(run):
     diagnosed(run, run.beta, "no-quorum", "powered off", offers=["quorum force"])
     run.lab.heal()
     run.alpha.power_on()
-    run.settled("beta")
+    run.settled()  # Neither node has a permit now, so either may win the quorum disk.
 
 
 @scenario(fresh=True)

@@ -53,7 +53,8 @@ def lab_network(run):
         run.lab.heal()
         run.judge(probe, lost=0, only_by="alpha")
     with run.watching() as probe:
-        when = run.alpha.power_cut()
+        run.alpha.power_cut()
+        when = boot_ms()
         probe.wait_silent()
         last = probe.stop()["owners"]["alpha"]["last_ms"] - when
         run.expect(last < 50, f"a node without power still answered after {last:.0f} ms")
