@@ -85,7 +85,10 @@ class Database(Client):
         self.execute("INSERT INTO orders VALUES (%s)", number)
 
     def stored_rows(self):
-        return {row[0] for row in self.execute("SELECT id FROM orders")}
+        try:
+            return {row[0] for row in self.execute("SELECT id FROM orders")}
+        except ERRORS as error:
+            raise LabError(str(error)) from None
 
 
 class MariaDB(Database):

@@ -18,7 +18,7 @@ class Run(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(tempfile.mkdtemp(prefix="clusterd-run-test-"))
         self.addCleanup(shutil.rmtree, self.tree)
-        for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run"):
+        for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run", "bin/sync"):
             self.script(name, "exit 0")
         (self.tree / "tests/tools").mkdir()
         for name in ("tests/run", "tests/tools/summary.py"):
@@ -48,7 +48,8 @@ class Run(unittest.TestCase):
             if command is not None:
                 self.script(name, command)
         (self.tree / "CMakeLists.txt").write_text("\n".join(lines) + "\n")
-        done = subprocess.run([self.tree / "tests/run", *options], env={**os.environ, "CI": ci}, text=True,
+        path = f"{self.tree}/bin:{os.environ['PATH']}"  # A real sync would flush the filesystems of other tests.
+        done = subprocess.run([self.tree / "tests/run", *options], env={**os.environ, "CI": ci, "PATH": path}, text=True,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode == 0, "All green" in done.stdout, done.stdout)
         return done

@@ -114,7 +114,7 @@ def blank_node_with_another_file(run):
         file.write(config.cluster_xml(timing="wan", quorum=None))
     run.beta.start()
     run.settled("alpha")
-    wait_for("beta to see the quorum disk", lambda: run.view(run.beta)["quorum"]["state"] == "ok", limit=30)
+    wait_for("beta to see the quorum disk", lambda: run.view(run.beta)["quorum"]["state"] in ("ok", "slow"), limit=30)
     with run.watching() as probe:
         when = run.alpha.power_cut()
         probe.wait_served(by="beta", since=when)

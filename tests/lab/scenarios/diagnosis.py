@@ -21,11 +21,20 @@ def check_advice(run, node, status, text, offers):
         run.expect(wanted or command not in json.dumps(status), f"{node.name}'s JSON mentions '{command}': {status}")
 
 
+def root_cause(status):
+    """One slow fsync on a busy machine leaves a lasting warning, which hides the causes that rank below it."""
+    diagnosis = status["diagnosis"]
+    if diagnosis["code"] != "quorum-slow":
+        return diagnosis["code"]
+    others = (each["code"] for each in diagnosis["findings"] if each["severity"] != "info" and each["code"] != "quorum-slow")
+    return next(others, "ok")
+
+
 def diagnosed(run, node, code, *phrases, offers=()):
     """Waits until the node names this root cause and its text has the phrases. Checks the advice, and returns the text."""
     def look():
         status, text = run.view(node), node.ctl("status", check=True).stdout
-        if status["diagnosis"]["code"] != code or not all(phrase in text for phrase in phrases):
+        if root_cause(status) != code or not all(phrase in text for phrase in phrases):
             raise LabError(f"{node.name} reports {status['diagnosis']['code']}:\n{text}")
         return status, text
     status, text = wait_for(f"{node.name} to report {code} with {phrases}", look, limit=60, every=0.2)
@@ -278,6 +287,7 @@ def status_of_a_lost_carrier(run):
     run.expect("cannot move to beta" in run.alpha.ctl("why", "web", check=True).stdout.split("HOW IT")[0], "why lacks the note")
     run.alpha.plug(0, up=False)
     for node in both(run):
+        wait_for("the driver's reason", lambda: any("carrier" in each["message"] for each in run.web(node)["resources"]))
         first = diagnosed(run, node, "resource-waiting").splitlines()[0]
         run.expect("web-ip is waiting" in first and "carrier" in first, f"the first line on {node.name} is: {first}")
     run.expect("web-ip is waiting" in run.beta.ctl("why", "web", check=True).stdout.split("HOW IT")[0], "why lacks the reason")

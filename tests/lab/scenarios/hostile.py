@@ -213,7 +213,7 @@ def disk_of_another_cluster(run):
         probe.wait_served(since=healed)
         owner = run.settled()
         for node in (run.alpha, run.beta):
-            wait_for(f"{node.name}'s quorum disk to be well", lambda: run.view(node)["quorum"]["state"] == "ok")
+            wait_for(f"{node.name}'s quorum disk to be well", lambda: run.view(node)["quorum"]["state"] in ("ok", "slow"))
         run.judge(probe, only_by=owner if owner == "alpha" else None)  # who takes it after both had nothing is open
 
 
@@ -239,7 +239,7 @@ def disk_rolled_back(run):
         probe.hold(1, run.beta.runs_nothing)
         for node in (run.alpha, run.beta):
             node.reload()
-            wait_for(f"{node.name}'s quorum disk to be well", lambda: run.view(node)["quorum"]["state"] == "ok")
+            wait_for(f"{node.name}'s quorum disk to be well", lambda: run.view(node)["quorum"]["state"] in ("ok", "slow"))
             paused = {each["name"]: each["paused"] for each in run.view(node)["nodes"]}
             run.expect(paused["beta"], f"{node.name} forgot that beta is paused")
         run.judge(probe, lost=0, only_by="alpha")

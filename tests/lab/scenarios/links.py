@@ -226,7 +226,7 @@ def another_quorum_disk(run):
         said = run.alpha.ctl("quorum", "replace", another, check=True).stdout
         run.expect("is the quorum disk now" in said, f"clusterctl says {said}")
         for node in (run.alpha, run.beta):
-            wait_for(f"{node.name} to use it", lambda: quorum_state(run, node) == "ok" and run.view(node)["quorum"]["disk"] == another)
+            wait_for(f"{node.name} to use it", lambda: quorum_state(run, node) in ("ok", "slow") and run.view(node)["quorum"]["disk"] == another)
         run.judge(probe, lost=0, only_by="alpha")
     with run.watching() as probe:
         when = boot_ms()

@@ -321,6 +321,8 @@ def follows_daemon(run, ready):
     run.alpha.kill_service(only_master=True)
     wait_for("the restart", lambda: any("background process exited" in each for each in events(run.alpha, "restarted")))
     run.settled("alpha")
+    with run.client.probe(interval_ms=100) as probe:
+        probe.wait_served(by="alpha")  # With ready="started", nginx is online before it has become a daemon.
     move(run, "web", "beta")
     run.expect(not os.path.exists(os.path.join(run.alpha.directory, "nginx/nginx.pid")), "nginx was killed without its stop signal")
     run.settled("beta")

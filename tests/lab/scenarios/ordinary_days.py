@@ -83,6 +83,9 @@ def short_drops_then_a_pulled_cable(run):
         run.expect(not events(run.alpha, "failover"), "a short drop moved the group")
         run.alpha.plug(0, False)
         probe.wait_served(by="beta", limit=60)
+        for node in (run.alpha, run.beta):
+            wait_for("beta to own the group", lambda: run.web(node)["owner"] == "beta" and run.web(node)["state"] == "online")
+            wait_for("the group's note", lambda: "no carrier" in (run.web(node).get("note") or ""))
         refused = run.beta.ctl("move", "web")
         run.expect(refused.returncode == 5 and "no carrier" in refused.stderr, f"a move to alpha was not refused: {refused.stderr}")
         run.alpha.plug(0)

@@ -93,7 +93,7 @@ def worker_replaced_while_the_disk_hangs(run):
             for replace in (node.kill_worker, node.reload):
                 old = node.the("clusterd-worker")
                 replace()
-                wait_for(f"another worker on {node.name}", lambda: node.processes("clusterd-worker") not in ([], [old]), limit=20)
+                wait_for(f"another worker on {node.name}", lambda: any(each.pid != old.pid for each in node.processes("clusterd-worker")), limit=20)
                 wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta), limit=20)
         probe.hold(2 * PERMIT_MS / 1000)
         run.lab.heal()

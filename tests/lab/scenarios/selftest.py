@@ -104,14 +104,16 @@ def lab_blackout_is_measured(run):
     with run.watching() as probe:
         rules = "table inet hush { chain input { type filter hook input priority 0; tcp dport 80 drop; }; }"
         probe.hold(0.3)
+        before = boot_ms()
         run.alpha.run(["nft", rules])
         began = boot_ms()
         probe.hold(1.7)
+        least = boot_ms() - began
         run.alpha.run(["nft", "delete", "table", "inet", "hush"])
-        really = boot_ms() - began
+        most = boot_ms() - before
         probe.wait_served(since=began)
         seen = run.judge(probe, only_by="alpha")
-        run.expect(abs(seen["blackout_ms"] - really) < 100, f"a silence of {really:.0f} ms was measured as {seen['blackout_ms']}")
+        run.expect(least - 100 < seen["blackout_ms"] < most + 100, f"a silence of {least:.0f} to {most:.0f} ms was measured as {seen['blackout_ms']}")
         run.expect(seen["lost"] > 50, f"only {seen['lost']} requests were lost in it")
 
 
@@ -159,6 +161,7 @@ def lab_loop_disk(run):
 def lab_processes(run):
     """A node's processes are found, frozen and killed as one; a dead lab leaves nothing in it."""
     run.alpha.run(["sh", "-c", "for i in 1 2; do sleep 1000 </dev/null >/dev/null 2>&1 & done"])
+    wait_for("both to have started", lambda: len(run.alpha.processes("sleep")) >= 2)
     found = run.alpha.processes("sleep")
     run.expect(len(found) == 2, f"{found} instead of two")
     run.expect(not run.beta.processes("sleep"), "alpha's processes are seen in beta")

@@ -94,7 +94,9 @@ def stray_mount_on_the_standby(run):
     run.expect(not is_mounted(run.beta, "/run/data"), "it is still mounted")
     run.settled("alpha")
     run.step("the owner is reloaded")
+    worker = run.alpha.the("clusterd-worker").pid
     run.alpha.reload()
+    wait_for("a new worker", lambda: run.alpha.the("clusterd-worker").pid != worker)
     run.settled("alpha")
     writes_on(run, run.alpha)
     run.expect(" ".join(run.alpha.ctl("events").stdout.split()).count("It was shut down") == 2, "another mount was shut down")

@@ -73,7 +73,7 @@ def metrics(run):
             when = run.alpha.power_cut()
             probe.wait_served(by="beta", since=when)
         wait_for("Prometheus to see the takeover", lambda: prometheus.query('clusterd_failover_seconds_count{group="web"} == 1 and on (group) clusterd_group_owner{node="beta"} == 1'), limit=30, every=0.2)
-        run.expect(prometheus.query('up == 0'), "alpha's loss isn't seen as such")
+        wait_for("alpha's loss to be seen as such", lambda: prometheus.query('up == 0'), limit=30, every=0.2)
 
         run.step("what beta tells")
         text = run.beta.ctl("metrics", check=True).stdout
