@@ -14,6 +14,7 @@ target_include_directories(guard_test PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(guard_test PRIVATE resources guardclient test_paths GTest::gtest_main GTest::gmock Threads::Threads)
 target_compile_definitions(guard_test PRIVATE SANITIZED=${sanitized})
 add_dependencies(guard_test clusterd guard_fake_child guard_fake_watchdog)
-set(takes_the_machine WatchdogDevice.IsNotFedWhileSomethingRunsThatShouldHaveStopped)   # real-time threads that never rest: its neighbours would fail
+# The first has real-time threads that never rest, so its neighbours would fail. The second needs the processors for 200 exits.
+set(takes_the_machine WatchdogDevice.IsNotFedWhileSomethingRunsThatShouldHaveStopped:*Permit.ItsEndStopsEverythingWhileTheWorkerIsFrozen*)
 gtest_discover_tests(guard_test TEST_PREFIX guard/ TEST_FILTER -${takes_the_machine} DISCOVERY_TIMEOUT 60 PROPERTIES LABELS guard TIMEOUT 120)
 gtest_discover_tests(guard_test TEST_PREFIX guard/ TEST_FILTER ${takes_the_machine} TEST_LIST serial_guard_tests DISCOVERY_TIMEOUT 60 PROPERTIES LABELS guard TIMEOUT 240 RUN_SERIAL TRUE)

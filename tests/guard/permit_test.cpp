@@ -163,6 +163,7 @@ TEST_P(Permit, ItsEndStopsEverythingWhileTheWorkerIsFrozen) {
 }
 
 TEST_P(Permit, ItsEndStopsEverythingWhileTheWorkerDiesAgainAndAgain) {
+    worker->guard->ready();  // Otherwise the guard gives up after five quick deaths.
     grant(*worker, 100s);
     auto const pids = start_many(3);
     worker->shared->permit_end_ns = boot_ns() + 600'000'000;

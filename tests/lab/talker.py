@@ -8,6 +8,7 @@ import json
 import os
 import select
 import socket
+import struct
 import sys
 import time
 
@@ -24,6 +25,7 @@ def main(address, port, path):
     seen = {name: {"answers": 0, "last_ms": 0, "error": ""} for name in sockets}
     for each in sockets.values():
         each.setblocking(False)
+        each.setsockopt(socket.SOL_SOCKET, 35, 1)  # SO_TIMESTAMPNS: an answer counts from its arrival, however late it is read.
     while True:
         for name, each in sockets.items():
             try:
@@ -35,9 +37,13 @@ def main(address, port, path):
             if each not in ready:
                 continue
             try:
-                if each.recv(65536):
+                data, control, _, _ = each.recvmsg(65536, 64)
+                if data:
                     seen[name]["answers"] += 1
                     seen[name]["last_ms"] = boot_ms()
+                    for _, _, stamp in control:
+                        seconds, nanoseconds = struct.unpack("qq", stamp)
+                        seen[name]["last_ms"] -= (time.time() - seconds - nanoseconds / 1e9) * 1000
             except OSError as error:
                 seen[name]["error"] = os.strerror(error.errno)
         with open(path + ".new", "w") as file:

@@ -341,8 +341,11 @@ def clean(everything=False):
     """Removes what dead labs left; everything: those that were kept, too. How many, and those that couldn't be."""
     removed, stuck = 0, []
     for lab in all_labs():
-        in_use = alive(lab.owner) or (lab.owner is None and time.time() - os.stat(lab.base).st_mtime < 60)
-        if (lab.keep and alive(lab.hub) and not everything) or (in_use and lab.owner and lab.owner[0] != os.getpid()):
+        try:
+            being_made = lab.owner is None and time.time() - os.stat(lab.base).st_mtime < 60
+        except FileNotFoundError:  # Its owner has just removed it.
+            continue
+        if being_made or (lab.keep and alive(lab.hub) and not everything) or (alive(lab.owner) and lab.owner[0] != os.getpid()):
             continue
         if lab.down():
             removed += 1

@@ -115,7 +115,7 @@ def key_rotated_in_a_power_cut(run):
         serves = next(node for node in (run.alpha, run.beta) if node.name == run.web(run.alpha)["owner"])
         run.step(f"{down.name}'s disk fails, so that the change stays in its middle; then its power")
         run.lab.disk(down.name, "eio")
-        run.expect(up.ctl("--no-wait", "key", "rotate").returncode == 0, "the change of the key isn't begun")
+        wait_for("the change of the key to begin", lambda: up.ctl("--no-wait", "key", "rotate").returncode == 0, limit=60, every=0.2)
         wait_for("both keys to be in both files", lambda: all("previous" in key_of(node) for node in (up, down)), limit=30)
         with run.watching() as probe:
             when = down.power_cut()

@@ -83,8 +83,11 @@ def leftovers_swept_at_start(run):
     run.beta.run(["ip", "address", "add", "10.77.0.55/24", "dev", "eth0"])
     run.beta.start()
     run.expect(run.beta.has_address("10.77.0.55"), "an address that isn't the cluster's is gone")
-    with open(run.beta.log) as log:
-        run.expect(any(ADDRESS in line and "removed" in line for line in log), "beta's log doesn't say that it removed the address")
+
+    def logged():
+        with open(run.beta.log) as log:
+            return any(ADDRESS in line and "removed" in line for line in log)
+    wait_for("beta's log to say that it removed the address", logged)
     run.alpha.start()
     run.settled()  # the audit looks that the address is on its owner alone
 

@@ -108,6 +108,7 @@ def forced_decision_is_handed_down(run):
     run.expect(next(each["paused"] for each in run.view(run.beta)["nodes"] if each["name"] == "alpha"), "beta doesn't know what was ordered on the forced node")
     run.alpha.power_cut()
     run.alpha.power_on()  # on an empty directory
+    wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta), limit=60)
     run.beta.ctl("resume", "alpha", check=True)
     run.settled("beta")
     os.unlink(image)

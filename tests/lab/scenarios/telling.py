@@ -98,6 +98,9 @@ def metrics(run):
                 raise LabError(f"only these: {pending}")
             return True
         wait_for("the alerts of a power cut to be on their way", on_their_way, limit=60)  # rules are evaluated at their own pace
+        run.beta.ctl("offline", "web-server", check=True)  # The takeover may have fallen between two scrapes.
+        wait_for("Prometheus to see a resource offline", lambda: prometheus.query('clusterd_resource_state{state="offline"} == 1'), limit=60, every=0.2)
+        run.beta.ctl("online", "web-server", check=True)
         for panel in json.loads(read(os.path.join(PACKAGING, "clusterd-dashboard.json")))["panels"]:
             for target in panel["targets"]:
                 question = target["expr"].replace("$cluster", "lab").replace("$__range", "1m").replace("$__rate_interval", "1m")

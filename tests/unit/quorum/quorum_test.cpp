@@ -76,7 +76,9 @@ TEST_F(Disk, IsReadButReportedAsUnusableDuringTheWaitAfterABoot) {
 }
 
 TEST_F(Disk, EveryRequestIsAnsweredByItsEvent) {
-    QuorumDisk a(options(), loop);
+    auto patient = options();
+    patient.slow = std::chrono::seconds(30);
+    QuorumDisk a(patient, loop);
     a.read(1);
     auto const read = next<event::DiskReadDone>();
     EXPECT_TRUE(read.ok) << read.error;
@@ -261,7 +263,9 @@ TEST_F(Disk, TheLockOfAnOlderWorkerIsWaitedFor) {
 TEST_F(Disk, TheStateSaysWhatIsWrong) {
     std::string const there = path;
     path = dir / "later";
-    QuorumDisk a(options(), loop);
+    auto patient = options();
+    patient.slow = std::chrono::seconds(30);
+    QuorumDisk a(patient, loop);
     a.read(1);
     EXPECT_FALSE(next<event::DiskReadDone>().ok);
     EXPECT_EQ(a.health().state, QuorumState::failed);

@@ -155,11 +155,11 @@ TEST_F(DiskDriver, ErrorsAreToldWhileItIsOnline) {
 TEST_F(DiskDriver, OneThatHangsIsToldAndHoldsNothingUp) {
     faulty();
     if (IsSkipped() || HasFatalFailure()) return;
-    Driver& disk = make({{"check-timeout", "300ms"}});
+    Driver& disk = make({{"check-timeout", "2s"}});
     order("data hang");
     DriverOutcome outcome = disk.start(within(20'000));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("doesn't answer: a read of it has not come back in 300ms"));
+    EXPECT_THAT(outcome.message, HasSubstr("doesn't answer: a read of it has not come back in 2s"));
     EXPECT_THAT(disk.start(within(20'000)).message, HasSubstr("doesn't answer"));
     EXPECT_EQ(threads_named("disk"), 1) << "no second read beside one that hangs";
     order("data ok");
@@ -178,7 +178,7 @@ TEST_F(DiskDriver, AStopDoesntWaitForAReadThatHangs) {
     Driver& disk = make({{"check-timeout", "1h"}});
     ASSERT_EQ(disk.start(within(20'000)).state, ResourceState::online);
     order("data hang");
-    for (int i = 0; i < 4000 && threads_named("disk") == 0; ++i) std::this_thread::sleep_for(5ms);
+    for (int i = 0; i < 4000 && (faults->report().find("hanging=1") == std::string::npos || threads_named("disk") != 1); ++i) std::this_thread::sleep_for(5ms);
     ASSERT_EQ(threads_named("disk"), 1);
     EXPECT_EQ(disk.stop(within(20'000)).state, ResourceState::offline);
     EXPECT_FALSE(world.has_told());

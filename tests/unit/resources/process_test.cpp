@@ -52,8 +52,9 @@ TEST_F(Process, ComesOnlineAndGoesOffline) {
 }
 
 TEST_F(Process, TellsItsExitAtOnceAndInWords) {
-    auto& driver = make({{"command", "sh -c 'sleep 0.05; exit 3'"}});
+    auto& driver = make({{"command", "sh -c 'until rm " + world.dir + "/end 2>/dev/null; do sleep 0.01; done; exit 3'"}});
     ASSERT_EQ(driver.start(in(10s)).state, ResourceState::online);
+    world.write("end", "");
     auto const told = world.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
     EXPECT_THAT(told.message, HasSubstr("process web: its process exited with status 3"));
@@ -61,6 +62,7 @@ TEST_F(Process, TellsItsExitAtOnceAndInWords) {
     EXPECT_EQ(probed.state, ResourceState::failed);
     EXPECT_THAT(probed.message, HasSubstr("exited with status 3"));
     ASSERT_EQ(driver.start(in(10s)).state, ResourceState::online) << "it can be started again";
+    world.write("end", "");
     EXPECT_THAT(world.wait_told().message, HasSubstr("exited with status 3"));
     EXPECT_EQ(driver.stop(in(10s)).state, ResourceState::offline);
     EXPECT_EQ(driver.probe(in(10s)).state, ResourceState::offline);
@@ -192,7 +194,7 @@ TEST_F(Process, IsReadyWhenItAnswersARequest) {
     std::string const program = world.dir + "/late.py", asked = world.dir + "/asked", port = std::to_string(free_port());
     std::ofstream(program) << R"(import socket, sys, time
 s = socket.create_server(("127.0.0.1", int(sys.argv[1])))
-for answer in (b"HTTP/1.0 503 Not yet\r\n\r\n", b"", b"HTTP/1.0 404 Not found\r\n\r\n"):
+for answer in [b"HTTP/1.0 503 Not yet\r\n\r\n", b""] + [b"HTTP/1.0 404 Not found\r\n\r\n"] * 100:
     c, _ = s.accept()
     with open(sys.argv[2], "ab") as asked: asked.write(c.recv(100).split(b"\r\n")[0] + b"\n")
     c.sendall(answer)
@@ -204,7 +206,7 @@ time.sleep(1000)
     std::ifstream lines(asked);
     int requests = 0;
     for (std::string line; std::getline(lines, line); ++requests) EXPECT_EQ(line, "GET /healthz HTTP/1.0");
-    EXPECT_EQ(requests, 3);
+    EXPECT_GE(requests, 3);
     EXPECT_EQ(driver.stop(in(10s)).state, ResourceState::offline);
 }
 

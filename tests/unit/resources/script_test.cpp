@@ -121,7 +121,7 @@ TEST_F(Script, StatusIsLookedAtWhileItIsOnline) {
 }
 
 TEST_F(Script, AStatusThatCanNotBeRunIsUnknownAndNotAtOnce) {
-    world.write("status", "#!/bin/sh\nexit 0\n", 0755);
+    std::filesystem::create_symlink("/bin/true", world.dir + "/status");
     auto& driver = make({{"status-every", "20ms"}, {"status", world.dir + "/status"}});
     ASSERT_EQ(driver.start(in(10s)).state, ResourceState::online);
     std::filesystem::remove(world.dir + "/status");

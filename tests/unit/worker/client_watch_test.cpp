@@ -68,8 +68,11 @@ TEST(ClientWatch, TheNodeThatAGroupLeftAsksUntilSomebodyAnswers) {
     watch.configure(w.spec);
     watch.gone("web-server");
     auto const stopped = w.loop.now().mono;
-    auto const later = w.loop.at(stopped + 150ms, [&] { watch.over(w.record("alpha", "beta"), false); });
-    auto const up = w.loop.at(stopped + 300ms, [&] { w.serve(); });  // refused until then
+    Loop::HandlePtr up;
+    auto const later = w.loop.at(stopped + 150ms, [&] {
+        watch.over(w.record("alpha", "beta"), false);
+        up = w.loop.at(w.loop.now().mono + 150ms, [&] { w.serve(); });  // refused until then
+    });
     w.run(20s);
     ASSERT_TRUE(w.answer);
     EXPECT_EQ(w.answer->failover, "F-alpha-1");
