@@ -1,9 +1,4 @@
 # unit/ROOM/*.cpp make one program unit_ROOM. Pure rooms are also built under sanitizers (CLUSTERD_CORE_ONLY).
-include(CheckLinkerFlag)
-check_linker_flag(CXX -fuse-ld=mold HAVE_MOLD)
-if(HAVE_MOLD)
-  add_link_options(-fuse-ld=mold)   # for the tests' many programs only: the product is linked as a distribution would link it
-endif()
 
 if(NOT CLUSTERD_CORE_ONLY)
   add_subdirectory(lab)   # packaging/demo needs the lab's programs, with or without the tests
