@@ -1,0 +1,30 @@
+// The mounts of the caller's mount namespace, parsed by libmount.
+//
+// Only /proc/self/mountinfo is read. No mount point or device is examined or resolved, so a dead device or server cannot block
+// the caller. The guard cannot link libmount and uses mounts.hpp instead.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+
+#include <sys/types.h>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace clusterd::os {
+
+struct MountEntry {
+    dev_t device = 0;                // The st_dev of the mount's files.
+    std::string mount_point;         // Escapes such as \040 are decoded.
+    std::string type;                // Such as "ext4" or "nfs4".
+    std::string mount_options;       // The options of this mount, such as "rw,noatime".
+    std::string filesystem_options;  // The options of the filesystem, such as "rw,vers=4.2,hard".
+};
+
+// The entries are in the kernel's order, with the newest last.
+Result<std::vector<MountEntry>> read_mount_table();
+
+// Parses text in the format of /proc/self/mountinfo. Malformed lines are skipped.
+Result<std::vector<MountEntry>> parse_mount_table(std::string_view mountinfo);
+
+}  // namespace clusterd::os
