@@ -197,14 +197,14 @@ def same_as_from_source(world, node):
 
 
 def set_up(world):
-    for heading in ("The key", "The quorum disk", "The configuration", "Start", "Move it"):
+    for heading in ("The key", "The quorum disk", "The configuration", "Start", "Move the group"):
         world.play(heading)
 
 
 def pull_the_plug(world):
     """The page's own command, which ends the container; who pushes the power button afterwards is this."""
     probe = Probe(world, SERVICE)
-    blocks = blocks_of("tutorial.md", "Pull the plug")
+    blocks = blocks_of("tutorial.md", "Simulate a power cut")
     expect("--force --force" in blocks[0].commands, "the power cut comes first", blocks[0].commands)
     print(f"   alpha# {blocks[0].commands}", end="", flush=True)
     alpha = world["alpha"]
@@ -281,7 +281,7 @@ def remove(world):
     expect(not node.pids("clusterd", "clusterd-worker", "cluster-agent"), "no process of clusterd", node.pids("clusterd", "clusterd-worker", "cluster-agent"))
     world.type("beta", "apt-get install -y ./clusterd.deb && systemctl enable --now clusterd")
     both_up(world)
-    world.play("Take it away")
+    world.play("Uninstall")
     for node in world.nodes.values():
         nothing_left(node)
 
@@ -307,7 +307,7 @@ STEPS = [
     ("two bare machines", bare),
     ("Install", install),
     ("From the key to a running pair", set_up),
-    ("Pull the plug", pull_the_plug),
+    ("Simulate a power cut", pull_the_plug),
     ("Upgrade of both nodes", upgrade),
     ("Tasks: work on a node, replace it, replace the quorum disk, change what is fixed", tasks),
     ("Removal and purge", remove),
