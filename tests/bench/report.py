@@ -1,12 +1,10 @@
-"""Results of failover (lines of JSON) as Markdown tables and plots, and into docs/benchmarks.md. Used by failover."""
+"""Results of failover (lines of JSON) as Markdown tables and plots. Used by failover."""
 import json
 import os
-import re
 import statistics
 
 import plot
 
-MARKS = "<!-- failover: begin -->", "<!-- failover: end -->"
 SPOILED_SHARE = 0.2  # so many of a figure's repetitions may be disturbed
 
 
@@ -175,8 +173,8 @@ def spoiled(results):
                    for each in results.spoiled)
 
 
-def write(path, out, root=None):
-    """The tables and plots beside the results; root: and into docs/ of that tree, with the results themselves."""
+def write(path, out):
+    """Writes the tables and plots into the folder `out`, and prints the tables."""
     results = Results(path)
     text = tables(results)
     with open(os.path.join(out, "failover.md"), "w") as file:
@@ -184,17 +182,7 @@ def write(path, out, root=None):
     pictures = {"bench-failover.svg": plot.blackouts(results)} if results.figures else {}
     if results.idle:
         pictures["bench-idle.svg"] = plot.idle(results)
-    for folder in [out] + ([os.path.join(root, "docs", "pictures")] if root else []):
-        for name, picture in pictures.items():
-            with open(os.path.join(folder, name), "w") as file:
-                file.write(picture)
-    if root:
-        page = os.path.join(root, "docs", "benchmarks.md")
-        with open(page) as file:
-            before = file.read()
-        begin, end = MARKS
-        if begin not in before or end not in before:
-            raise SystemExit(f"{page}: the lines {begin} and {end} are missing; the tables go between them")
-        with open(page, "w") as file:
-            file.write(re.sub(re.escape(begin) + ".*" + re.escape(end), lambda _: f"{begin}\n{text}\n{end}", before, flags=re.S))
+    for name, picture in pictures.items():
+        with open(os.path.join(out, name), "w") as file:
+            file.write(picture)
     print("\n" + text.replace("<br>", ", "))
