@@ -20,17 +20,17 @@ public:
 
     CheckOutcome check(Instant deadline) override {
         auto const address = parse_address(address_);
-        if (!address) return {Health::unknown, address_ + ": not an address to ask for"};
+        if (!address) return {Health::unknown, address_ + ": not a valid IP address"};
         auto const link = net::find_link(interface_);
         if (!link) return {Health::unknown, fmt::format("{}: {}", interface_, link.error())};
         if (!*link) return {Health::unknown, fmt::format("there is no interface {} on this node", interface_)};
         if (!(*link)->up || !(*link)->carrier)
             return {Health::failed, fmt::format("{}: interface {} {}", address_, interface_, (*link)->up ? "has no carrier" : "is down")};
-        if (!(*link)->resolves) return {Health::unknown, fmt::format("interface {} has no neighbours to ask", interface_)};
+        if (!(*link)->resolves) return {Health::unknown, fmt::format("interface {} does not use ARP or neighbour discovery, so the check cannot run", interface_)};
         auto const holder = net::who_else_has(*address, **link, std::chrono::milliseconds(ms_left(deadline)));
         if (!holder) return {Health::unknown, fmt::format("{}: {}", address_, holder.error())};
-        if (!*holder) return {Health::failed, fmt::format("{}: nobody on {} says that he has it", address_, interface_)};
-        return {Health::ok, fmt::format("{}: is at {}", address_, net::format_mac(**holder))};
+        if (!*holder) return {Health::failed, fmt::format("{}: no host on {} responded for this address", address_, interface_)};
+        return {Health::ok, fmt::format("{}: responded from MAC address {}", address_, net::format_mac(**holder))};
     }
 
 private:

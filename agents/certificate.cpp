@@ -55,7 +55,7 @@ public:
         int no_socket = 0;
         char error[CURL_ERROR_SIZE] = {};
         Easy const easy(curl().easy_init());  // cleaned up before what it refers to
-        if (!easy) return {Health::unknown, url_ + ": no memory for a check"};
+        if (!easy) return {Health::unknown, url_ + ": the check cannot run: out of memory"};
         set_up_fetch(easy.get(), url_, connect_, connect_to, no_socket, error);
         curl().easy_setopt(easy.get(), CURLOPT_CONNECT_ONLY, 1L);  // the handshake is enough
         curl().easy_setopt(easy.get(), CURLOPT_CERTINFO, 1L);
@@ -65,14 +65,14 @@ public:
         CURLcode const code = curl().easy_perform(easy.get());
         if (code != CURLE_OK) return fetch_failed(easy.get(), code, url_, no_socket, error);
         auto const end = first_end(easy.get());
-        return end ? judge(*end, std::time(nullptr)) : CheckOutcome{Health::unknown, url_ + ": its certificate's end can't be read"};
+        return end ? judge(*end, std::time(nullptr)) : CheckOutcome{Health::unknown, url_ + ": cannot read the certificate's expiry date"};
     }
 
 private:
     CheckOutcome judge(std::time_t end, std::time_t now) const {
-        if (end <= now) return {Health::failed, fmt::format("{}: the certificate has ended on {}", url_, day(end))};
+        if (end <= now) return {Health::failed, fmt::format("{}: the certificate expired on {}", url_, day(end))};
         auto const left = (end - now) / 86400;
-        std::string const text = fmt::format("{}: the certificate ends on {}, in {} day{}", url_, day(end), left, left == 1 ? "" : "s");
+        std::string const text = fmt::format("{}: the certificate expires on {}, in {} day{}", url_, day(end), left, left == 1 ? "" : "s");
         return {left < days_ ? Health::degraded : Health::ok, text};
     }
 

@@ -85,7 +85,7 @@ void set_up_fetch(CURL* easy, std::string const& url, std::string const& connect
 
 CheckOutcome fetch_failed(CURL* easy, CURLcode code, std::string const& url, int no_socket, char const* error) {
     if (code == CURLE_COULDNT_CONNECT && no_socket != 0 && no_socket != EAFNOSUPPORT)
-        return {Health::unknown, fmt::format("{}: the check can't be run: no socket: {}", url, std::strerror(no_socket))};
+        return {Health::unknown, fmt::format("{}: the check cannot open a socket: {}", url, std::strerror(no_socket))};
     long connecting = 0;  // errno of the last connect()
     if (code == CURLE_COULDNT_CONNECT) curl().easy_getinfo(easy, CURLINFO_OS_ERRNO, &connecting);
     return {could_not_ask(easy, code) || own_fault(static_cast<int>(connecting)) ? Health::unknown : Health::failed,

@@ -46,22 +46,22 @@ public:
     CheckOutcome check(Instant deadline) override {
         Instant const begun = boot_now();
         File const file(path_);
-        if (file.fd < 0) return error(errno, "no file can be made there");
+        if (file.fd < 0) return error(errno, "cannot create a test file");
         Block written, read;
         fill(written);
         if (ssize_t const n = pwrite(file.fd, written.bytes.data(), size, 0); n != static_cast<ssize_t>(size))
-            return error(n < 0 ? errno : ENOSPC, "it can't be written");
-        if (fdatasync(file.fd) != 0) return error(errno, "it can't be written");
+            return error(n < 0 ? errno : ENOSPC, "cannot write the test file");
+        if (fdatasync(file.fd) != 0) return error(errno, "cannot write the test file");
         if (!past_the_cache(file.fd)) posix_fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED);
         ssize_t n = pread(file.fd, read.bytes.data(), size, 0);
         if (n < 0 && errno == EINVAL) {  // takes the flag, but not the read
             fcntl(file.fd, F_SETFL, 0);
             n = pread(file.fd, read.bytes.data(), size, 0);
         }
-        if (n < 0) return error(errno, "it can't be read");
+        if (n < 0) return error(errno, "cannot read the test file");
         if (n != static_cast<ssize_t>(size) || read.bytes != written.bytes)
-            return {Health::failed, path_ + ": other bytes come back than were written"};
-        if (boot_now() > deadline) return {Health::failed, fmt::format("{}: it took {} ms to write and read 4 KiB", path_, ms_since(begun))};
+            return {Health::failed, path_ + ": the data read back differs from the data written"};
+        if (boot_now() > deadline) return {Health::failed, fmt::format("{}: writing and reading 4 KiB took {} ms, which exceeds the check's timeout", path_, ms_since(begun))};
         return judge_space(begun);
     }
 
@@ -92,10 +92,10 @@ private:
 
     CheckOutcome judge_space(Instant begun) const {
         struct statvfs st {};
-        if (statvfs(path_.c_str(), &st) != 0) return error(errno, "how full it is can't be asked");
+        if (statvfs(path_.c_str(), &st) != 0) return error(errno, "cannot determine the free space");
         if (st.f_blocks == 0) return {Health::ok, fmt::format("{}: written and read in {} ms", path_, ms_since(begun))};
         double const free = 100.0 * static_cast<double>(st.f_bavail) / static_cast<double>(st.f_blocks);
-        if (free < min_free_) return {Health::degraded, fmt::format("{}: {:.1f} % are free, less than {} %", path_, free, min_free_)};
+        if (free < min_free_) return {Health::degraded, fmt::format("{}: only {:.1f} % of the space is free; min-free is {} %", path_, free, min_free_)};
         return {Health::ok, fmt::format("{}: written and read in {} ms, {:.0f} % free", path_, ms_since(begun), free)};
     }
 

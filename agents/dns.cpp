@@ -41,11 +41,11 @@ private:
 
     CheckOutcome judge(DnsAnswer const& answer) const {
         if (answer.code != 0) return said(Health::failed, dns_code(answer.code));
-        if (answer.addresses.empty()) return said(Health::failed, fmt::format("it has no {} record", v6_ ? "AAAA" : "A"));
+        if (answer.addresses.empty()) return said(Health::failed, fmt::format("the name has no {} record", v6_ ? "AAAA" : "A"));
         auto const shown = fmt::format("{}{}", fmt::join(answer.addresses.begin(), answer.addresses.begin() + std::min<std::ptrdiff_t>(4, std::ssize(answer.addresses)), ", "),
                                        answer.addresses.size() > 4 ? ", ..." : "");
-        if (!named(answer)) return said(Health::failed, fmt::format("is {}; {} expected", shown, wanted_text_));
-        return said(Health::ok, "is " + shown);
+        if (!named(answer)) return said(Health::failed, fmt::format("resolves to {}; expected {}", shown, wanted_text_));
+        return said(Health::ok, "resolves to " + shown);
     }
 
     Endpoint to_;

@@ -37,7 +37,7 @@ public:
         char error[CURL_ERROR_SIZE] = {};
         int no_socket = 0;
         Easy const easy(curl().easy_init());  // cleaned up before what it refers to
-        if (!easy) return {Health::unknown, url_ + ": no memory for a check"};
+        if (!easy) return {Health::unknown, url_ + ": the check cannot run: out of memory"};
         set_up_fetch(easy.get(), url_, attributes_.text("connect"), connect_to, no_socket, error);
         if (auto problem = set_up(easy.get(), headers); !problem.empty())
             return {Health::unknown, url_ + ": " + problem};

@@ -47,7 +47,7 @@ CheckOutcome HttpAnswer::judge(HttpExpectation const& expected, long status) con
         std::string const wanted = expected.status.from == expected.status.to
                                        ? std::to_string(expected.status.from)
                                        : fmt::format("{}-{}", expected.status.from, expected.status.to);
-        return {Health::failed, fmt::format("status {}, {} expected", status, wanted)};
+        return {Health::failed, fmt::format("status {}, expected {}", status, wanted)};
     }
     if (!expected.header_name.empty()) {
         bool found = false;
@@ -61,12 +61,12 @@ CheckOutcome HttpAnswer::judge(HttpExpectation const& expected, long status) con
         }
         if (!found) {
             return {Health::failed,
-                    fmt::format("status {}, but header {} is {}, \"{}\" expected", status, expected.header_name,
+                    fmt::format("status {}, but header {} is {}; expected \"{}\"", status, expected.header_name,
                                 seen.empty() ? "missing" : "\"" + seen + "\"", one_line(expected.header_value, 100))};
         }
     }
     if (body_.find(expected.body) == std::string::npos) {
-        return {Health::failed, fmt::format("status {}, but its {} doesn't contain \"{}\"", status,
+        return {Health::failed, fmt::format("status {}, but the {} doesn't contain \"{}\"", status,
                                             cut_ ? "body's first 256 KiB" : "body", one_line(expected.body, 100))};
     }
     return {Health::ok, fmt::format("status {}", status)};

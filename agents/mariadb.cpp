@@ -174,13 +174,13 @@ private:
                                                     one_line(error.message, 200), error.code)};
             }
             if (packets == 0 && session.packet.is_ok()) break;
-            if (boot_now() > session.deadline && value) return {Health::failed, to_.where + ": the result did not end in time"};
+            if (boot_now() > session.deadline && value) return {Health::failed, to_.where + ": the query result was not complete in time"};
             if (session.packet.is_end_of_rows())
                 ++lists;
             else if (lists == 1 && !value)
                 value = read_mariadb_first_value(session.packet.body);
         }
-        return {Health::ok, fmt::format("{}: serves ({}), {}: {}", to_.where, version, one_line(query_, 80),
+        return {Health::ok, fmt::format("{}: the query succeeded (server version {}): {}: {}", to_.where, version, one_line(query_, 80),
                                         one_line(value.value_or("done"), 80))};
     }
 

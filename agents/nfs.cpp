@@ -27,7 +27,7 @@ public:
         Connection server(to_);
         if (auto const opened = server.open(deadline); opened.result != Health::ok) return opened;
         std::uint32_t id = 0;
-        if (getrandom(&id, sizeof id, 0) != sizeof id) return {Health::unknown, "no random numbers"};
+        if (getrandom(&id, sizeof id, 0) != sizeof id) return {Health::unknown, "the check cannot get random numbers from the kernel"};
         if (auto const out = server.say(write_null_call(id, nfs_program, static_cast<std::uint32_t>(version_)), deadline); out.result != Health::ok)
             return out;
         std::string heard;
@@ -38,8 +38,8 @@ public:
             }
             switch (server.hear(heard, deadline)) {
                 case Connection::Heard::more: break;
-                case Connection::Heard::late: return {Health::failed, to_.where + ": connected, but no answer in time"};
-                case Connection::Heard::closed: return {Health::failed, to_.where + ": it closed the connection"};
+                case Connection::Heard::late: return {Health::failed, to_.where + ": connected, but no response in time"};
+                case Connection::Heard::closed: return {Health::failed, to_.where + ": the server closed the connection"};
                 case Connection::Heard::error: return {Health::failed, fmt::format("{}: {}", to_.where, std::strerror(server.error()))};
             }
         }

@@ -30,14 +30,14 @@ public:
     }
 
     CheckOutcome check(Instant deadline) override {
-        if (!to_.broken.empty()) return {Health::unknown, name_ + ": not an address to ping"};
+        if (!to_.broken.empty()) return {Health::unknown, name_ + ": not a valid IP address"};
         EchoCookie cookie;
         if (getrandom(cookie.data(), cookie.size(), 0) != static_cast<ssize_t>(cookie.size()))
-            return {Health::unknown, name_ + ": no random numbers"};
+            return {Health::unknown, name_ + ": the check cannot get random numbers from the kernel"};
         Socket s(to_.address.ss_family);
         if (s.fd < 0) {
             bool const refused = errno == EACCES || errno == EPERM;
-            return {Health::unknown, fmt::format("{}: no ICMP socket: {}{}", name_, std::strerror(errno),
+            return {Health::unknown, fmt::format("{}: cannot open an ICMP socket: {}{}", name_, std::strerror(errno),
                                                  refused ? "; run as root, or allow the group in net.ipv4.ping_group_range" : "")};
         }
         if (connect(s.fd, reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) return not_sent(errno);
@@ -48,10 +48,10 @@ public:
             if (send(s.fd, echo.data(), echo.size(), MSG_NOSIGNAL) < 0 && errno != ECONNREFUSED) return not_sent(errno);
             if (answered(s, cookie, i < 3 ? std::min(deadline, begun + third * i) : deadline)) {
                 double const ms = static_cast<double>((boot_now() - begun).count()) / 1e6;
-                return {Health::ok, fmt::format("{}: answers, {:.1f} ms", name_, ms)};
+                return {Health::ok, fmt::format("{}: responded in {:.1f} ms", name_, ms)};
             }
         }
-        return {Health::failed, name_ + ": none of three echoes was answered in time"};
+        return {Health::failed, name_ + ": no reply to three echo requests in time"};
     }
 
 private:

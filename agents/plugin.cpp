@@ -17,10 +17,10 @@ CheckOutcome plugin_outcome(int wait_status, std::string_view output) {
     std::string said = one_line(output.substr(0, std::min(first_end, output.find('|'))));
     if (WIFSIGNALED(wait_status)) {
         int const signal = WTERMSIG(wait_status);
-        return {Health::unknown, fmt::format("the check was ended by signal {} ({}){}{}", signal, strsignal(signal),
+        return {Health::unknown, fmt::format("the check was killed by signal {} ({}){}{}", signal, strsignal(signal),
                                              said.empty() ? "" : ": ", said)};
     }
-    if (!WIFEXITED(wait_status)) return {Health::unknown, "the check ended in an unknown way"};
+    if (!WIFEXITED(wait_status)) return {Health::unknown, "the check's exit status is unknown"};
     int const code = WEXITSTATUS(wait_status);
     switch (code) {
         case 0:

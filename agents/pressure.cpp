@@ -38,11 +38,11 @@ public:
         ssize_t const n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
         int const error = errno;
         if (fd >= 0) close(fd);
-        if (n < 0) return {Health::unknown, fmt::format("{}: {}; does this kernel count pressure (psi=1)?", path, std::strerror(error))};
+        if (n < 0) return {Health::unknown, fmt::format("{}: {}; the kernel must provide pressure stall information (boot option psi=1)", path, std::strerror(error))};
         char const* const avg = std::strstr(text, "some avg10=");
-        if (!avg) return {Health::unknown, path + ": no avg10 in it"};
+        if (!avg) return {Health::unknown, path + ": the file has no avg10 value"};
         double const percent = std::strtod(avg + std::strlen("some avg10="), nullptr);
-        return {limits_.of(percent), fmt::format("{:.0f} % of the last 10 s something waited for {}", percent, of_ == "cpu" ? "a CPU" : of_ == "io" ? "a disk" : "memory")};
+        return {limits_.of(percent), fmt::format("during {:.0f} % of the last 10 s, at least one process was waiting for {}", percent, of_ == "cpu" ? "a CPU" : of_ == "io" ? "a disk" : "memory")};
     }
 
 private:
@@ -60,7 +60,7 @@ public:
     CheckOutcome check(Instant) override {
         double load = 0;
         long const cpus = sysconf(_SC_NPROCESSORS_ONLN);
-        if (getloadavg(&load, 1) != 1 || cpus < 1) return {Health::unknown, "the load can't be asked"};
+        if (getloadavg(&load, 1) != 1 || cpus < 1) return {Health::unknown, "cannot read the load average"};
         double const percent = 100 * load / static_cast<double>(cpus);
         return {limits_.of(percent), fmt::format("load {:.2f} on {} CPUs, {:.0f} %", load, cpus, percent)};
     }

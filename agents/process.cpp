@@ -27,11 +27,11 @@ public:
         auto const still_known = guard_.processes(resource_);  // a check that ended in between wasn't counted
         if (!known || !all || !still_known)
             return {Health::unknown,
-                    fmt::format("processes of {} can't be counted: {}", resource_, !known ? known.error() : !all ? all.error() : still_known.error())};
+                    fmt::format("cannot count the processes of {}: {}", resource_, !known ? known.error() : !all ? all.error() : still_known.error())};
         int alive = *all;
         for (ProcessInfo const& p : *known)
             if (p.running && p.role.starts_with("check") && alive > 0 && runs(*still_known, p.pid)) --alive;
-        std::string const seen = fmt::format("{} process{} alive", alive, alive == 1 ? "" : "es");
+        std::string const seen = fmt::format("{} process{} running", alive, alive == 1 ? "" : "es");
         if (alive < min_) return {Health::failed, fmt::format("{}, at least {} expected", seen, min_)};
         if (alive > max_) return {Health::degraded, fmt::format("{}, at most {} expected", seen, max_)};
         return {Health::ok, seen};

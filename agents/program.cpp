@@ -106,7 +106,7 @@ ProgramResult Program::run(std::vector<std::string> argv, std::vector<std::strin
     ProgramResult result;
     // Those that nothing can end would be more with each run, until this node could start no process any more.
     if (left_ && !left_->wait(deadline)) {
-        result.error = fmt::format("that of an earlier run (pid {}) can't be ended, even by SIGKILL: it waits for a device or a network filesystem; it isn't run again before that has ended",
+        result.error = fmt::format("the previous run (pid {}) did not exit after SIGKILL, probably because it is waiting for a device or a network filesystem. The check resumes when that process has exited",
                                    left_->pid);
         return result;
     }
@@ -120,7 +120,7 @@ ProgramResult Program::run(std::vector<std::string> argv, std::vector<std::strin
                          .output_fd = -1};
     auto started = std::make_unique<Started>();
     if (!started->prepare()) {
-        result.error = "no more files can be opened";
+        result.error = "too many open files";
         return result;
     }
     request.output_fd = started->output();

@@ -54,8 +54,8 @@ public:
             bool const check_refused = is_error(pong.reply, {"NOAUTH", "NOPERM", "DENIED", "ERR unknown command"});
             return {check_refused ? Health::unknown : Health::failed, fmt::format("{}: {}", to_.where, one_line(pong.reply.text, 200)), is_error(pong.reply, {"LOADING"})};
         }
-        if (pong.reply.text != "PONG") return {Health::failed, fmt::format("{}: \"{}\" came for a PING", to_.where, one_line(pong.reply.text, 100))};
-        return role_.empty() ? CheckOutcome{Health::ok, to_.where + ": serves"} : check_role(server, pending, deadline);
+        if (pong.reply.text != "PONG") return {Health::failed, fmt::format("{}: unexpected response to PING: \"{}\"", to_.where, one_line(pong.reply.text, 100))};
+        return role_.empty() ? CheckOutcome{Health::ok, to_.where + ": responds to PING"} : check_role(server, pending, deadline);
     }
 
 private:
@@ -76,25 +76,25 @@ private:
     CheckOutcome check_role(Connection& server, std::string& pending, Instant deadline) const {
         auto const said = ask(server, command({"ROLE"}), pending, deadline);
         if (said.outcome.result != Health::ok) return said.outcome;
-        if (said.reply.error) return {Health::unknown, fmt::format("{}: its role can't be asked for: {}", to_.where, one_line(said.reply.text, 100))};
+        if (said.reply.error) return {Health::unknown, fmt::format("{}: cannot query the server's role: {}", to_.where, one_line(said.reply.text, 100))};
         std::string const is = said.reply.text == "slave" ? "replica" : said.reply.text;
-        if (is != role_) return {Health::failed, fmt::format("{}: it is a {}, {} expected", to_.where, one_line(is, 40), role_)};
-        return {Health::ok, fmt::format("{}: serves, {}", to_.where, is)};
+        if (is != role_) return {Health::failed, fmt::format("{}: the server's role is {}; expected {}", to_.where, one_line(is, 40), role_)};
+        return {Health::ok, fmt::format("{}: responds to PING, role {}", to_.where, is)};
     }
 
     Answer ask(Connection& server, std::string const& words, std::string& pending, Instant deadline) const {
         if (auto const out = server.say(words, deadline); out.result != Health::ok) return {out, {}};
         for (;;) {
             if (auto reply = read_redis_reply(pending)) {
-                if (reply->size == 0) return {{Health::failed, fmt::format("{}: it doesn't speak as Redis does: \"{}\"", to_.where, one_line(pending, 100))}, {}};
+                if (reply->size == 0) return {{Health::failed, fmt::format("{}: the response is not from Redis: \"{}\"", to_.where, one_line(pending, 100))}, {}};
                 pending.erase(0, reply->size);
                 return {{Health::ok, {}}, std::move(*reply)};
             }
-            if (pending.size() > most_bytes) return {{Health::failed, to_.where + ": more than 1 MiB came as one answer"}, {}};
+            if (pending.size() > most_bytes) return {{Health::failed, to_.where + ": the response is larger than 1 MiB"}, {}};
             switch (server.hear(pending, deadline)) {
                 case Connection::Heard::more: break;
-                case Connection::Heard::late: return {{Health::failed, to_.where + ": no answer in time"}, {}};
-                case Connection::Heard::closed: return {{Health::failed, to_.where + ": it closed the connection"}, {}};
+                case Connection::Heard::late: return {{Health::failed, to_.where + ": no response in time"}, {}};
+                case Connection::Heard::closed: return {{Health::failed, to_.where + ": the server closed the connection"}, {}};
                 case Connection::Heard::error: return {{Health::failed, fmt::format("{}: {}", to_.where, std::strerror(server.error()))}, {}};
             }
         }

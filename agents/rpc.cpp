@@ -44,7 +44,7 @@ std::string write_null_call(std::uint32_t id, std::uint32_t program, std::uint32
 }
 
 std::optional<Result<Done>> read_null_reply(std::string_view bytes, std::uint32_t id) {
-    Error const not_rpc{"what came is no reply of an RPC server"};
+    Error const not_rpc{"the response is not from an RPC server"};
     if (bytes.size() < 4) return std::nullopt;
     Words words{bytes};
     std::uint32_t const mark = words.next(), length = mark & ~last_fragment;
@@ -52,20 +52,20 @@ std::optional<Result<Done>> read_null_reply(std::string_view bytes, std::uint32_
     if (words.bytes.size() < length) return std::nullopt;
     words.bytes = words.bytes.substr(0, length);
     if (words.next() != id || words.next() != reply) return Result<Done>(not_rpc);
-    if (words.next() != 0) return Result<Done>(words.short_of ? not_rpc : Error{"it denies the call (authentication)"});
+    if (words.next() != 0) return Result<Done>(words.short_of ? not_rpc : Error{"the server denied the RPC call (authentication)"});
     words.next();             // the verifier's kind
     words.skip(words.next());
     std::uint32_t const status = words.next();
     if (words.short_of) return Result<Done>(not_rpc);
     switch (status) {
         case 0: return Result<Done>(Done{});
-        case 1: return Result<Done>(Error{"it has no such program: NFS isn't served there"});
+        case 1: return Result<Done>(Error{"the RPC server on this port does not offer NFS"});
         case 2: {
             std::uint32_t const low = words.next(), high = words.next();
             if (words.short_of) return Result<Done>(not_rpc);
-            return Result<Done>(Error{"it serves versions " + std::to_string(low) + " to " + std::to_string(high)});
+            return Result<Done>(Error{"the server supports only NFS versions " + std::to_string(low) + " to " + std::to_string(high)});
         }
-        default: return Result<Done>(Error{"it doesn't do the call: error " + std::to_string(status)});
+        default: return Result<Done>(Error{"the RPC call failed with error " + std::to_string(status)});
     }
 }
 

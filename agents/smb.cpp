@@ -40,18 +40,18 @@ private:
         Connection server(to_);
         if (auto const opened = server.open(deadline); opened.result != Health::ok) return opened;
         SmbRandom random{};
-        if (getrandom(random.data(), random.size(), 0) != static_cast<ssize_t>(random.size())) return {Health::unknown, "no random numbers"};
+        if (getrandom(random.data(), random.size(), 0) != static_cast<ssize_t>(random.size())) return {Health::unknown, "the check cannot get random numbers from the kernel"};
         if (auto const out = server.say(write_smb_negotiate(random), deadline); out.result != Health::ok) return out;
         std::string heard;
         for (;;) {
             if (auto const dialect = read_smb_negotiate(heard)) {
                 if (!*dialect) return {Health::failed, fmt::format("{}: {}", to_.where, dialect->error())};
-                return {Health::ok, fmt::format("{}: speaks {}", to_.where, **dialect)};
+                return {Health::ok, fmt::format("{}: the server supports {}", to_.where, **dialect)};
             }
             switch (server.hear(heard, deadline)) {
                 case Connection::Heard::more: break;
-                case Connection::Heard::late: return {Health::failed, to_.where + ": connected, but no answer in time"};
-                case Connection::Heard::closed: return {Health::failed, to_.where + ": it closed the connection"};
+                case Connection::Heard::late: return {Health::failed, to_.where + ": connected, but no response in time"};
+                case Connection::Heard::closed: return {Health::failed, to_.where + ": the server closed the connection"};
                 case Connection::Heard::error: return {Health::failed, fmt::format("{}: {}", to_.where, std::strerror(server.error()))};
             }
         }
@@ -73,16 +73,16 @@ private:
         if (run.end == ProgramResult::End::not_run)
             return {Health::unknown, fmt::format("{}, but smbclient can't be run: {}{}", spoken, run.error,
                                                  run.error.find("No such file") != std::string::npos ? "; install the package smbclient" : "")};
-        if (run.end == ProgramResult::End::too_late) return {Health::failed, fmt::format("{}, but doesn't connect to share {} in time", spoken, share_)};
+        if (run.end == ProgramResult::End::too_late) return {Health::failed, fmt::format("{}, but the connection to share {} timed out", spoken, share_)};
         std::string const status = smb_status_in(run.output);
-        if (WIFEXITED(run.wait_status) && WEXITSTATUS(run.wait_status) == 0) return {Health::ok, fmt::format("{}, serves share {}", spoken, share_)};
+        if (WIFEXITED(run.wait_status) && WEXITSTATUS(run.wait_status) == 0) return {Health::ok, fmt::format("{} and serves share {}", spoken, share_)};
         if (status == "NT_STATUS_BAD_NETWORK_NAME")
             return {Health::failed, fmt::format("{}, but has no share {} (or its directory is missing)", spoken, share_)};
-        if (status == "NT_STATUS_ACCESS_DENIED" && user_.empty()) return {Health::ok, fmt::format("{}, has share {} (not for guests)", spoken, share_)};
+        if (status == "NT_STATUS_ACCESS_DENIED" && user_.empty()) return {Health::ok, fmt::format("{} and has share {} (no guest access)", spoken, share_)};
         bool const login = status == "NT_STATUS_LOGON_FAILURE" || status == "NT_STATUS_ACCESS_DENIED" || status.starts_with("NT_STATUS_ACCOUNT_") ||
                            status.starts_with("NT_STATUS_PASSWORD_") || status == "NT_STATUS_NO_SUCH_USER";
-        if (login) return {Health::unknown, fmt::format("{}, but the login for share {} is refused: {}", spoken, share_, status)};
-        return {Health::failed, fmt::format("{}, but can't be connected to share {}: {}", spoken, share_, status.empty() ? one_line(run.output, 120) : status)};
+        if (login) return {Health::unknown, fmt::format("{}, but the login for share {} was refused: {}", spoken, share_, status)};
+        return {Health::failed, fmt::format("{}, but the connection to share {} failed: {}", spoken, share_, status.empty() ? one_line(run.output, 120) : status)};
     }
 
     Program program_;

@@ -77,7 +77,7 @@ std::string write_smb_negotiate(SmbRandom const& random) {
 }
 
 std::optional<Result<std::string>> read_smb_negotiate(std::string_view bytes) {
-    Error const no_smb{"what came is no answer of an SMB2 server"};
+    Error const no_smb{"the response is not from an SMB2 server"};
     if (bytes.empty()) return std::nullopt;
     if (bytes[0] != '\0') return Result<std::string>(no_smb);
     if (bytes.size() < 4) return std::nullopt;
@@ -89,11 +89,11 @@ std::optional<Result<std::string>> read_smb_negotiate(std::string_view bytes) {
     bool const ours = m.starts_with("\xfeSMB") && get(m, 4, 2) == header_size && get(m, 12, 2) == 0 && (get(m, 16, 4) & from_server) != 0;
     if (!ours) return Result<std::string>(no_smb);
     std::uint32_t const status = get(m, 8, 4);
-    if (status == not_supported) return Result<std::string>(Error{"it speaks no dialect from SMB 2.0.2 to 3.1.1"});
+    if (status == not_supported) return Result<std::string>(Error{"the server supports no dialect from SMB 2.0.2 to 3.1.1"});
     if (status != 0) {
         std::string text;
         for (int shift = 28; shift >= 0; shift -= 4) text += "0123456789abcdef"[status >> shift & 0xf];
-        return Result<std::string>(Error{"it refuses to negotiate: status 0x" + text});
+        return Result<std::string>(Error{"the server refused to negotiate: status 0x" + text});
     }
     if (length < header_size + 64 || get(m, header_size, 2) != 65) return Result<std::string>(no_smb);
     std::string const dialect = in_words(get(m, header_size + 4, 2));

@@ -35,24 +35,24 @@ public:
 private:
     CheckOutcome listen(Connection& server, Instant deadline) const {
         std::string answer;
-        std::string const wanted = fmt::format("\"{}\" expected", one_line(expect_, 100));
+        std::string const wanted = fmt::format("expected \"{}\"", one_line(expect_, 100));
         while (answer.size() < max_answer) {
             switch (server.hear(answer, deadline)) {
                 case Connection::Heard::late:
-                    return {Health::failed, fmt::format("{}: no such answer in time, {}{}", to_.where, wanted, heard(answer))};
+                    return {Health::failed, fmt::format("{}: no matching response in time; {}{}", to_.where, wanted, heard(answer))};
                 case Connection::Heard::closed:
-                    return {Health::failed, fmt::format("{}: it closed the connection, {}{}", to_.where, wanted, heard(answer))};
+                    return {Health::failed, fmt::format("{}: the server closed the connection; {}{}", to_.where, wanted, heard(answer))};
                 case Connection::Heard::error:
                     return {Health::failed, fmt::format("{}: {}", to_.where, std::strerror(server.error()))};
                 case Connection::Heard::more:
                     break;
             }
-            if (answer.find(expect_) != std::string::npos) return {Health::ok, to_.where + ": answered as expected"};
+            if (answer.find(expect_) != std::string::npos) return {Health::ok, to_.where + ": responded as expected"};
         }
-        return {Health::failed, fmt::format("{}: not in the first 64 KiB of its answer, {}", to_.where, wanted)};
+        return {Health::failed, fmt::format("{}: no match in the first 64 KiB of the response; {}", to_.where, wanted)};
     }
     static std::string heard(std::string const& answer) {
-        return answer.empty() ? std::string() : fmt::format(", \"{}\" came", one_line(answer, 100));
+        return answer.empty() ? std::string() : fmt::format(", received \"{}\"", one_line(answer, 100));
     }
 
     Endpoint to_;

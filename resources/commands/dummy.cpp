@@ -45,7 +45,7 @@ public:
         }
         end_watch();  // of a run that crashed
         if (!wait(attributes_.duration("start-delay", {}), deadline)) return too_slow("start-delay");
-        if (fails(failed_starts_, "fail-start")) return {ResourceState::failed, say("didn't start, as fail-start asks for"), true};
+        if (fails(failed_starts_, "fail-start")) return {ResourceState::failed, say("failed to start, as configured by fail-start"), true};
         if (std::string const error = write_state("online"); !error.empty()) return {ResourceState::failed, error, true};
         watch();
         return {ResourceState::online, {}, true};
@@ -55,7 +55,7 @@ public:
         end_watch();
         if (read_state() == "offline") return {ResourceState::offline, {}, true};
         if (!wait(attributes_.duration("stop-delay", {}), deadline)) return too_slow("stop-delay");
-        if (fails(failed_stops_, "fail-stop")) return {ResourceState::failed, say("didn't stop, as fail-stop asks for"), true};
+        if (fails(failed_stops_, "fail-stop")) return {ResourceState::failed, say("failed to stop, as configured by fail-stop"), true};
         return end();
     }
 
@@ -67,9 +67,9 @@ public:
 
 private:
     std::string say(std::string const& what) const { return fmt::format("dummy {} {}", name_, what); }
-    std::string crash_message() const { return say("crashed, as crash-after asks for"); }
+    std::string crash_message() const { return say("crashed, as configured by crash-after"); }
     DriverOutcome too_slow(char const* attribute) const {
-        return {ResourceState::unknown, say(fmt::format("ran out of time in its {}; allow it more, or make it shorter", attribute)),
+        return {ResourceState::unknown, say(fmt::format("timed out during its {}; increase the timeout or shorten the delay", attribute)),
                 true};
     }
 

@@ -72,7 +72,7 @@ private:
     OneShotResult run(char const* kind, std::string const& action, Instant deadline) {
         OneShotResult wrong;
         if (access(path_.c_str(), X_OK) != 0) {
-            wrong.error = path_ + " isn't there or may not be executed: install the package fence-agents on this node";
+            wrong.error = path_ + " is missing or not executable; install the package fence-agents on this node";
             return wrong;
         }
         std::string input;
@@ -104,9 +104,9 @@ private:
     std::string what_happened(std::string const& action, OneShotResult const& r) const {
         std::string text;
         switch (r.end) {
-            case OneShotResult::End::exited: text = fmt::format("its {} {}", action, exit_in_words(r.wait_status)); break;
-            case OneShotResult::End::too_late: text = fmt::format("its {} took too long and was ended", action); break;
-            case OneShotResult::End::cancelled: text = fmt::format("its {} was broken off", action); break;
+            case OneShotResult::End::exited: text = fmt::format("the fence agent's action '{}' {}", action, exit_in_words(r.wait_status)); break;
+            case OneShotResult::End::too_late: text = fmt::format("the fence agent's action '{}' timed out and was killed", action); break;
+            case OneShotResult::End::cancelled: text = fmt::format("the fence agent's action '{}' was cancelled", action); break;
             case OneShotResult::End::not_run: return r.error;
         }
         return r.output.empty() ? text : text + ": " + r.output;

@@ -28,15 +28,15 @@ enum Code { success = 0, err_generic, err_args, err_unimplemented, err_perm, err
 
 char const* code_in_words(int code) {
     switch (code) {
-        case err_generic: return "a generic error";
-        case err_args: return "wrong parameters (2)";
-        case err_unimplemented: return "that it can't do that (3)";
-        case err_perm: return "that it lacks permissions (4)";
-        case err_installed: return "that something isn't installed on this node (5)";
-        case err_configured: return "that it is configured wrongly (6)";
-        case not_running: return "that it isn't running (7)";
-        case failed_promoted: return "that it failed as promoted (9)";
-        default: return "an exit code that the standard doesn't know";
+        case err_generic: return "a generic error (1)";
+        case err_args: return "invalid parameters (2)";
+        case err_unimplemented: return "that the action is not implemented (3)";
+        case err_perm: return "insufficient permissions (4)";
+        case err_installed: return "that required software is not installed on this node (5)";
+        case err_configured: return "a configuration error (6)";
+        case not_running: return "that the service is not running (7)";
+        case failed_promoted: return "a failure in the promoted role (9)";
+        default: return "an unexpected exit code";
     }
 }
 bool lasting(int code) { return code >= err_args && code <= err_configured; }
@@ -73,8 +73,8 @@ public:
 
     DriverOutcome start(Instant deadline) override {
         watch_.end();
-        if (access(path_.c_str(), F_OK) != 0) return {ResourceState::failed, say(fmt::format("{} isn't installed on this node (package resource-agents?)", path_)), false};
-        if (access(path_.c_str(), X_OK) != 0) return {ResourceState::failed, say(fmt::format("{0} is there but may not be executed on this node: chmod +x {0}", path_)), false};
+        if (access(path_.c_str(), F_OK) != 0) return {ResourceState::failed, say(fmt::format("{} isn't installed on this node (the standard agents are in the package resource-agents)", path_)), false};
+        if (access(path_.c_str(), X_OK) != 0) return {ResourceState::failed, say(fmt::format("{0} is not executable on this node; run: chmod +x {0}", path_)), false};
         OneShot shot(context_.guard, context_.events);
         OneShotResult const result = run(shot, "start", 0, before_deadline(deadline));
         if (!result.succeeded()) return {ResourceState::failed, what_happened("start", result), !lasting(code_of(result)) && !settings_failed_};
@@ -100,7 +100,7 @@ public:
         OneShot shot(context_.guard, context_.events);
         if (run(shot, "stop", 0, before_deadline(deadline)).succeeded()) return stopped();
         DriverOutcome now = monitor(shot, 0, before_deadline(deadline));
-        if (now.state == ResourceState::online) return {ResourceState::failed, say("its processes were killed, but its monitor still says that it runs"), true};
+        if (now.state == ResourceState::online) return {ResourceState::failed, say("its processes were killed, but the monitor action still reports that it is running. Stop the rest manually"), true};
         if (now.state == ResourceState::failed) now.state = ResourceState::unknown;
         return now;
     }
@@ -153,12 +153,12 @@ private:
         int const code = code_of(result);
         switch (result.end) {
             case OneShotResult::End::exited:
-                text = code >= 0 ? fmt::format("its {} says {}", action, code > failed_promoted ? fmt::format("exit code {}", code) : code_in_words(code))
-                                 : fmt::format("its {} {}", action, exit_in_words(result.wait_status));
+                text = code >= 0 ? fmt::format("the {} action reported {}", action, code > failed_promoted ? fmt::format("exit code {}", code) : code_in_words(code))
+                                 : fmt::format("the {} action {}", action, exit_in_words(result.wait_status));
                 break;
-            case OneShotResult::End::too_late: text = fmt::format("its {} took too long and was killed", action); break;
-            case OneShotResult::End::cancelled: text = fmt::format("its {} was broken off", action); break;
-            case OneShotResult::End::not_run: return say(fmt::format("its {} can't be run: {}", action, result.error));
+            case OneShotResult::End::too_late: text = fmt::format("the {} action timed out and was killed", action); break;
+            case OneShotResult::End::cancelled: text = fmt::format("the {} action was cancelled", action); break;
+            case OneShotResult::End::not_run: return say(fmt::format("the {} action can't be run: {}", action, result.error));
         }
         return say(result.output.empty() ? text : text + ": " + result.output);
     }
@@ -172,7 +172,7 @@ private:
         bool const is_degraded = code == degraded || code == degraded_promoted;
         if (code == success || code == running_promoted || is_degraded) {
             may_be_running_ = true;
-            std::string const message = fmt::format("its monitor reports that it is running but degraded ({}){}{}", code, result.output.empty() ? "" : ": ", result.output);
+            std::string const message = fmt::format("the monitor action reported that the service is running but degraded ({}){}{}", code, result.output.empty() ? "" : ": ", result.output);
             return {ResourceState::online, is_degraded ? say(message) : "", true};
         }
         // Many agents validate their parameters first, and on the standby the files that those name are not mounted.

@@ -134,7 +134,7 @@ public:
                 --left;
         for (ProcessInfo const& p : *known)  // the guard forgets one that was stopped: this one ended by itself
             if (p.role == "main") return left > 0 && went_into_background(p) ? follow_daemon() : failed("its process " + exit_in_words(p.wait_status));
-        if (left > 0) return failed(fmt::format("its main process is gone, {} other processes of it are left", left));
+        if (left > 0) return failed(fmt::format("its main process has exited, but {} of its other processes are still running", left));
         return {ResourceState::offline, {}, true};
     }
 
@@ -149,11 +149,11 @@ public:
         // What an earlier run left (a killed master's workers) would hold its ports and files.
         if (auto gone = end_all(); gone.state != ResourceState::offline)
             return {ResourceState::failed, gone.message, gone.restart_here};
-        if (argv_.empty()) return {ResourceState::failed, say("no command"), false};
+        if (argv_.empty()) return {ResourceState::failed, say("the command is empty"), false};
         auto const settings = command_settings(resource_.name, resource_.attributes);
         if (!settings) return {ResourceState::failed, settings.error(), false};
         if (ready_.port != 0 && !choose_ready_addresses())
-            return failed(fmt::format("another program already takes connections on port {}; see `ss -ltnp sport = {}`",
+            return failed(fmt::format("another program is already listening on port {}; see `ss -ltnp sport = {}`",
                                       ready_.port, ready_.port));
         FileSeen const before = ready_.kind == ReadyWhen::Kind::file ? look_at_file(ready_.path) : FileSeen{};
         forget_exit();
@@ -314,7 +314,7 @@ private:
             if (ms_left(deadline) > 0) continue;
             end_all();
             return failed(
-                fmt::format("it runs, but was not ready ({}) in time; allow a longer online-timeout, or look into its own log",
+                fmt::format("it started, but did not become ready ({}) in time; increase online-timeout, or check its log",
                             attributes_.text("ready")));
         }
     }

@@ -15,13 +15,13 @@ namespace {
 std::string_view ocf_probe_problem(int exit_code) {
     switch (exit_code) {
         case 2:
-            return "its parameters are wrong for this node (2)";
+            return "its parameters are invalid for this node (2)";
         case 4:
             return "it lacks permissions (4)";
         case 5:
             return "something that it needs is not installed (5)";
         case 6:
-            return "it is configured wrongly (6)";
+            return "its configuration is invalid (6)";
         default:
             return {};
     }
@@ -73,12 +73,12 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
     std::string const type = agent.substr(colon + 1);
     std::string const path = fmt::format("{}/resource.d/{}/{}", root, provider, type);
     if (access(path.c_str(), X_OK) != 0)
-        return found.lacks.push_back({path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " isn't there"),
+        return found.lacks.push_back({path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " does not exist"),
                                       "install the package resource-agents as on the other node"});
     auto const environment = ocf_probe_environment(resource, root, provider, type);
     if (!environment) {
         auto& list = ocf_needs_group_files(resource, request, environment.error()) ? found.remarks : found.lacks;
-        return list.push_back({environment.error(), "it must be on both nodes, root's, mode 0600"});
+        return list.push_back({environment.error(), "the file must exist on both nodes, be owned by root and have mode 0600"});
     }
     InspectionOutput const probe = run_for_inspection({path, "monitor"}, *environment);
     std::string_view const problem = ocf_probe_problem(probe.exit_code);

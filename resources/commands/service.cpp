@@ -74,7 +74,7 @@ public:
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return unknown(bus.error());
         auto const state = take_control(**bus);
-        if (!state) return unknown(state.error());
+        if (!state) return unknown_with(state.error());
         if (state->runs()) {
             // After a probe the core stops a unit that is not wanted here, or whose dependencies are not online.
             if (auto const adopted = adopt(**bus, *state); !adopted) return unknown(adopted.error());
@@ -100,24 +100,24 @@ public:
         auto bus = SystemdManager::connect(deadline);
         if (!bus) return failed(bus.error());
         auto const before = take_control(**bus);
-        if (!before) return failed(before.error());
-        if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install it, or take the node out with possible=\"...\""), false};
-        if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("it is {} on this node; see systemctl status {}", before->load, unit_)), false};
+        if (!before) return failed_with(before.error());
+        if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install it, or exclude this node with possible=\"...\""), false};
+        if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("its load state on this node is '{}'; see systemctl status {}", before->load, unit_)), false};
         bool const trigger = is_trigger_unit(unit_);
         if (trigger)
             if (auto const found = find_triggered_unit(**bus, before->id); !found) return {ResourceState::failed, say(found.error()), false};
         std::string const group = cgroup_to_guard(**bus, *before);
-        if (group.empty() && !trigger) return {ResourceState::failed, say("it stands in no slice of its own (Slice=-.slice), so the guard couldn't end it; give it one"), false};
+        if (group.empty() && !trigger) return {ResourceState::failed, say("it runs in the root slice (Slice=-.slice), where the guard cannot kill it; set Slice=system.slice"), false};
         if (!group.empty())
             if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
         if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
         auto const started = order(*bus, deadline, &Service::start_unit);
         auto const after = (*bus)->state(unit_);
-        if (!after) return failed(after.error());
+        if (!after) return failed_with(after.error());
         if (!started || !after->runs()) {
-            std::string const how = after->ended() ? how_it_ended(*after) : started ? "it is " + after->active + " once it was started" : started.error();
-            return failed(fmt::format("{}; see journalctl -u {}", how, unit_));
+            std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("its state is " + after->active + " after the start") : started.error();
+            return failed_with(fmt::format("{}; see journalctl -u {}", how, unit_));
         }
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
@@ -150,7 +150,7 @@ public:
         unwatch();
         condition_.forbid_start();
         auto const left = context_.guard.kill_all(resource_.name);
-        if (left && *left > 0) return failed(fmt::format("{} of its processes can't be ended, even by SIGKILL (they wait for a device?)", *left));
+        if (left && *left > 0) return failed(fmt::format("{} of its processes did not exit after SIGKILL, probably because they are waiting for a device", *left));
         return stop(deadline);  // it is dead; systemd takes note, and a start that still waits is called off
     }
 
@@ -194,8 +194,11 @@ private:
     }
 
     std::string say(std::string const& what) const { return fmt::format("unit {}: {}", unit_, what); }
-    DriverOutcome failed(std::string const& what) const { return {ResourceState::failed, what.starts_with("unit ") ? what : say(what), true}; }
-    DriverOutcome unknown(std::string const& what) const { return {ResourceState::unknown, what.starts_with("unit ") ? what : say(what), true}; }
+    DriverOutcome failed(std::string const& what) const { return {ResourceState::failed, say(what), true}; }
+    DriverOutcome unknown(std::string const& what) const { return {ResourceState::unknown, say(what), true}; }
+    // For the errors of take_control() and of systemd's calls on a unit, which already name the unit.
+    static DriverOutcome failed_with(std::string const& message) { return {ResourceState::failed, message, true}; }
+    static DriverOutcome unknown_with(std::string const& message) { return {ResourceState::unknown, message, true}; }
     DriverOutcome online(SystemdManager& bus, UnitState const& state) const {
         std::string warnings;
         auto const add = [&warnings](std::string const& text) { warnings += (warnings.empty() ? "" : ". Also, ") + text; };
@@ -234,19 +237,19 @@ private:
     // After an order to stop: has it ended, and nothing of it is left? Else by force.
     DriverOutcome settle(SystemdManager& bus, std::string const& why) const {
         auto state = bus.state(unit_);
-        if (!state) return unknown(state.error());
+        if (!state) return unknown_with(state.error());
         auto left = context_.guard.count(resource_.name);
         if (!left) return unknown(left.error());
         if (!state->ended() || *left > 0) {
             left = context_.guard.kill_all(resource_.name);
             if (!left) return unknown(left.error());
-            if (*left > 0) return failed(fmt::format("{} of its processes can't be ended, even by SIGKILL (they wait for a device?)", *left));
+            if (*left > 0) return failed(fmt::format("{} of its processes did not exit after SIGKILL, probably because they are waiting for a device", *left));
             [[maybe_unused]] auto const noted = bus.stop(unit_);
             state = bus.state(unit_);
-            if (!state) return unknown(state.error());
+            if (!state) return unknown_with(state.error());
         }
         if (state->load == "not-found") return disowned();
-        if (!state->ended()) return failed(fmt::format("systemd still has it as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
+        if (!state->ended()) return failed(fmt::format("systemd still reports it as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
         if (state->active == "failed") [[maybe_unused]] auto const forgotten = bus.reset_failed(unit_);
         return disowned();
     }
@@ -257,11 +260,11 @@ private:
         // after it an exit code. A signal that a stop may send is an order.
         bool const by_force = killed && s.main_status != SIGTERM && s.main_status != SIGINT && s.main_status != SIGHUP && s.main_status != SIGPIPE;
         if (s.result == "signal" || s.result == "core-dump" || (by_force && (s.result == "success" || s.result == "exit-code")))
-            return fmt::format("its main process was ended by signal {} ({})", s.main_status, strsignal(s.main_status));
-        if (s.result == "exit-code" && (s.main_status == 0 || killed)) return "one of its commands (ExecStartPre= or the like) ended with an error";
-        if (s.result == "exit-code") return fmt::format("its main process ended with exit code {}", s.main_status);
-        if (s.result == "timeout") return "it was not ready within its TimeoutStartSec=, or not stopped in time";
-        if (s.result == "success" || s.result.empty()) return "it was stopped without the cluster, or ended by itself";
+            return fmt::format("its main process was killed by signal {} ({})", s.main_status, strsignal(s.main_status));
+        if (s.result == "exit-code" && (s.main_status == 0 || killed)) return "one of its commands (such as ExecStartPre=) failed";
+        if (s.result == "exit-code") return fmt::format("its main process exited with status {}", s.main_status);
+        if (s.result == "timeout") return "it did not start within its TimeoutStartSec=, or did not stop in time";
+        if (s.result == "success" || s.result.empty()) return "it exited, or was stopped outside the cluster";
         return "it failed: " + s.result;
     }
 
@@ -277,7 +280,7 @@ private:
         if (!changed) return state;
         // All units are probed at once after a boot, and systemd responds to nobody while it reloads. Waiting lets one reload serve them all.
         for (int waits = 0; waits == 0 || (waits < 50 && writers > 0); ++waits) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-        if (auto const reloaded = bus.reload(); !reloaded) return Error{reloaded.error()};
+        if (auto const reloaded = bus.reload(); !reloaded) return Error{say(reloaded.error())};
         return state ? bus.state(unit_) : state;
     }
 
@@ -288,7 +291,7 @@ private:
         for (Result<bool> const& written : {take_restart(supervision_drop_in(*state)), confine_triggered(bus, *state),
                                             warm_ ? Result<bool>(condition_.uninstall(state->id)) : condition_.install(state->id)}) {
             changed = changed || !written || *written;
-            if (!written) return Error{written.error()};
+            if (!written) return Error{say(written.error())};
         }
         return state;
     }
@@ -313,7 +316,7 @@ private:
         std::filesystem::create_directories(std::filesystem::path(path).parent_path(), failed);
         std::ofstream out(path, std::ios::trunc);
         out << drop_in_text << std::flush;
-        if (failed || !out) return Error{fmt::format("{} can't be written: {}; without it systemd would start the unit again by itself", path, std::strerror(errno))};
+        if (failed || !out) return Error{fmt::format("{} can't be written: {}. Without this file, systemd would restart the unit outside the cluster's control", path, std::strerror(errno))};
         return true;
     }
     void give_back_restart() const {

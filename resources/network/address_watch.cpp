@@ -378,8 +378,8 @@ void AddressWatch::verify(Entry& entry) {
         lose(entry, link_obstacle(link.name, now->has_value(), false, false), false);
     else
         lose(entry,
-             fmt::format("{} was removed from {} by someone else{}", format_address(entry.watched.address), link.name,
-                         entry.renewal != forever ? ", or its lifetime ended since the permit wasn't renewed in time" : ""),
+             fmt::format("{} was removed from {} outside the cluster{}", format_address(entry.watched.address), link.name,
+                         entry.renewal != forever ? ", or its lifetime expired because the permit wasn't renewed in time" : ""),
              true);
 }
 

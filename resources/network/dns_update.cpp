@@ -48,24 +48,24 @@ NsupdateAnswer read_nsupdate(bool succeeded, std::string_view output, DnsUpdate 
     for (char const* code : {"NXRRSET", "YXRRSET", "NXDOMAIN", "YXDOMAIN"})
         if (says(std::string("update failed: ") + code)) return {What::not_ours, {}};
     if (says("BADKEY"))
-        return {What::refused, fmt::format("{} doesn't know the key {} (or not with this algorithm): compare the key file with the server's key statement", server, key)};
+        return {What::refused, fmt::format("{} doesn't know the key {}, or expects a different algorithm; compare the key file with the server's key statement", server, key)};
     if (says("BADSIG"))
-        return {What::refused, fmt::format("{} knows the key {} with another secret: copy the server's key file to this node", server, key)};
-    if (says("BADTIME")) return {What::refused, fmt::format("{} and this node have different clocks: set them right", server)};
+        return {What::refused, fmt::format("{} has a different secret for the key {}; copy the server's key file to this node", server, key)};
+    if (says("BADTIME")) return {What::refused, fmt::format("{} rejected the update because its clock differs from this node's; synchronize the clocks", server)};
     if (says("update failed: REFUSED"))
-        return {What::refused, fmt::format("{} refuses: the key {} may not change {} and {}; allow it there (allow-update, or update-policy with subdomain)", server,
+        return {What::refused, fmt::format("{} refused the update: the key {} may not change {} and {}. Allow this on the server (allow-update, or update-policy with subdomain)", server,
                                            key, u.name, owner_name(u.name))};
     if (says("update failed: NOTAUTH") || says("update failed: NOTZONE") || says("failed: REFUSED") || says("failed: NOTAUTH") || says("enclosing zone"))
-        return {What::refused, fmt::format("{} isn't the primary of {}; give it as server, and the zone as zone", server,
-                                           u.zone.empty() ? "a zone with " + u.name : "zone " + u.zone)};
+        return {What::refused, fmt::format("{} isn't the primary server of {}; check the attributes 'server' and 'zone'", server,
+                                           u.zone.empty() ? "a zone that contains " + u.name : "zone " + u.zone)};
     if (says("timed out") || says("refused") || says("unreachable") || says("could not reach"))
-        return {What::no_answer, fmt::format("{} doesn't answer: {}", server, says("timed out") ? "timed out" : says("connection refused") ? "connection refused" : "it can't be reached")};
+        return {What::no_answer, fmt::format("{} does not respond: {}", server, says("timed out") ? "timed out" : says("connection refused") ? "connection refused" : "unreachable")};
     if (says("not found")) return {What::refused, "nsupdate isn't installed on this node; install the package bind9-dnsutils"};
-    return {What::refused, fmt::format("{} didn't take the update: {}", server, last_words(output))};
+    return {What::refused, fmt::format("{} rejected the update: {}", server, last_words(output))};
 }
 
 Result<std::string> tsig_key_name(std::string_view text) {
-    Error const wrong{"isn't a key as tsig-keygen writes it: key \"NAME\" { algorithm hmac-sha256; secret \"...\"; };"};
+    Error const wrong{"is not in the format that tsig-keygen writes: key \"NAME\" { algorithm hmac-sha256; secret \"...\"; };"};
     std::string bare;  // without comments
     for (std::size_t at = 0; at < text.size();) {
         std::size_t const end = std::min(text.find('\n', at), text.size());

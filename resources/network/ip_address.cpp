@@ -111,19 +111,19 @@ public:
                 auto const other = net::who_else_has(wanted_.address, **link, patience(start_patience, deadline));
                 if (!other) return failed(other.error());
                 if (*other)
-                    return failed(fmt::format("another machine, {}, answers for it on {}; take it off there",
+                    return failed(fmt::format("address conflict: the host with MAC address {} already uses this address on {}; remove it from that host",
                                               net::format_mac(**other), (*link)->name));
             }
         }
         ahead_.reset();
         // Named to the guard also where it stands already: an earlier host may have died in between.
         if (auto const owned = own(**link); !owned)
-            return failed("the guard can't remember it: " + owned.error());
+            return failed("cannot register the address with the guard: " + owned.error());
         bool const deprecated = stands->empty() ? has_other_source(**link) : stands->front().deprecated;
         if (stands->empty()) {
             if (!wanted_.address.v6) net::keep_secondaries((*link)->index);  // for the guard, which may have to remove it
             std::uint32_t const lifetime = first_lifetime(deadline);
-            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("too little is left of the permit to put it online");
+            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("cannot add the address, because this node's permit expires too soon; see 'clusterctl show timing'");
             if (auto const added = net::add_address(wanted_.address, wanted_.length, (*link)->index, lifetime, deprecated); !added)
                 return failed(added.error());
         }
@@ -145,8 +145,8 @@ public:
         auto const left = present();
         if (!left) return unknown(left.error());
         if (!left->empty())
-            return failed(fmt::format("still stands on {} ({})", net::link_name(left->front().link),
-                                      errors.empty() ? "someone adds it again" : errors));
+            return failed(fmt::format("the address could not be removed from {} ({})", net::link_name(left->front().link),
+                                      errors.empty() ? "another program keeps adding it" : errors));
         // A record too many costs nothing: the sweep finds nothing to remove.
         if (owned_on_.empty()) owned_on_ = interface_.empty() && !stands->empty() ? net::link_name(stands->front().link) : interface_;
         disown();
@@ -230,7 +230,7 @@ private:
         for (net::AddressOnLink const& a : stands) {
             if (link && a.link == link->index && a.prefix == wanted_.length) continue;
             return fmt::format(
-                "{}: stands on {} as /{}, not on {} as /{}; take it off there, or take this resource offline, which does so", text_,
+                "{}: the address is on {} as /{}, but should be on {} as /{}; remove it manually, or take this resource offline to remove it", text_,
                 net::link_name(a.link), a.prefix, link ? link->name : interface_.empty() ? "the interface of its subnet" : interface_, wanted_.length);
         }
         return {};
@@ -254,7 +254,7 @@ private:
         if (!stands) return unknown(stands.error());
         if (!stands->empty()) return {ResourceState::online, {}, true};
         end_watch();
-        return failed("it was gone at once after it had been added; does another program manage the interface?");
+        return failed("the address disappeared right after it was added; check whether another program manages the interface");
     }
 
     void end_watch() {

@@ -82,7 +82,7 @@ public:
             auto const key = read_key();
             NsupdateAnswer const answer = key ? run("stop", release_script(update_), *key, soon(stop_takes, deadline)) : NsupdateAnswer{NsupdateAnswer::What::refused, key.error()};
             if (answer.what != NsupdateAnswer::What::done && answer.what != NsupdateAnswer::What::not_ours)
-                outcome.message = say("it is left in DNS: " + answer.message);
+                outcome.message = say("the name could not be removed from DNS: " + answer.message);
         }
         return gone(std::move(outcome));
     }
@@ -116,7 +116,7 @@ private:
         OneShot shot(context_.guard, context_.events);
         OneShotResult const result = shot.run(name_, kind, {"/bin/sh", "-c", nsupdate, "nsupdate", script, key_file_}, {}, deadline);
         if (result.end == OneShotResult::End::not_run) return {NsupdateAnswer::What::no_answer, "nsupdate can't be run: " + result.error};
-        if (result.end != OneShotResult::End::exited) return {NsupdateAnswer::What::no_answer, fmt::format("DNS server {} port {} doesn't answer in time", update_.server, update_.port)};
+        if (result.end != OneShotResult::End::exited) return {NsupdateAnswer::What::no_answer, fmt::format("DNS server {} port {} did not respond in time", update_.server, update_.port)};
         return read_nsupdate(result.succeeded(), result.output, update_, key);
     }
 
@@ -138,7 +138,7 @@ private:
         std::ranges::sort(found);
         if (wanted == found) return {ResourceState::online, {}, true};
         return {ResourceState::failed,
-                say(fmt::format("{} says it is {}, not {}; somebody else has changed it", server_.where, found.empty() ? "not there" : fmt::format("{}", fmt::join(found, " ")), fmt::join(wanted, " "))), true};
+                say(fmt::format("{} returns {} instead of {}; the record was changed outside the cluster", server_.where, found.empty() ? "no address" : fmt::format("{}", fmt::join(found, " ")), fmt::join(wanted, " "))), true};
     }
 
     void watch() {

@@ -67,12 +67,12 @@ public:
         if (!interface_.empty() || !wanted_.gateway) {
             auto const link = find_interface();
             if (!link) return {ResourceState::failed, say(link.error()), true};
-            if (!*link) return {ResourceState::failed, say("no interface of this node has its subnet or its source address; let it depend on the ip-address"), true};
+            if (!*link) return {ResourceState::failed, say("no interface of this node has the route's subnet or source address; make the route depend on the ip-address resource"), true};
             route.link = (*link)->index;
         }
         if (auto const added = net::add_route(route); !added) return {ResourceState::failed, say(added.error()), true};
         DriverOutcome const after = look();
-        if (after.state != ResourceState::online) return {ResourceState::failed, after.state == ResourceState::offline ? say("it was gone at once after it had been added") : after.message, true};
+        if (after.state != ResourceState::online) return {ResourceState::failed, after.state == ResourceState::offline ? say("the route disappeared right after it was added") : after.message, true};
         return watch({});
     }
 
@@ -89,7 +89,7 @@ public:
             for (net::Route const& route : *stand)
                 if (auto const removed = net::remove_route(route); !removed) errors = ": " + removed.error();
         }
-        return {ResourceState::failed, say("it still stands" + errors), true};
+        return {ResourceState::failed, say("the route could not be removed" + errors), true};
     }
 
 private:
@@ -130,7 +130,7 @@ private:
         if (stand->empty()) return {ResourceState::offline, {}, true};
         net::Route const& route = stand->front();
         if (route.gateway != wanted_.gateway || route.source != wanted_.source || !is_on_named_interface(route))
-            return {ResourceState::failed, say(fmt::format("stands as {}; take this resource offline, which takes it off", net::format_route(route))), true};
+            return {ResourceState::failed, say(fmt::format("the route was changed to {}; take this resource offline to remove it", net::format_route(route))), true};
         return {ResourceState::online, {}, true};
     }
 
@@ -139,9 +139,9 @@ private:
         if (!blocked_by.empty()) return {ResourceState::failed, blocked_by, false, blocked_by};
         if (wanted_.source) {
             auto const stands = net::find_address(*wanted_.source);
-            if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("it went with its source address {}", format_address(*wanted_.source))), true};
+            if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("the route disappeared because its source address {} was removed", format_address(*wanted_.source))), true};
         }
-        return {ResourceState::failed, say("it was removed by someone else, or with its interface or gateway's network"), true};
+        return {ResourceState::failed, say("the route was removed outside the cluster, or disappeared with its interface or its gateway's subnet"), true};
     }
 
     // Listens first and looks then: what is removed in between is seen by one of the two.

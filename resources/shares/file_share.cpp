@@ -118,9 +118,9 @@ private:
 std::string why_no_directory(std::string const& path) {
     struct stat st {};
     if (stat(path.c_str(), &st) != 0)
-        return errno == ENOENT ? "its directory " + path + " isn't there; is its filesystem mounted, and was the directory made on it?"
+        return errno == ENOENT ? "its directory " + path + " does not exist; check that its filesystem is mounted and contains this directory"
                                : "its directory " + path + ": " + std::strerror(errno);
-    return S_ISDIR(st.st_mode) ? std::string() : path + " is no directory";
+    return S_ISDIR(st.st_mode) ? std::string() : path + " is not a directory";
 }
 
 bool holds_directory(int pid, std::string const& path) {

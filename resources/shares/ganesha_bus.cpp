@@ -59,12 +59,12 @@ Result<std::unique_ptr<GaneshaBus>> GaneshaBus::connect(Instant deadline) {
     } else {
         r = sd_bus_open_system(&bus);
     }
-    if (r < 0) return Error{fmt::format("the system's message bus can't be reached: {}; nfs-ganesha is managed over it: systemctl start dbus", std::strerror(-r))};
+    if (r < 0) return Error{fmt::format("cannot connect to the system D-Bus: {}. clusterd needs it to manage nfs-ganesha; run: systemctl start dbus", std::strerror(-r))};
     std::unique_ptr<GaneshaBus> made(new GaneshaBus(bus));
     made->deadline(deadline);
     made->limit();
     r = sd_bus_add_match(bus, nullptr, "type='signal',sender='org.freedesktop.DBus',member='NameOwnerChanged',arg0='org.ganesha.nfsd'", on_owner_changed, made->changed_.get());
-    if (r < 0) return Error{fmt::format("the message bus doesn't take a question: {}", std::strerror(-r))};
+    if (r < 0) return Error{fmt::format("cannot subscribe to D-Bus signals: {}", std::strerror(-r))};
     return made;
 }
 
@@ -83,7 +83,7 @@ Result<bool> GaneshaBus::runs() {
     Message const reply(raw);
     int has = 0;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "b", &has);
-    if (r < 0) return Error{fmt::format("the message bus: {}", error.say(r))};
+    if (r < 0) return Error{fmt::format("a D-Bus call failed: {}", error.say(r))};
     return has != 0;
 }
 
@@ -95,7 +95,7 @@ Result<int> GaneshaBus::pid() {
     Message const reply(raw);
     std::uint32_t pid = 0;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "u", &pid);
-    if (r < 0) return Error{fmt::format("the message bus: {}", error.say(r))};
+    if (r < 0) return Error{fmt::format("a D-Bus call failed: {}", error.say(r))};
     return static_cast<int>(pid);
 }
 
@@ -124,7 +124,7 @@ Result<std::vector<GaneshaExport>> GaneshaBus::exports() {
         if (r >= 0) all.push_back({id, pseudo});
         if (r >= 0) r = sd_bus_message_exit_container(reply.get());
     }
-    if (r < 0) return Error{fmt::format("nfs-ganesha doesn't list its exports: {}", error.say(r))};
+    if (r < 0) return Error{fmt::format("nfs-ganesha failed to list its exports: {}", error.say(r))};
     return all;
 }
 
@@ -137,7 +137,7 @@ Result<std::string> GaneshaBus::path_of(int id) {
     std::uint16_t same = 0;
     char const* path = nullptr;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "qs", &same, &path);
-    if (r < 0) return Error{fmt::format("nfs-ganesha doesn't show export {}: {}", id, error.say(r))};
+    if (r < 0) return Error{fmt::format("nfs-ganesha failed to describe export {}: {}", id, error.say(r))};
     return std::string(path);
 }
 
@@ -146,7 +146,7 @@ Result<Done> GaneshaBus::add(std::string const& file, int id) {
     BusError error;
     std::string const which = fmt::format("EXPORT(Export_Id={})", id);
     int const r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "AddExport", &error.e, nullptr, "ss", file.c_str(), which.c_str());
-    if (r < 0) return Error{fmt::format("nfs-ganesha doesn't add it: {}", error.say(r))};
+    if (r < 0) return Error{fmt::format("nfs-ganesha failed to add the export: {}", error.say(r))};
     return Done{};
 }
 
@@ -154,7 +154,7 @@ Result<Done> GaneshaBus::remove(int id) {
     limit();
     BusError error;
     int const r = sd_bus_call_method(bus_, service, exports_path, exports_interface, "RemoveExport", &error.e, nullptr, "q", static_cast<std::uint16_t>(id));
-    if (r < 0) return Error{fmt::format("nfs-ganesha doesn't remove export {}: {}", id, error.say(r))};
+    if (r < 0) return Error{fmt::format("nfs-ganesha failed to remove export {}: {}", id, error.say(r))};
     return Done{};
 }
 
@@ -167,8 +167,8 @@ Result<Done> GaneshaBus::grace(std::string const& why) {
     int started = 0;
     char const* text = nullptr;
     if (r >= 0) r = sd_bus_message_read(reply.get(), "bs", &started, &text);
-    if (r < 0) return Error{fmt::format("nfs-ganesha doesn't start a grace period: {}", error.say(r))};
-    if (!started) return Error{fmt::format("nfs-ganesha doesn't start a grace period: {}", text)};
+    if (r < 0) return Error{fmt::format("nfs-ganesha failed to start a grace period: {}", error.say(r))};
+    if (!started) return Error{fmt::format("nfs-ganesha failed to start a grace period: {}", text)};
     return Done{};
 }
 

@@ -43,7 +43,7 @@ public:
         if (threads() == 0) return failed(not_running);
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
         std::size_t const wanted = exportfs_commands(attributes_, name_).size();
-        if (exported.size() < wanted) return failed(fmt::format("it is exported to {} of its {} clients; see exportfs -v", exported.size(), wanted));
+        if (exported.size() < wanted) return failed(fmt::format("the directory is exported to only {} of its {} clients; see exportfs -v", exported.size(), wanted));
         return online();
     }
 
@@ -66,7 +66,7 @@ public:
             auto const result = run("stop", command, deadline);
             if (!result.succeeded() && std::ranges::count(clients(), e) != 0) return failed(said(command, result));
         }
-        if (!clients().empty()) return failed("it is still in " + etab());
+        if (!clients().empty()) return failed("the export is still listed in " + etab());
         if (access((control() + "/threads").c_str(), F_OK) == 0) release_filesystem(deadline);
         unlink(path_record().c_str());
         return offline();
@@ -80,7 +80,7 @@ public:
     }
     DriverOutcome glance() override {
         DriverOutcome const seen = look(forever);
-        return seen.state == ResourceState::offline ? failed("it has vanished from the exports; somebody has run exportfs, or stopped the NFS server") : seen;
+        return seen.state == ResourceState::offline ? failed("the export has disappeared: it was removed with exportfs outside the cluster, or the NFS server was stopped") : seen;
     }
 
 private:
@@ -160,7 +160,7 @@ private:
     static std::string said(std::vector<std::string> const& command, OneShotResult const& result) {
         std::string const what = fmt::format("{} {} {}", command[0], command[1], command.back());
         if (result.end == OneShotResult::End::not_run) return fmt::format("{} can't be run: {}; install the package nfs-kernel-server", what, result.error);
-        if (result.end != OneShotResult::End::exited) return what + " was not done in time";
+        if (result.end != OneShotResult::End::exited) return what + " did not finish in time";
         return fmt::format("{} {}: {}", what, exit_in_words(result.wait_status), result.output);
     }
 

@@ -62,7 +62,7 @@ public:
             // lpadmin says that all is well, also where it could not ask the printer what it can do.
             OneShotResult const can = shot.run(name_, "start", {"lpoptions", "-p", queue_, "-l"}, settings_, before_deadline(deadline));
             if (!can.succeeded() || can.output.find("Unable to get PPD") != std::string::npos)
-                return {ResourceState::failed, say(fmt::format("CUPS could not make the queue from model {}: is the printer at {} switched on, and does it know IPP Everywhere? else give its ppd, or model=\"raw\"", model_, attributes_.text("device"))), true};
+                return {ResourceState::failed, say(fmt::format("CUPS could not create the queue with model {}. Check that the printer at {} is powered on and supports IPP Everywhere, or set 'ppd' or model=\"raw\"", model_, attributes_.text("device"))), true};
         }
         DriverOutcome const outcome = judged(look(shot, deadline));
         if (outcome.state == ResourceState::online) watch();
@@ -102,11 +102,11 @@ public:
     std::string obstacle(Instant) override { return server_obstacle(); }
 
 private:
-    std::string server_obstacle() const { return cups_is_listening(socket_) ? "" : "CUPS isn't running on this node: systemctl start cups"; }
+    std::string server_obstacle() const { return cups_is_listening(socket_) ? "" : "CUPS isn't running on this node; run: systemctl start cups"; }
     std::string say(std::string const& what) const { return fmt::format("print queue {}{}: {}", name_, queue_ == name_ ? "" : " (" + queue_ + ")", what); }
     static std::string what_happened(std::string const& program, OneShotResult const& r) {
         if (r.end == OneShotResult::End::not_run) return fmt::format("{} can't be run: {}", program, r.error);
-        if (r.end != OneShotResult::End::exited) return fmt::format("{} did not end in time", program);
+        if (r.end != OneShotResult::End::exited) return fmt::format("{} did not finish in time", program);
         std::string said = r.output.substr(0, r.output.find_last_not_of(" \n") + 1);
         if (std::size_t const line = said.rfind('\n'); line != std::string::npos) said.erase(0, line + 1);
         return said.empty() ? fmt::format("{} {}", program, exit_in_words(r.wait_status)) : said;
@@ -134,10 +134,10 @@ private:
     DriverOutcome judged(Result<QueueSeen> const& seen) const {
         if (!seen) return {ResourceState::unknown, say(seen.error()), true};
         std::string const why = seen->reason.empty() ? "" : " (" + seen->reason + ")";
-        if (!seen->server) return {ResourceState::failed, say("CUPS isn't running on this node: systemctl start cups"), true, server_obstacle()};
-        if (!seen->there) return {ResourceState::failed, say("somebody deleted it from CUPS"), true};
-        if (!seen->enabled) return {ResourceState::failed, say("somebody stopped its printing" + why + "; to work on a printer: clusterctl maintenance on"), true};
-        if (!seen->accepting) return {ResourceState::failed, say("it takes no jobs any more" + why), true};
+        if (!seen->server) return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true, server_obstacle()};
+        if (!seen->there) return {ResourceState::failed, say("the queue was deleted from CUPS outside the cluster"), true};
+        if (!seen->enabled) return {ResourceState::failed, say("the queue was disabled outside the cluster" + why + "; before you work on a printer, run: clusterctl maintenance on"), true};
+        if (!seen->accepting) return {ResourceState::failed, say("the queue no longer accepts jobs" + why), true};
         return {ResourceState::online, {}, true};
     }
 
@@ -145,7 +145,7 @@ private:
         bool const missing = result.end == OneShotResult::End::not_run && lasting_start_error(result.error);
         if (missing) return {ResourceState::failed, say(fmt::format("{} isn't installed on this node; install the package cups", program)), false};
         auto const seen = look(shot, deadline);
-        if (seen && !seen->server) return {ResourceState::failed, say("CUPS isn't running on this node: systemctl start cups"), true};
+        if (seen && !seen->server) return {ResourceState::failed, say("CUPS isn't running on this node; run: systemctl start cups"), true};
         return {ResourceState::failed, say(what_happened(program, result)), true};
     }
 
@@ -153,9 +153,9 @@ private:
         shot.run(name_, "stop", {"cupsdisable", "-r", "offline in the cluster", queue_}, settings_, before_deadline(deadline));
         auto const seen = look(shot, deadline);
         if (!seen) return not_ended(seen.error());
-        if (seen->there && (seen->enabled || seen->accepting)) return not_ended("it still " + std::string(seen->enabled ? "prints" : "takes jobs"));
+        if (seen->there && (seen->enabled || seen->accepting)) return not_ended("the queue still " + std::string(seen->enabled ? "prints" : "accepts jobs"));
         auto const jobs = left_in_it(shot, deadline);
-        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in it on this node and {} printed when the group is back here; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "is" : "are", queue_) : "");
+        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue on this node and {} printed when the group returns to it; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "is" : "are", queue_) : "");
     }
 
     DriverOutcome not_ended(std::string const& why) const { return {ResourceState::failed, say(why), true}; }

@@ -53,7 +53,7 @@ void check_running_ganesha(ResourceSpec const& resource, InspectionRequest const
     int const id = export_id(resource.attributes, resource.name);
     if (std::none_of(exports->begin(), exports->end(), [id](GaneshaExport const& e) { return e.id == id; })) return;
     if (auto const path = (*bus)->path_of(id); path && *path != Attributes(resource.attributes).text("path"))
-        found.lacks.push_back({fmt::format("nfs-ganesha has an export {} of its own on this node ({})", id, *path),
+        found.lacks.push_back({fmt::format("nfs-ganesha already has a different export with ID {} on this node ({})", id, *path),
                                "remove it from ganesha.conf, or choose another export-id"});
 }
 
@@ -73,7 +73,7 @@ void inspect_ganesha(ResourceSpec const& resource, InspectionRequest const& requ
     // Without a grace period no lock is reclaimed anyway.
     auto& list = Attributes(resource.attributes).yes("grace") ? found.lacks : found.remarks;
     list.push_back(
-        {"nfs-ganesha has no Server_Scope, so NFSv4.1 clients take the two nodes for different servers and do not reclaim "
+        {"nfs-ganesha has no Server_Scope, so NFSv4.1 clients treat the two nodes as different servers and do not reclaim "
          "their locks after a move",
          fmt::format("on both nodes, add the same NFSv4 {{ Server_Scope = \"NAME\"; }} to {}, and restart nfs-ganesha",
                      configuration)});

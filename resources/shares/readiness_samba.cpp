@@ -109,7 +109,7 @@ void check_samba_idmap(SambaFacts const& facts, Inspection& found) {
                                 "so files can change their owner at a move",
                                 backend.empty() ? "tdb" : backend),
                     fmt::format("on both nodes, set \"idmap config {} : backend\" to rid or ad, with the same range; existing "
-                                "files then need their new owners",
+                                "files must then be changed to the new IDs",
                                 domain)});
 }
 
@@ -142,7 +142,7 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
              fmt::format("add the line \"include = {}\" to its section [global], then run: systemctl reload smbd", include));
     std::string const share = share_name(resource.attributes, resource.name);
     if (testparm_section(facts.testparm.output, share) && !testparm_section(read_inspected_file(include).value_or(""), share))
-        lack(fmt::format("Samba has a share [{}] of its own on this node", share), "remove it from " + facts.configuration);
+        lack(fmt::format("Samba already defines a share [{}] on this node", share), "remove it from " + facts.configuration);
     check_samba_idmap(facts, found);
     check_samba_interfaces(facts, request, found);
 }

@@ -88,7 +88,7 @@ public:
         if (!before) return failed(before.error());
         if (*before && !ours)
             return {ResourceState::failed,
-                    say(fmt::format("Samba's configuration has a share [{}] of its own on this node; remove it from {}, or give this one another name: share=\"...\"", share_, configuration())),
+                    say(fmt::format("Samba's configuration already defines a share [{}] on this node; remove it from {}, or choose another name with share=\"...\"", share_, configuration())),
                     false};
         if (auto const written = write(section_); !written) return failed(written.error());
         if (auto const read = reload(shot, "start", deadline); !read) return failed(read.error());
@@ -99,10 +99,10 @@ public:
             return {ResourceState::failed, say(not_included()), false};
         }
         if (auto const it = (*after)->find("path"); it == (*after)->end() || it->second != path_)
-            return failed(fmt::format("another line of Samba's configuration says otherwise of share [{}]; see testparm -s --section-name={}", share_, share_));
+            return failed(fmt::format("another section of Samba's configuration overrides the path of share [{}]; see testparm -s --section-name={}", share_, share_));
         remember_smbd(*smbd);
         if (!unknown_parameter_.empty() && section_.find("\t" + unknown_parameter_ + " =") != std::string::npos)
-            return {ResourceState::online, say("Samba doesn't know the parameter \"" + unknown_parameter_ + "\" of its options"), true};
+            return {ResourceState::online, say("Samba doesn't know the parameter \"" + unknown_parameter_ + "\" in the attribute 'options'"), true};
         return online();
     }
 
@@ -119,7 +119,7 @@ public:
                     if (is_smbd(pid)) ::kill(pid, by_force || boot_now() >= force_from + sessions_have ? SIGKILL : SIGTERM);
             if (boot_now() >= deadline && !left) return unknown(left.error());
             if (boot_now() >= deadline)
-                return failed(fmt::format("{} of its clients' sessions won't end (smbd {}{})", left->size(), left->front(), left->size() > 1 ? ", ..." : ""));
+                return failed(fmt::format("{} of its client sessions could not be closed (smbd {}{})", left->size(), left->front(), left->size() > 1 ? ", ..." : ""));
             std::this_thread::sleep_for(look_again);
         }
     }
@@ -139,7 +139,7 @@ public:
 
     DriverOutcome glance() override {
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
-        if (included().find(section_) == std::string::npos) return failed("it was removed from " + include_file() + "; somebody else has changed or deleted that file");
+        if (included().find(section_) == std::string::npos) return failed("the share was removed from " + include_file() + "; that file was changed or deleted outside the cluster");
         pollfd died{pidfd_, POLLIN, 0};
         bool const alive = pidfd_ >= 0 && poll(&died, 1, 0) == 0;
         if (alive && configuration_as_was() && boot_now() < ask_again_) return online();
@@ -160,7 +160,7 @@ public:
     }
 
 private:
-    static constexpr char not_running[] = "smbd isn't running on this node, or doesn't answer; run: systemctl start smbd (see journalctl -u smbd)";
+    static constexpr char not_running[] = "smbd isn't running on this node, or does not respond; run: systemctl start smbd (see journalctl -u smbd)";
 
     std::string say(std::string const& what) const { return fmt::format("share {} ({}): {}", share_, path_, what); }
     DriverOutcome failed(std::string const& what) const { return {ResourceState::failed, say(what), true}; }
@@ -182,7 +182,7 @@ private:
 
     // One share's section is put there or (empty) taken away; all shares' are written anew. Several hosts may do that at a time.
     Result<Done> write(std::string const& section) const {
-        auto const error = [](std::string const& what) { return Error{fmt::format("{} can't be written: {}; is Samba installed on this node?", what, std::strerror(errno))}; };
+        auto const error = [](std::string const& what) { return Error{fmt::format("{} can't be written: {}; check that Samba is installed on this node", what, std::strerror(errno))}; };
         if (section.empty() && !contents(fragment()) && included().find(heading()) == std::string::npos) return Done{};
         if (mkdir(fragments().c_str(), 0755) != 0 && errno != EEXIST) return error(fragments());
         int const lock = open(fragments().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -224,8 +224,8 @@ private:
     static std::string said(char const* what, OneShotResult const& result) {
         switch (result.end) {
             case OneShotResult::End::not_run: return fmt::format("{} can't be run: {}; install the package samba on this node", what, result.error);
-            case OneShotResult::End::too_late: return fmt::format("{} was not done in time", what);
-            case OneShotResult::End::cancelled: return fmt::format("{} was broken off", what);
+            case OneShotResult::End::too_late: return fmt::format("{} did not finish in time", what);
+            case OneShotResult::End::cancelled: return fmt::format("{} was cancelled", what);
             case OneShotResult::End::exited: break;
         }
         return fmt::format("{} {}: {}", what, exit_in_words(result.wait_status), result.output);
@@ -306,7 +306,7 @@ private:
         if (!smbd) return unknown(smbd.error());
         if (*smbd == 0) return failed(not_running);
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
-        if (included().find(section_) == std::string::npos) return failed("it stands otherwise in " + include_file() + " than the configuration says");
+        if (included().find(section_) == std::string::npos) return failed("the share's section in " + include_file() + " differs from the cluster configuration");
         remember_configuration();
         auto const section = effective(shot, "status", deadline);
         if (!section) return unknown(section.error());

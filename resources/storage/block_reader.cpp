@@ -35,21 +35,21 @@ Result<BlockDevice> BlockReader::read(std::string const& path, bool or_file) {
     BlockDevice found;
     if (stat(path.c_str(), &st) != 0) return Error{fmt::format("{}: {}", path, std::strerror(errno))};
     bool const is_file = or_file && S_ISREG(st.st_mode);
-    if (!S_ISBLK(st.st_mode) && !is_file) return Error{path + " is no block device"};
+    if (!S_ISBLK(st.st_mode) && !is_file) return Error{path + " is not a block device"};
     File const file{open(path.c_str(), O_RDONLY | O_DIRECT | O_CLOEXEC)};
     if (file.fd < 0) return Error{fmt::format("{}: {}", path, std::strerror(errno))};
     if (is_file)
         found.size = static_cast<std::uint64_t>(st.st_size);
     else if (ioctl(file.fd, BLKGETSIZE64, &found.size) != 0)
-        return Error{fmt::format("{}: its size can't be asked: {}", path, std::strerror(errno))};
+        return Error{fmt::format("{}: cannot determine the device's size: {}", path, std::strerror(errno))};
     struct Freed {
         void operator()(void* p) const { std::free(p); }
     };
     std::unique_ptr<void, Freed> const buffer(std::aligned_alloc(alignment, wanted));
-    if (!buffer) return Error{path + ": no memory to read it"};
+    if (!buffer) return Error{path + ": cannot read the device: out of memory"};
     ssize_t const n = pread(file.fd, buffer.get(), wanted, 0);
-    if (n < 0) return Error{fmt::format("{}: it can't be read: {}", path, std::strerror(errno))};
-    if (n == 0) return Error{path + ": it is empty"};
+    if (n < 0) return Error{fmt::format("{}: cannot read the device: {}", path, std::strerror(errno))};
+    if (n == 0) return Error{path + ": the device is empty"};
     found.first_bytes.assign(static_cast<char const*>(buffer.get()), static_cast<std::size_t>(n));
     return found;
 }

@@ -119,18 +119,18 @@ private:
         Instant const until = std::min(deadline, boot_now() + limit_);
         auto const patience = std::chrono::ceil<std::chrono::milliseconds>(until - boot_now());
         auto const seen = reader_.look(until);
-        if (!seen.in_time) return silent("a read of it", patience);
+        if (!seen.in_time) return silent("a read request", patience);
         return {seen.device ? what_is_wrong(*seen.device) : seen.device.error()};
     }
     Seen silent(char const* what, Duration patience) const {
-        return {fmt::format("{} doesn't answer: {} has not come back in {}; look at its cable or network path, and into `dmesg`", path_, what, format_duration(patience)), true};
+        return {fmt::format("{} does not respond: {} did not complete within {}; check its cable or network path, and see `dmesg`", path_, what, format_duration(patience)), true};
     }
     std::string what_is_wrong(BlockDevice const& device) const {
-        if (size_ != 0 && device.size != size_) return fmt::format("{} has {} bytes, not {}: it is another disk", path_, device.size, size_);
+        if (size_ != 0 && device.size != size_) return fmt::format("{} has {} bytes, not {}: it is a different disk, or it was resized", path_, device.size, size_);
         if (uuid_.empty()) return {};
         DiskIdentity const is = identify_disk(device.first_bytes);
-        if (is.kind.empty()) return fmt::format("there is neither an ext2/3/4 nor an xfs filesystem nor a GPT on {}: it isn't the disk with the UUID {}", path_, uuid_);
-        if (is.uuid != uuid_) return fmt::format("the UUID of the {} on {} is {}, not {}: it is another disk", is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
+        if (is.kind.empty()) return fmt::format("{} has no ext2/3/4 or xfs filesystem and no GPT, so it is not the disk with the UUID {}", path_, uuid_);
+        if (is.uuid != uuid_) return fmt::format("the UUID of the {} on {} is {}, not {}: it is a different disk, or it was reformatted", is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
         return {};
     }
 
@@ -144,7 +144,7 @@ private:
                 return work(path, mine, [&] { return waited_for() && (!permit_end || boot_now() < permit_end()); });
             },
             until, false);
-        if (!standing) return silent("a request for its reservation", patience);
+        if (!standing) return silent("a reservation request", patience);
         return {standing->why, false, standing->kind == Standing::Kind::forgotten};
     }
     Seen reserve(Instant deadline) {

@@ -119,7 +119,7 @@ private:
             return {ResourceState::offline, {}, true};
         }
         if (auto const known = own(*device, false); !known) return unknown(known.error());
-        if (*seen == Seen::elsewhere) return failed("it is mounted elsewhere: " + where(*device));
+        if (*seen == Seen::elsewhere) return failed("the device is mounted at another mount point: " + where(*device));
         watch(*device);
         return {ResourceState::online, {}, true};
     }
@@ -130,7 +130,7 @@ private:
         if (!device) return failed(device.error());
         auto const seen = look(*device);
         if (!seen) return failed(seen.error());
-        if (*seen == Seen::elsewhere) return failed("it is mounted elsewhere: " + where(*device) + "; unmount it there");
+        if (*seen == Seen::elsewhere) return failed("the device is mounted at another mount point: " + where(*device) + "; unmount it there");
         if (auto const known = own(*device, true); !known) return failed(known.error());
         if (*seen == Seen::here) return online(*device);
         if (auto const other = other_on_point(); !other.empty()) return failed(other);
@@ -145,7 +145,7 @@ private:
         if (!result.succeeded()) return failed(said("mount", result));
         auto const after = look(*device);
         if (!after) return unknown(after.error());
-        if (*after != Seen::here) return failed("mount(8) succeeded, and it isn't mounted at " + point_);
+        if (*after != Seen::here) return failed("mount(8) succeeded, but the filesystem isn't mounted at " + point_);
         drop_empty_cgroup(context_.guard, resource_.name);  // mount(8)'s
         return online(*device);
     }
@@ -170,14 +170,14 @@ private:
             is_missing_ = errno == ENOENT;
             return Error{fmt::format("{}: {}", path_, std::strerror(errno))};
         }
-        if (!S_ISBLK(st.st_mode)) return Error{path_ + " is no block device"};
+        if (!S_ISBLK(st.st_mode)) return Error{path_ + " is not a block device"};
         return DeviceNumber{major(st.st_rdev), minor(st.st_rdev)};
     }
 
     Result<Seen> look(DeviceNumber device) const {
         bool here = false, elsewhere = false;
         if (!guard::for_each_mount(device, [&](char const* at, bool) { (point_ == at ? here : elsewhere) = true; }))
-            return Error{"mountinfo can't be read"};
+            return Error{"cannot read /proc/self/mountinfo"};
         return here ? Seen::here : elsewhere ? Seen::elsewhere : Seen::nowhere;
     }
     static std::string where(DeviceNumber device) {
@@ -190,10 +190,10 @@ private:
     std::string other_on_point() const {
         struct stat here {
         }, above{};
-        if (stat(point_.c_str(), &here) != 0) return fmt::format("{}: {}; make the directory", point_, std::strerror(errno));
-        if (!S_ISDIR(here.st_mode)) return point_ + " is no directory";
+        if (stat(point_.c_str(), &here) != 0) return fmt::format("{}: {}; create the mount point", point_, std::strerror(errno));
+        if (!S_ISDIR(here.st_mode)) return point_ + " is not a directory";
         if (stat((point_ + "/..").c_str(), &above) == 0 && here.st_dev != above.st_dev)
-            return fmt::format("something else is mounted at {}; see `findmnt {}`", point_, point_);
+            return fmt::format("another filesystem is mounted at {}; see `findmnt {}`", point_, point_);
         return {};
     }
 
@@ -205,7 +205,7 @@ private:
         int const fd = open(path_.c_str(), O_RDONLY | O_EXCL | O_CLOEXEC | (forget ? 0 : O_NONBLOCK));  // DRBD 9 would wait for its peer
         if (fd >= 0) {
             bool const forgotten = !forget || ioctl(fd, BLKFLSBUF, 0) == 0;
-            Error const error{fmt::format("{}: this node's cache of it can't be dropped: {}", path_, std::strerror(errno))};
+            Error const error{fmt::format("{}: cannot drop this node's cache of the device: {}", path_, std::strerror(errno))};
             close(fd);
             if (!forgotten) return error;
             return true;
@@ -217,7 +217,7 @@ private:
     }
     std::string in_use() const {
         return fmt::format(
-            "its device is in use on this node, though it isn't mounted where it can be seen: unmounted lazily, mounted in "
+            "the device is in use on this node, although no mount is visible. It may be lazily unmounted, mounted in "
             "another namespace, or part of a RAID, LVM or swap; see `lsblk {}`",
             path_);
     }
@@ -235,7 +235,7 @@ private:
                 return fmt::format("{} can't be run: {}", what, result.error);
             case OneShotResult::End::too_late:
             case OneShotResult::End::cancelled:
-                return fmt::format("{} was not done in time; does its device answer? {}", what, result.output);
+                return fmt::format("{} did not finish in time; check that the device responds. {}", what, result.output);
             case OneShotResult::End::exited:
                 break;
         }
@@ -255,7 +255,7 @@ private:
         bool const damaged =
             result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 4;
         return {ResourceState::failed,
-                say(said("e2fsck", result) + (damaged ? "; it needs an administrator: run `e2fsck " + path_ + "`" : "")), !damaged};
+                say(said("e2fsck", result) + (damaged ? "; the filesystem needs manual repair: run `e2fsck " + path_ + "`" : "")), !damaged};
     }
 
     DriverOutcome online(DeviceNumber device) {
@@ -319,7 +319,7 @@ private:
             bool const in_time = result.end == OneShotResult::End::exited;
             if (!in_time && !why.empty()) return failed(why);
             auto const held = holders(*device, in_time ? looking_takes : looking_at_the_end);
-            why = said("umount", result) + (held.names.empty() ? "" : "; it is held by " + held.names);
+            why = said("umount", result) + (held.names.empty() ? "" : "; the filesystem is in use by " + held.names);
             bool const by_force = boot_now() >= kill_from;
             if (!asked || by_force)
                 for (int pid : held.pids)
@@ -352,7 +352,7 @@ private:
         }
         mounted_.reset();
         [[maybe_unused]] auto const disowned = context_.guard.disown_mount(resource_.name);
-        return end_commands(ended.empty() ? std::string() : say("it was held by " + ended + ": ended, so that it could be unmounted"));
+        return end_commands(ended.empty() ? std::string() : say("the filesystem was in use by " + ended + "; these processes were killed so that it could be unmounted"));
     }
     // What is left of them would mount or check the device after the stop.
     DriverOutcome end_commands(std::string offline) {

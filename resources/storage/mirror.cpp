@@ -56,12 +56,12 @@ public:
         // A node that lost its permit lets go of it only after all else.
         for (Instant const patience = std::min(until, boot_now() + peer_steps_down); state && state->peer_primary && boot_now() < patience; state = look(shot, until)) std::this_thread::sleep_for(std::chrono::milliseconds(200));
         if (!state) return {ResourceState::failed, say(state.error()), false};
-        if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD doesn't run {0} on this node: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
+        if (!state->there) return {ResourceState::failed, say(fmt::format("DRBD resource {0} is not up on this node; run: systemctl enable --now drbd, or drbdadm up {0}", drbd_)), false};
         auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
         if (!dump) return {ResourceState::failed, say(dump.error()), false};
         if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().what + ": " + lacks.front().todo), false};
-        if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}: it lacks what the other one has", state->disk)), false};
-        if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster hasn't decided that it is old; see clusterctl status"), true};
+        if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so it is missing data that the other node has", state->disk)), false};
+        if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked it as outdated; see clusterctl status"), true};
         if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();
     }
@@ -95,7 +95,7 @@ private:
         OneShotResult const result = shot.run(resource_.name, kind, std::move(argv), settings_, until);
         if (result.succeeded()) return result.output;
         if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}; install the package drbd-utils", command, result.error)};
-        if (result.end != OneShotResult::End::exited) return Error{command + " took too long; look into dmesg"};
+        if (result.end != OneShotResult::End::exited) return Error{command + " timed out; see dmesg"};
         return Error{fmt::format("{} {}: {}", command, exit_in_words(result.wait_status), result.output)};
     }
     Result<MirrorState> look(OneShot& shot, Instant until) const {
@@ -124,7 +124,7 @@ private:
     DriverOutcome look_again(OneShot& shot) {
         auto const state = look(shot, boot_now() + look_takes);
         if (!state) return {ResourceState::unknown, say(state.error()), true};
-        if (!state->primary) return {ResourceState::failed, say("DRBD isn't primary here any more: somebody else changed that"), true};
+        if (!state->primary) return {ResourceState::failed, say("this node is no longer the DRBD primary; its role was changed outside the cluster"), true};
         Instant const now = boot_now();
         double const seconds = std::chrono::duration<double>(now - behind_.at).count();
         double const speed = behind_.kib > state->behind_kib ? static_cast<double>(behind_.kib - state->behind_kib) / seconds : 0;

@@ -36,10 +36,10 @@ std::string MountWatch::wrong() const {
         turned_read_only = read_only && !read_only_;
     });
     if (!known) return {};
-    if (!there) return "it isn't mounted any more; somebody else has unmounted it";
+    if (!there) return "the filesystem was unmounted outside the cluster";
     struct stat st {};
-    if (stat(point_.c_str(), &st) != 0 && errno == EIO) return "it was shut down after an error of its device; see `dmesg`";  // xfs stays writable by its options
-    if (turned_read_only) return "it has become read-only, as after an error of its device; see `dmesg`, and run fsck";
+    if (stat(point_.c_str(), &st) != 0 && errno == EIO) return "the filesystem was shut down after an I/O error; see `dmesg`";  // xfs stays writable by its options
+    if (turned_read_only) return "the filesystem has become read-only, probably after an I/O error; see `dmesg`, and run fsck";
     return {};
 }
 

@@ -139,16 +139,16 @@ private:
         struct stat point{};
         struct stat parent{};
         if (stat(point_.c_str(), &point) != 0)
-            return lack(fmt::format("the mount point {} isn't there", point_), "mkdir -p " + point_);
+            return lack(fmt::format("the mount point {} does not exist", point_), "mkdir -p " + point_);
         if (!S_ISDIR(point.st_mode))
-            return lack(fmt::format("the mount point {} isn't a directory", point_), "make it one, as on the other node");
+            return lack(fmt::format("the mount point {} isn't a directory", point_), "replace it with a directory, as on the other node");
         std::error_code error;
         if (std::string const real = std::filesystem::canonical(point_, error); !error && real != point_)
             return lack(fmt::format("the mount point {} is reached through a symbolic link on this node", point_),
                         "make it a directory, or use its real path: " + real);
         bool const is_mount = stat((point_ + "/..").c_str(), &parent) == 0 && parent.st_dev != point.st_dev;
         if (is_mount && !(is_block_device_ && point.st_dev == node_.st_rdev))
-            lack("something else is mounted at " + point_, "see findmnt " + point_);
+            lack("another filesystem is mounted at " + point_, "see findmnt " + point_);
     }
 
     // After a kernel upgrade, the running kernel's modules may be gone.

@@ -27,7 +27,7 @@ std::string stranger(std::string const& path, Reservations const& r, Reservation
     for (ReservationKey const key : keys)
         if (!same_cluster(mine, key))
             return fmt::format(
-                "{0} is reserved by somebody else (key {1:#018x}): another cluster, or by hand. Find out who uses it; if certainly nobody does: "
+                "{0} has a foreign reservation (key {1:#018x}), made by another cluster or manually. Check who uses the disk. If you are certain that it is unused, run "
                 "`sg_persist --out --register-ignore --param-sark=1 {0}`, then `sg_persist --out --clear --param-rk=1 {0}`",
                 path, key);
     return {};
@@ -59,7 +59,7 @@ Result<Answer> one_round(ReservationDevice const& device, Reservations const& se
 Result<Done> claim_disk(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted) {
     auto const device = ReservationDevice::open(path);
     if (!device) return Error{device.error()};
-    Error why{fmt::format("{} can't be had: {} claims it at the same time", path, mine.peer)};
+    Error why{fmt::format("cannot reserve {}: {} is claiming it at the same time", path, mine.peer)};
     for (int round = 0; round <= rounds; ++round) {
         auto const seen = device->read();
         if (!seen) {
@@ -72,7 +72,7 @@ Result<Done> claim_disk(std::string const& path, ClaimOf const& mine, std::funct
             break;
         }
         if (!wanted()) {  // not before the read: see the promises
-            why.message = path + " wasn't reserved in time";
+            why.message = path + " could not be reserved in time";
             break;
         }
         if (auto const done = one_round(*device, *seen, mine.key); !done) {
@@ -97,10 +97,10 @@ Standing look_at_claim(std::string const& path, ClaimOf const& mine, std::functi
         return {};
     }
     if (seen->holder == 0 || same_node(mine.key, seen->holder))
-        return {Standing::Kind::forgotten, fmt::format("the reservation of {} is gone: the disk has lost its power and forgot it, or somebody cleared it; it is reserved anew", path)};
+        return {Standing::Kind::forgotten, fmt::format("the reservation of {} is gone: the disk lost power, or the reservation was cleared outside the cluster. The disk will be reserved again", path)};
     if (same_cluster(mine.key, seen->holder))
-        return {Standing::Kind::taken, fmt::format("{0} has taken {1} over (key {2:#018x}): the disk refuses what this node writes, so all that uses it ends here. "
-                                                   "If {0} wasn't to have it, see `clusterctl why {0}`, then move the group back",
+        return {Standing::Kind::taken, fmt::format("{0} has taken over {1} (key {2:#018x}). The disk now rejects this node's writes, so the resources that use it are stopped on this node. "
+                                                   "If this takeover was not expected, see `clusterctl why {0}`, then move the group back",
                                                    mine.peer, path, seen->holder)};
     return {Standing::Kind::taken, stranger(path, *seen, mine.key)};
 }

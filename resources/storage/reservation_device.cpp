@@ -157,9 +157,9 @@ Result<Reservations> ReservationDevice::read() const {
         keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
         return Reservations{std::move(keys), held.key, held.type == PR_WRITE_EXCLUSIVE_REG_ONLY};
     }
-    if (returned < 0 && errno != ENOTTY && errno != EOPNOTSUPP && errno != EINVAL) return refused("its reservations can't be read", returned);
+    if (returned < 0 && errno != ENOTTY && errno != EOPNOTSUPP && errno != EINVAL) return refused("cannot read the disk's reservations", returned);
     if (auto by_scsi = scsi::read_reservations(fd_)) return std::move(*by_scsi);
-    return Error{path_ + " doesn't tell its reservations: it needs a SCSI disk (SAS, FC, iSCSI) that has them, or Linux 7.0 for others; see `sg_persist --read-keys " + path_ + "`"};
+    return Error{path_ + " does not report persistent reservations. They require a SCSI disk (SAS, FC, iSCSI) that supports them, or Linux 7.0 for other disks; see `sg_persist --read-keys " + path_ + "`"};
 }
 
 // Path by path, since the kernel's own request to a multipath device registers nothing at all where one is down. What hangs there and is done late finds an
@@ -178,14 +178,14 @@ Result<ReservationDevice::Answer> ReservationDevice::change_key(ReservationKey f
 Result<ReservationDevice::Answer> ReservationDevice::register_here(ReservationKey key) const {
     for (bool const outlasts : {true, false})
         if (auto const by_scsi = scsi::change_key(fd_, 0, key, false, outlasts)) return *by_scsi;
-    return Error{path_ + ": its key can't be registered"};
+    return Error{path_ + ": cannot register this node's reservation key"};
 }
 
 Result<ReservationDevice::Answer> ReservationDevice::change_key_here(ReservationKey from, ReservationKey to, bool ignore) const {
     int const returned = request(fd_, IOC_PR_REGISTER, pr_registration{from, to, ignore ? PR_FL_IGNORE_KEY : 0u, 0});
     if (returned == 0) return Answer::done;
     if (is_conflict(returned)) return Answer::conflict;
-    Error const error = refused("its key can't be registered", returned);
+    Error const error = refused("cannot register this node's reservation key", returned);
     if (!is_mapped(fd_))
         if (auto const by_scsi = scsi::change_key(fd_, from, to, ignore, false)) return *by_scsi;
     return error;
@@ -197,7 +197,7 @@ Result<ReservationDevice::Answer> ReservationDevice::reserve(ReservationKey key)
     int const returned = request(fd_, IOC_PR_RESERVE, pr_reservation{key, PR_WRITE_EXCLUSIVE_REG_ONLY, 0});
     if (returned == 0) return Answer::done;
     if (is_conflict(returned)) return Answer::conflict;
-    return refused("it can't be reserved", returned);
+    return refused("cannot reserve the disk", returned);
 }
 
 // SCSI's PREEMPT AND ABORT is one request for both, but Linux' own target (LIO), which many disk cabinets are built on, can wait for itself in it; then the disk
@@ -214,7 +214,7 @@ Result<ReservationDevice::Answer> ReservationDevice::preempt(ReservationKey mine
     }
     int const returned = request(fd_, IOC_PR_PREEMPT, parameters);
     if (is_conflict(returned)) return Answer::conflict;
-    if (returned != 0) return refused("the other node's reservation can't be ended", returned);
+    if (returned != 0) return refused("cannot preempt the other node's reservation", returned);
     std::this_thread::sleep_for(most_need);
     if (!scsi || !reset_unit(fd_)) std::this_thread::sleep_for(all_need);
     return Answer::done;

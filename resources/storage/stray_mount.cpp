@@ -142,7 +142,7 @@ StrayMount::Outcome StrayMount::remove(guard::DeviceNumber device, std::vector<s
     if (gone)
         text += is_shut_down_ ? "shut down and unmounted" : "unmounted";
     else
-        text += is_shut_down_ ? "shut down, but could not be unmounted" : "not possible to unmount it";
+        text += is_shut_down_ ? "shut down, but could not be unmounted" : "impossible to unmount";
     if (!unmounted.message.empty()) text += " (" + unmounted.message + ")";
     if (shut_down) text += ". If the other node had it mounted too, it may be damaged: take the group offline and run fsck on it";
     text += fstab_lists_any(points) ? ". Remove it from /etc/fstab, or add the option noauto"

@@ -86,10 +86,10 @@ void read_some(int fd, std::string& text) {
 // emergency stop proven before it takes over from a lost peer. That is just when alerts are sent.
 std::string run_command(host::Alert const& alert) {
     auto const words = split_words(alert.command);
-    if (!words || words->empty()) return "it is no command";
+    if (!words || words->empty()) return "the alert's command is empty or not valid";
     Instant const deadline = boot_now() + alert.timeout;
     int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) return "no more files can be opened";
+    if (pipe2(ends, O_CLOEXEC) != 0) return "too many open files";
     Fd out, in, process;
     out.fd = ends[0];
     in.fd = ends[1];
@@ -111,8 +111,8 @@ std::string run_command(host::Alert const& alert) {
     while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
     std::string const line = said.empty() ? "" : ": " + one_line(said, 200);
-    if (!ended) return fmt::format("{} didn't end within {} and was killed{}", words->front(), format_duration(alert.timeout), line);
-    if (WIFSIGNALED(status)) return fmt::format("{} was ended by signal {}{}", words->front(), WTERMSIG(status), line);
+    if (!ended) return fmt::format("{} did not finish within {} and was killed{}", words->front(), format_duration(alert.timeout), line);
+    if (WIFSIGNALED(status)) return fmt::format("{} was killed by signal {}{}", words->front(), WTERMSIG(status), line);
     if (WEXITSTATUS(status) != 0) return fmt::format("{} exited with status {}{}", words->front(), WEXITSTATUS(status), line);
     return {};
 }
@@ -136,7 +136,7 @@ std::string post(host::Alert const& alert) {
     if (!alert.webhook_file.empty()) {
         auto const lines = read_secret_lines(alert.webhook_file);
         if (!lines) return lines.error();
-        if (lines->empty()) return alert.webhook_file + " is empty; a URL is expected in its first line";
+        if (lines->empty()) return alert.webhook_file + " is empty; its first line must be the webhook's URL";
         url = lines->front();
     }
     List headers;
@@ -148,7 +148,7 @@ std::string post(host::Alert const& alert) {
         for (auto const& line : *lines) append(headers, line);
     }
     Easy const easy(curl().easy_init());
-    if (!easy) return "libcurl can't be started: no memory?";
+    if (!easy) return "cannot initialize libcurl, probably because memory is short";
     std::string const body = json_of(alert);
     std::string answer;
     char error[CURL_ERROR_SIZE] = "";
@@ -168,7 +168,7 @@ std::string post(host::Alert const& alert) {
     if (code != CURLE_OK) return one_line(*error ? error : curl().easy_strerror(code));
     long status = 0;
     curl().easy_getinfo(easy.get(), CURLINFO_RESPONSE_CODE, &status);
-    if (status < 200 || status > 299) return fmt::format("it answered {}{}", status, answer.empty() ? "" : ": " + one_line(answer, 200));
+    if (status < 200 || status > 299) return fmt::format("the server responded with HTTP status {}{}", status, answer.empty() ? "" : ": " + one_line(answer, 200));
     return {};
 }
 

@@ -80,7 +80,7 @@ Instant AgentHost::run_due_checks() {
             c.stuck = now + makers_.stuck_after;
             if (!c.forgotten)
                 tell(c, Health::unknown, c.spec.timeout,
-                     fmt::format("the {} check didn't come back within its timeout of {}", c.spec.type, format_duration(c.spec.timeout)));
+                     fmt::format("the {} check did not finish within its timeout of {}", c.spec.type, format_duration(c.spec.timeout)));
         }
         if (!c.running)
             next = std::min(next, c.due);
@@ -99,7 +99,7 @@ Instant AgentHost::look_at_stuck(Check& c, Instant now) {
     c.stuck = now + std::min<Duration>(look_again, makers_.stuck_after);
     bool const acts = std::any_of(resources_.begin(), resources_.end(), [](auto const& r) { return r.second.running != nullptr; });
     if (acts || ended_ || !can_be_ended(c.thread->load())) return c.stuck;
-    fmt::print(stderr, "cluster-agent {}: the {} check of {} never came back ({} after its timeout of {}); this agent host ends, so that it does, and is started again\n", name_, c.spec.type,
+    fmt::print(stderr, "cluster-agent {}: the {} check of {} is still hanging {} after its timeout of {}. This agent host exits to stop the check, and will be restarted\n", name_, c.spec.type,
                c.resource, format_duration(makers_.stuck_after), format_duration(c.spec.timeout));
     ended_ = true;
     return c.stuck;
@@ -117,12 +117,12 @@ void AgentHost::begin_check(std::uint64_t id, Check& c, Instant now) {
         Instant const begun = boot_now();
         CheckOutcome outcome;
         if (begun >= deadline) {
-            outcome = {Health::unknown, "no thread was free to run it: too many checks hang"};
+            outcome = {Health::unknown, "the check could not run: all threads are occupied by checks that hang"};
         } else {
             try {
                 outcome = agent->check(deadline);
             } catch (std::exception const& e) {
-                outcome = {Health::unknown, fmt::format("the check broke off: {}", e.what())};
+                outcome = {Health::unknown, fmt::format("the check failed with an internal error: {}", e.what())};
             }
         }
         Duration const latency = boot_now() - begun;

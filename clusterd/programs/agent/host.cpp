@@ -113,7 +113,7 @@ void AgentHost::read_frames() {
             ended_ = true;
             return;
         }
-        auto decoded = message.msg_flags & MSG_TRUNC ? Result<host::Message>(Error{"a host frame can't be read: it is too long"})
+        auto decoded = message.msg_flags & MSG_TRUNC ? Result<host::Message>(Error{"cannot read a message from the worker: it is too long"})
                                                      : host::decode({buffer.get(), static_cast<std::size_t>(n)});
         if (decoded)
             std::visit([this](auto& m) { on(m); }, *decoded);
@@ -206,14 +206,14 @@ void AgentHost::on(host::Look const& m) {
         try {
             found = makers_.inspect(*spec, request, &detached);
         } catch (std::exception const& e) {
-            found.lacks.push_back({fmt::format("it can't be looked at: {}", e.what()), ""});
+            found.lacks.push_back({fmt::format("the readiness check failed with an internal error: {}", e.what()), ""});
         }
         post([this, name = spec->name, found = std::move(found)]() mutable {
             looking_.erase(name);
             auto const r = resources_.find(name);
             host::State const* const known = r != resources_.end() && !r->second.running && r->second.known ? &*r->second.known : nullptr;
             if (found.lacks.empty() && known && (known->state == ResourceState::failed || known->state == ResourceState::unknown))
-                found.lacks.push_back({"it is not known to be offline on this node: " + known->message, "see 'clusterctl events'"});
+                found.lacks.push_back({"the resource is not confirmed to be offline on this node: " + known->message, "see 'clusterctl events'"});
             outbox_.send(worker_fd_, host::Looked{name, std::move(found)});
         });
     });
@@ -277,7 +277,7 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
                     break;
             }
         } catch (std::exception const& e) {
-            outcome = {ResourceState::unknown, fmt::format("resource {}: its driver broke off: {}", spec->name, e.what()), true};
+            outcome = {ResourceState::unknown, fmt::format("resource {}: the driver failed with an internal error: {}", spec->name, e.what()), true};
         }
         post(
             [=, this, driver = std::move(driver)]() mutable { action_done(name, generation, std::move(driver), action, outcome); });

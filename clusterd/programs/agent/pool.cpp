@@ -43,7 +43,7 @@ void Pool::post(std::function<void()> work) {
     if (error == 0)
         ++threads_;
     else if (threads_ == 0)
-        throw std::runtime_error("no thread can be started; raise the limit of tasks of clusterd's unit");
+        throw std::runtime_error("cannot start a thread; raise TasksMax= in clusterd.service");
 }
 
 void* Pool::thread_main(void* pool) {

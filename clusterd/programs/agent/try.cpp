@@ -32,7 +32,7 @@ public:
     }
     Result<pid_t> spawn(SpawnRequest const& request) override {
         int errors[2];
-        if (pipe2(errors, O_CLOEXEC) != 0) return Error{"no pipe"};
+        if (pipe2(errors, O_CLOEXEC) != 0) return Error{"cannot create a pipe"};
         pid_t const pid = fork();
         if (pid == 0) {
             setpgid(0, 0);
@@ -105,7 +105,7 @@ ParseResult parse(std::string const& type, std::vector<std::string> const& words
     for (std::string const& w : words) {
         std::size_t const at = w.find('=');
         if (at == 0 || at == std::string::npos)
-            wrong.push_back(fmt::format("'{}': NAME=VALUE is expected, as in: clusterctl agent try tcp address=10.0.0.100 port=80", one_line(w, 100)));
+            wrong.push_back(fmt::format("'{}': expected NAME=VALUE. Example: clusterctl agent try tcp address=10.0.0.100 port=80", one_line(w, 100)));
         else
             attributes += fmt::format(" {}=\"{}\"", w.substr(0, at), escaped(w.substr(at + 1)));
     }
@@ -128,17 +128,17 @@ void print(std::string const& type, CheckOutcome const& outcome, Duration took, 
 
 int try_agent(std::vector<std::string> const& words, bool json) {
     auto const say = [](std::string const& text) { fmt::print(stderr, "clusterctl: {}\n", text); };
-    if (words.empty()) return say("which agent? known are: " + known_agents()), 2;
+    if (words.empty()) return say("specify a health agent. Available agents: " + known_agents()), 2;
     std::string const& type = words.front();
-    if (!find_agent(type)) return say(fmt::format("there is no health agent \"{}\"; known are: {}", one_line(type, 50), known_agents())), 2;
-    if (type == "process") return say("the agent process counts a resource's processes: it can't be tried without one; see clusterctl status"), 2;
+    if (!find_agent(type)) return say(fmt::format("there is no health agent \"{}\". Available agents: {}", one_line(type, 50), known_agents())), 2;
+    if (type == "process") return say("the process agent counts the processes of a running resource, so 'agent try' cannot run it. 'clusterctl status' shows its result"), 2;
     std::vector<std::string> wrong;
     ParseResult const parsed = parse(type, {words.begin() + 1, words.end()}, wrong);
     for (auto const& p : parsed.problems)
         if (!p.warning) wrong.push_back(p.message);
     if (!wrong.empty()) {
         for (auto const& w : wrong) say(w);
-        say(fmt::format("what it takes: clusterctl show type {}", type));
+        say(fmt::format("to list the agent's attributes, run: clusterctl show type {}", type));
         return 2;
     }
     ResourceSpec const& resource = parsed.spec->groups.at(0).resources.at(0);
