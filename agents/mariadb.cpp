@@ -1,13 +1,12 @@
 // See mariadb.hpp.
 #include "agents/mariadb.hpp"
 
+#include "agents/database_login.hpp"
 #include "agents/mariadb_packets.hpp"
 #include "agents/mariadb_password.hpp"
 #include "agents/text.hpp"
 #include "clusterd/platform/net/connection.hpp"
-#include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 
@@ -68,28 +67,20 @@ struct MariadbSession {
 
 class MariadbCheck final : public Agent {
 public:
-    explicit MariadbCheck(HealthSpec const& health) {
-        Attributes const attributes(health.attributes);
-        to_ = endpoint(attributes.text("address"), attributes.number("port", 3306));
-        user_ = attributes.text("user");
-        password_file_ = attributes.text("password-file");
-        database_ = attributes.text("database");
-        query_ = attributes.text("query", "SELECT 1");
-    }
+    explicit MariadbCheck(HealthSpec const& health) : login_(health, 3306) {}
 
     CheckOutcome check(Instant deadline) override {
         // The file is read first, because giving up after connecting would count as an abandoned handshake.
-        auto const secret = password_file_.empty() ? Result<std::string>(std::string()) : read_secret_file(password_file_);
-        if (!secret) return {Health::unknown, secret.error()};
-        std::string const password = secret->substr(0, secret->find_first_of("\r\n"));
+        auto const password = login_.read_password();
+        if (!password) return {Health::unknown, password.error()};
         bool greeted = resume_overdue_session(deadline);
         if (!session_) {
-            session_.emplace(to_);
+            session_.emplace(login_.server);
             session_->deadline = deadline;
             session_->problem = session_->server.open(deadline);
             greeted = session_->problem.result == Health::ok && session_->receive();
         }
-        CheckOutcome outcome = greeted ? log_in_and_query(*session_, password) : session_->problem;
+        CheckOutcome outcome = greeted ? log_in_and_query(*session_, *password) : session_->problem;
         if (greeted || !session_->timed_out) session_.reset();
         return outcome;
     }
@@ -109,7 +100,7 @@ private:
     CheckOutcome log_in_and_query(MariadbSession& session, std::string const& password) {
         if (session.packet.is_error()) return judge_refusal(session.packet);
         auto const greeting = read_mariadb_greeting(session.packet.body);
-        if (!greeting) return {Health::failed, to_.where + ": the response is not a MariaDB greeting"};
+        if (!greeting) return login_.outcome(Health::failed, "the response is not a MariaDB greeting");
         if (!log_in(session, greeting->challenge, password)) return session.problem;
         if (session.packet.is_error()) {
             // The server treats an unknown user like one of its accounts, chosen by the name. If that account has a password of
@@ -117,7 +108,7 @@ private:
             if (read_mariadb_error(session.packet.body).code == 1275) probe_user_ = fmt::format("clusterd_probe{}", ++renames_);
             return judge_refusal(session.packet);
         }
-        CheckOutcome outcome = user_.empty() ? accepts_clients() : run_query(session, one_line(greeting->version, 40));
+        CheckOutcome outcome = login_.user.empty() ? accepts_clients() : run_query(session, one_line(greeting->version, 40));
         session.send(0, "\x01");  // Without COM_QUIT, the server logs an aborted connection.
         return outcome;
     }
@@ -125,14 +116,14 @@ private:
     // Responds to the server until it accepts or refuses the login. A plugin that we lack gets an empty password.
     bool log_in(MariadbSession& session, MariadbChallenge const& first, std::string const& password) const {
         std::string const proof = mariadb_password_proof(first, password).value_or("");
-        if (!session.reply(write_mariadb_login(user_.empty() ? probe_user_ : user_, proof, database_))) return false;
+        if (!session.reply(write_mariadb_login(login_.user.empty() ? probe_user_ : login_.user, proof, login_.database))) return false;
         std::string unsupported;
         for (int round = 0; round < 8; ++round) {
             if (!session.receive()) return false;
-            if (session.packet.is_error() && !unsupported.empty() && !user_.empty())
+            if (session.packet.is_error() && !unsupported.empty() && !login_.user.empty())
                 return session.fail(fmt::format("the check does not support the authentication plugin {}. Check that the account "
                                                 "{} exists and uses mysql_native_password or ed25519",
-                                                one_line(unsupported, 40), user_),
+                                                one_line(unsupported, 40), login_.user),
                                     Health::unknown);
             if (session.packet.is_ok() || session.packet.is_error()) return true;
             auto const challenge = read_mariadb_plugin_switch(session.packet.body);
@@ -143,7 +134,7 @@ private:
         return session.fail("the server neither accepts nor refuses the login", Health::unknown);
     }
 
-    CheckOutcome accepts_clients() const { return {Health::ok, to_.where + ": accepts clients"}; }
+    CheckOutcome accepts_clients() const { return login_.outcome(Health::ok, "accepts clients"); }
 
     CheckOutcome judge_refusal(MariadbPacket const& packet) const {
         MariadbError const error = read_mariadb_error(packet.body);
@@ -152,17 +143,17 @@ private:
         };
         std::string const text = fmt::format("{} (error {})", one_line(error.message, 200), error.code);
         // Too many connections, or this host is blocked. A restart would disconnect all other clients.
-        if (is({1040, 1129})) return {Health::degraded, to_.where + ": " + text};
+        if (is({1040, 1129})) return login_.outcome(Health::degraded, text);
         // Out of memory or threads, or shutting down.
-        if (is({1037, 1041, 1053, 1135})) return {Health::failed, to_.where + ": " + text};
-        if (user_.empty()) return accepts_clients();
-        return {Health::unknown, fmt::format("{}: the login as {} was refused: {}", to_.where, user_, text)};
+        if (is({1037, 1041, 1053, 1135})) return login_.outcome(Health::failed, text);
+        if (login_.user.empty()) return accepts_clients();
+        return login_.outcome(Health::unknown, fmt::format("the login as {} was refused: {}", login_.user, text));
     }
 
     CheckOutcome run_query(MariadbSession& session, std::string const& version) const {
         // The server must give up when we do. Otherwise a query that waits for a lock would leave a connection for each check.
         double const seconds = std::max(1, ms_left(session.deadline)) / 1000.0;
-        if (!session.send(0, fmt::format("\x03/*M!100102 SET STATEMENT max_statement_time={:.3f} FOR */ {}", seconds, query_)))
+        if (!session.send(0, fmt::format("\x03/*M!100102 SET STATEMENT max_statement_time={:.3f} FOR */ {}", seconds, login_.query)))
             return session.problem;
         std::optional<std::string> value;
         // A result is a list of columns and a list of rows, each with an end marker. Other statements get a single OK packet.
@@ -170,22 +161,21 @@ private:
             if (!session.receive()) return session.problem;
             if (session.packet.is_error()) {
                 MariadbError const error = read_mariadb_error(session.packet.body);
-                return {Health::failed, fmt::format("{}: {}: {} (error {})", to_.where, one_line(query_, 80),
-                                                    one_line(error.message, 200), error.code)};
+                return login_.outcome(Health::failed, fmt::format("{}: {} (error {})", one_line(login_.query, 80),
+                                                    one_line(error.message, 200), error.code));
             }
             if (packets == 0 && session.packet.is_ok()) break;
-            if (boot_now() > session.deadline && value) return {Health::failed, to_.where + ": the query result was not complete in time"};
+            if (boot_now() > session.deadline && value) return login_.outcome(Health::failed, "the query result was not complete in time");
             if (session.packet.is_end_of_rows())
                 ++lists;
             else if (lists == 1 && !value)
                 value = read_mariadb_first_value(session.packet.body);
         }
-        return {Health::ok, fmt::format("{}: the query succeeded (server version {}): {}: {}", to_.where, version, one_line(query_, 80),
-                                        one_line(value.value_or("done"), 80))};
+        return login_.outcome(Health::ok, fmt::format("the query succeeded (server version {}): {}: {}", version, one_line(login_.query, 80),
+                                        one_line(value.value_or("done"), 80)));
     }
 
-    Endpoint to_;
-    std::string user_, password_file_, database_, query_;
+    DatabaseLogin const login_;
     std::string probe_user_ = "clusterd_probe";
     unsigned renames_ = 0;
     std::optional<MariadbSession> session_;  // Between checks, only one that still waits for the greeting.

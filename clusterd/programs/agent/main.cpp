@@ -1,6 +1,7 @@
 // cluster-agent NAME: one agent host. Started by the guard only, with two sockets by environment: CLUSTERD_GUARD_FD to the guard,
 // CLUSTERD_WORKER_FD to the worker. What it does is in host.hpp.
 // cluster-agent --try TYPE NAME=VALUE...: one check by hand (try.hpp).
+#include "agents/postgres_library.hpp"
 #include "clusterd/programs/agent/host.hpp"
 #include "clusterd/programs/agent/memory.hpp"
 #include "clusterd/programs/agent/try.hpp"
@@ -32,6 +33,7 @@ int fd_from(char const* variable) {
 
 int main(int argc, char** argv) {
     using namespace clusterd;
+    clear_libpq_environment();
     if (std::string const mode = argc > 1 ? argv[1] : ""; mode == "--try" || mode == "--try-json")
         return try_agent({argv + 2, argv + argc}, mode == "--try-json");
     int const guard_fd = fd_from("CLUSTERD_GUARD_FD"), worker_fd = fd_from("CLUSTERD_WORKER_FD");

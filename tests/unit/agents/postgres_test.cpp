@@ -1,7 +1,6 @@
 // The agent postgres: against a real PostgreSQL of the test's own, and against small servers that answer what no real one would.
 #include "agents/agent.hpp"
-#include "agents/postgres_answer.hpp"
-#include "agents/scram.hpp"
+#include "tests/paths.hpp"
 #include "tests/unit/agents/servers.hpp"
 
 #include <gmock/gmock.h>
@@ -9,6 +8,7 @@
 
 #include <pwd.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <cstdlib>
 #include <filesystem>
@@ -27,77 +27,22 @@ std::string postgres_programs() {
     return "/usr/bin/";
 }
 
+std::string postgres_message(char type, std::string const& body) {
+    std::uint32_t const length = htonl(static_cast<std::uint32_t>(body.size() + 4));
+    return type + std::string(reinterpret_cast<char const*>(&length), 4) + body;
+}
+constexpr int trusted = 0, cleartext = 3, md5 = 5, gss = 7, sasl = 10, sasl_final = 12;  // authentication requests
+std::string const scram_offer("SCRAM-SHA-256\0\0", 15);
+
 std::string error(std::string const& sqlstate, std::string const& message) {
-    return write_postgres_message('E', std::string("SFATAL\0C", 8) + sqlstate + '\0' + "M" + message + '\0' + '\0');
+    return postgres_message('E', std::string("SFATAL\0C", 8) + sqlstate + '\0' + "M" + message + '\0' + '\0');
 }
-std::string wants(int kind, std::string const& data = {}) { return write_postgres_message('R', std::string{0, 0, 0, static_cast<char>(kind)} + data); }
-std::string const ready = write_postgres_message('Z', "I");
-std::string row(std::string const& value) { return write_postgres_message('D', std::string{0, 1, 0, 0, 0, static_cast<char>(value.size())} + value); }
-
-TEST(PostgresAnswer, MessagesComeInPieces) {
-    std::string const whole = error("57P03", "the database system is starting up");
-    for (std::size_t n = 0; n < whole.size(); ++n) EXPECT_FALSE(read_postgres_message(whole.substr(0, n))) << n;
-    std::string const more = whole + ready;
-    auto const m = read_postgres_message(more);
-    ASSERT_TRUE(m);
-    EXPECT_EQ(m->type, 'E');
-    EXPECT_EQ(m->size, whole.size());
-    EXPECT_EQ(read_postgres_error(*m).sqlstate, "57P03");
-    EXPECT_EQ(read_postgres_error(*m).message, "the database system is starting up");
-}
-
-TEST(PostgresAnswer, AnErrorOfTheOldForm) {
-    std::string const text("Ecould not fork new process\n\0", 29);
-    EXPECT_FALSE(read_postgres_message(text.substr(0, 28)));
-    auto const m = read_postgres_message(text);
-    ASSERT_TRUE(m);
-    EXPECT_EQ(m->size, text.size());
-    EXPECT_EQ(read_postgres_error(*m).message, "could not fork new process\n");
-    EXPECT_EQ(read_postgres_error(*m).sqlstate, "");
-}
-
-TEST(PostgresAnswer, AllElseIsNone) {
-    for (std::string const& bytes : {std::string("HTTP/1.1 400"), std::string("-ERR\r\n"), std::string("R\0\0\0\3", 5), std::string("R\x7f\xff\xff\xff", 5)}) {
-        auto const m = read_postgres_message(bytes);
-        ASSERT_TRUE(m) << bytes;
-        EXPECT_EQ(m->type, 0) << bytes;
-    }
-    EXPECT_EQ(read_postgres_error(*read_postgres_message(write_postgres_message('E', "Mno end"))).message, "");
-    EXPECT_FALSE(read_postgres_authentication("abc"));
-    EXPECT_FALSE(read_postgres_authentication("\x7f\x7f\x7f\x7f"));
-    EXPECT_FALSE(read_postgres_parameter("name"));
-    EXPECT_FALSE(read_postgres_first_value(std::string("\0\1\0\0\0\7ab", 8)));
-    EXPECT_FALSE(read_postgres_first_value(std::string("\0\1\0", 3)));
-    EXPECT_EQ(read_postgres_first_value(std::string("\0\1\xff\xff\xff\xff", 6)), "null");
-    EXPECT_EQ(read_postgres_first_value(std::string("\0\0", 2)), "");
-    EXPECT_TRUE(offers_mechanism(std::string("SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0", 35), "SCRAM-SHA-256"));
-    EXPECT_FALSE(offers_mechanism(std::string("SCRAM-SHA-256-PLUS\0\0", 20), "SCRAM-SHA-256"));
-    EXPECT_FALSE(offers_mechanism("SCRAM-SHA-256", "SCRAM-SHA-256"));
-}
-
-// The exchange of RFC 7677, with the empty name that PostgreSQL wants: numbers made with another implementation (Python's hashlib).
-TEST(Scram, ProvesThatThePasswordIsKnown) {
-    EXPECT_EQ(scram_first("rOprNGfwEbeRWgbNEkqO"), "n,,n=,r=rOprNGfwEbeRWgbNEkqO");
-    std::string const first = "r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096";
-    auto const proof = scram_final("pencil", "rOprNGfwEbeRWgbNEkqO", first);
-    ASSERT_TRUE(proof) << proof.error();
-    EXPECT_EQ(proof->message, "c=biws,r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,p=qvT2SWdEH5Q06albL+hjSYuUhCG7VndFyzIb7CK4n9k=");
-    EXPECT_EQ(proof->signature, "v=3HO6Qt1M4MKJrmlKaoOqLAI0/0TV0HZe7J9H3MBtSOg=");
-}
-
-TEST(Scram, WhatIsWrongWithAServersMessageIsSaid) {
-    auto const wrong = [](std::string const& first) {
-        auto const made = scram_final("pencil", "abc", first);
-        return made ? "nothing" : made.error();
-    };
-    EXPECT_THAT(wrong(""), HasSubstr("can't be read"));
-    EXPECT_THAT(wrong("r=abcd"), HasSubstr("can't be read"));
-    EXPECT_THAT(wrong("r=abc,s=QQ==,i=1"), HasSubstr("answers another one"));
-    EXPECT_THAT(wrong("r=xyz,s=QQ==,i=1"), HasSubstr("answers another one"));
-    EXPECT_THAT(wrong("r=abcd,s=QQ==,i=0"), HasSubstr("iterations"));
-    EXPECT_THAT(wrong("r=abcd,s=QQ==,i=99999999"), HasSubstr("iterations"));
-    EXPECT_THAT(wrong("r=abcd,s=!!,i=1"), HasSubstr("no salt"));
-    EXPECT_EQ(wrong("r=abcd,s=QQ==,i=1"), "nothing");
+std::string wants(int kind, std::string const& data = {}) { return postgres_message('R', std::string{0, 0, 0, static_cast<char>(kind)} + data); }
+std::string const ready = postgres_message('Z', "I");
+std::string row(std::string const& value) {
+    std::string const one_column = std::string{0, 1, 'c', 0} + std::string(18, '\0');
+    return postgres_message('T', one_column) + postgres_message('D', std::string{0, 1, 0, 0, 0, static_cast<char>(value.size())} + value) +
+           postgres_message('C', std::string("SELECT 1\0", 9));
 }
 
 class Postgres : public testing::Test {
@@ -120,11 +65,13 @@ protected:
         return make_agent(h, ResourceSpec{}, guard_, events_)->check(within(ms));
     }
     // A server that says this to whoever comes.
-    CheckOutcome answered(std::string const& bytes, std::map<std::string, std::string> const& attributes = {}) {
-        Server const server([&bytes](int fd) {
+    CheckOutcome answered(std::string const& bytes, std::map<std::string, std::string> const& attributes = {}, std::string const& after_query = {}) {
+        Server const server([&](int fd) {
             char buffer[512];
             [[maybe_unused]] ssize_t const n = recv(fd, buffer, sizeof buffer, 0);
             say(fd, bytes);
+            if (!after_query.empty()) hear(fd, "SELECT");
+            say(fd, after_query);
             shutdown(fd, SHUT_WR);
             hear(fd, "never said");
         });
@@ -223,12 +170,12 @@ TEST_F(Postgres, ForReal) {
     start({"max_connections=4", "superuser_reserved_connections=0"});
     CheckOutcome seen = once_up();
     EXPECT_EQ(seen.result, Health::ok) << seen.message;
-    EXPECT_THAT(seen.message, HasSubstr("takes clients"));
+    EXPECT_THAT(seen.message, HasSubstr("accepts clients"));
 
     std::string const password = file("password", "se same\n");
     seen = check(port_, {{"user", "postgres"}, {"password-file", password}});
     EXPECT_EQ(seen.result, Health::ok) << seen.message;
-    EXPECT_THAT(seen.message, ::testing::ContainsRegex("serves \\(PostgreSQL [0-9]+"));
+    EXPECT_THAT(seen.message, ::testing::ContainsRegex("succeeded \\(PostgreSQL [0-9]+"));
     EXPECT_THAT(seen.message, HasSubstr("SELECT 1: 1"));
     std::map<std::string, std::string> login{{"user", "postgres"}, {"password-file", password}};
     auto const asked = [&](std::string const& query) {
@@ -244,30 +191,33 @@ TEST_F(Postgres, ForReal) {
     login["query"] = "SELECT pg_sleep(60)";
     seen = check(port_, login, 300);
     EXPECT_EQ(seen.result, Health::failed);
-    EXPECT_THAT(seen.message, HasSubstr("no answer in time"));
+    EXPECT_THAT(seen.message, HasSubstr("no response in time"));
+    login["query"] = "SET statement_timeout = 0; SELECT generate_series(1, 100000000000)";
+    EXPECT_THAT(check(port_, login, 500).message, HasSubstr("no response in time")) << "endless rows do not hold the check past its deadline";
+    EXPECT_THAT(asked("SELECT NULL").message, testing::EndsWith(": null"));
     EXPECT_EQ(asked("CREATE ROLE trusted LOGIN").result, Health::ok);
 
     seen = check(port_, {{"user", "trusted"}, {"database", "postgres"}});
     EXPECT_EQ(seen.result, Health::ok) << seen.message;
     seen = check(port_, {{"user", "trusted"}});
     EXPECT_EQ(seen.result, Health::unknown);
-    EXPECT_THAT(seen.message, HasSubstr("the login as trusted to database trusted is refused: database \"trusted\" does not exist (3D000)"));
+    EXPECT_THAT(seen.message, HasSubstr("the login as trusted to database trusted was refused: database \"trusted\" does not exist (3D000)"));
     seen = check(port_, {{"user", "postgres"}});
     EXPECT_EQ(seen.result, Health::unknown);
-    EXPECT_THAT(seen.message, HasSubstr("give password-file"));
+    EXPECT_THAT(seen.message, HasSubstr("set password-file"));
     seen = check(port_, {{"user", "postgres"}, {"password-file", file("wrong", "open\n")}});
     EXPECT_EQ(seen.result, Health::unknown);
     EXPECT_THAT(seen.message, HasSubstr("password authentication failed"));
     EXPECT_THAT(check(port_, {{"user", "postgres"}, {"password-file", file("shared", "se same\n", 0644)}}).message, HasSubstr("chmod 600"));
     seen = check(port_, {{"user", "plain"}, {"password-file", password}});
     EXPECT_EQ(seen.result, Health::unknown);
-    EXPECT_THAT(seen.message, HasSubstr("isn't supported by the agent: a password in clear text"));
+    EXPECT_THAT(seen.message, HasSubstr("does not support the authentication method password (clear text)"));
 
     kill(server_, SIGSTOP);
     seen = check(port_, {}, 300);
     kill(server_, SIGCONT);
     EXPECT_EQ(seen.result, Health::failed);
-    EXPECT_THAT(seen.message, HasSubstr("no answer in time"));
+    EXPECT_THAT(seen.message, HasSubstr("no response in time"));
 
     stop(SIGQUIT);
     seen = check(port_);
@@ -307,6 +257,7 @@ TEST_F(Postgres, WhatAServerSaysIsJudged) {
     CheckOutcome seen = answered(error("57P03", "the database system is starting up"));
     EXPECT_EQ(seen.result, Health::failed);
     EXPECT_THAT(seen.message, HasSubstr(": the database system is starting up (57P03)"));
+    EXPECT_TRUE(seen.starting);
     EXPECT_EQ(answered(error("53300", "sorry, too many clients already")).result, Health::degraded);
     EXPECT_EQ(answered(error("53300", "sorry, too many clients already"), user).result, Health::degraded);
     EXPECT_EQ(answered(error("28000", "no pg_hba.conf entry")).result, Health::ok);  // somebody decided so: it is alive
@@ -314,13 +265,14 @@ TEST_F(Postgres, WhatAServerSaysIsJudged) {
     EXPECT_EQ(answered(error("XX000", "could not open file"), user).result, Health::failed);
     EXPECT_EQ(answered(std::string("Ecould not fork new process\n\0", 29)).result, Health::failed);
     EXPECT_EQ(answered(wants(5, "salt")).result, Health::ok);
-    EXPECT_THAT(answered(wants(5, "salt"), user).message, HasSubstr("isn't supported by the agent: md5"));
-    EXPECT_THAT(answered(wants(10, std::string("OTHER\0\0", 7)), user).message, HasSubstr("SASL without SCRAM-SHA-256"));
-    EXPECT_THAT(answered("HTTP/1.1 400 Bad Request\r\n").message, HasSubstr("doesn't speak as PostgreSQL does"));
+    EXPECT_THAT(answered(wants(5, "salt"), user).message, HasSubstr("does not support the authentication method md5"));
+    EXPECT_THAT(answered(wants(10, std::string("OTHER\0\0", 7)), {{"user", "m"}, {"password-file", file("p", "x\n")}}).message, HasSubstr("SCRAM authentication failed"));
+    EXPECT_EQ(answered("HTTP/1.1 400 Bad Request\r\n").result, Health::failed);
+    EXPECT_EQ(answered("RFB 003.008\n").result, Health::failed);
     EXPECT_THAT(answered("").message, HasSubstr("closed the connection"));
-    EXPECT_EQ(answered(wants(0) + ready + row("7") + ready, user).result, Health::ok);
-    EXPECT_THAT(answered(wants(0) + ready + row("7") + ready, user).message, HasSubstr("SELECT 1: 7"));
-    seen = answered(wants(0) + ready + error("57P01", "terminating connection due to administrator command"), user);
+    EXPECT_EQ(answered(wants(0) + ready, user, row("7") + ready).result, Health::ok);
+    EXPECT_THAT(answered(wants(0) + ready, user, row("7") + ready).message, HasSubstr("SELECT 1: 7"));
+    seen = answered(wants(0) + ready, user, error("57P01", "terminating connection due to administrator command"));
     EXPECT_EQ(seen.result, Health::failed);
     EXPECT_THAT(seen.message, HasSubstr("terminating connection"));
     EXPECT_EQ(answered(wants(11, "r=x,s=QQ==,i=1"), {{"user", "m"}, {"password-file", file("p", "x\n")}}).result, Health::failed);
@@ -331,13 +283,59 @@ TEST_F(Postgres, WhatAServerSaysIsJudged) {
 // Whoever knows no password may still say that it took ours.
 TEST_F(Postgres, AServerThatProvesNothingIsAnother) {
     std::map<std::string, std::string> const login{{"user", "ann"}, {"database", "shop"}, {"password-file", file("secret", "pencil\n")}};
-    std::string const sasl = wants(PostgresAuthentication::sasl, std::string("SCRAM-SHA-256\0\0", 15));
-    auto const taken = answered(sasl + wants(PostgresAuthentication::ok) + ready + row("1") + ready, login);
-    EXPECT_EQ(taken.result, Health::unknown);
-    EXPECT_THAT(taken.message, HasSubstr("without a proof"));
-    auto const empty = answered(sasl + wants(PostgresAuthentication::sasl_final) + wants(PostgresAuthentication::ok) + ready + row("1") + ready, login);
+    auto const taken = answered(wants(sasl, scram_offer) + wants(trusted) + ready, login);
+    EXPECT_EQ(taken.result, Health::unknown) << taken.message;
+    auto const empty = answered(wants(sasl, scram_offer) + wants(sasl_final) + wants(trusted) + ready, login);
     EXPECT_EQ(empty.result, Health::unknown);
-    EXPECT_THAT(empty.message, HasSubstr("doesn't know the password itself"));
+    EXPECT_THAT(empty.message, HasSubstr("SCRAM authentication failed"));
+}
+
+TEST_F(Postgres, NothingIsSentForAnotherAuthenticationMethod) {
+    for (std::string const& request : {wants(cleartext), wants(md5, "salt"), wants(gss)}) {
+        std::string response = "no connection";
+        {
+            Server const server([&](int fd) {
+                hear(fd, std::string("clusterd\0\0", 10));
+                say(fd, request);
+                response = hear(fd, "never said");
+            });
+            EXPECT_EQ(check(server.port(), {{"user", "ann"}, {"password-file", file("secret", "pencil\n")}}).result, Health::unknown);
+        }
+        EXPECT_EQ(response, "");
+    }
+}
+
+TEST_F(Postgres, AttributesAreNoConnectionStringAndTheEnvironmentIsIgnored) {
+    std::string startup;
+    {
+        Server const server([&](int fd) {
+            startup = hear(fd, std::string("clusterd\0", 9));
+            say(fd, wants(sasl, scram_offer));
+            hear(fd, "never said");
+        });
+        std::string const passwords = file(".pgpass", "*:*:*:*:pencil\n");
+        std::string const command = "HOME=" + folder_ + " PGPASSFILE=" + passwords + " PGPASSWORD=pencil PGSERVICE=missing PGTZ=Iceland PGSSLMODE=require " +
+                                    binary_dir() + "/bin/cluster-agent --try postgres address=127.0.0.1 timeout=20s every=1min port=" + std::to_string(server.port()) +
+                                    " user=ann 'database=dbname=shop user=bob' >" + folder_ + "/output 2>&1";
+        EXPECT_NE(std::system(command.c_str()), 0);
+    }
+    std::string output;
+    std::getline(std::ifstream(folder_ + "/output"), output, '\0');
+    EXPECT_THAT(output, HasSubstr("the server requires a password for ann"));
+    EXPECT_THAT(startup, HasSubstr(std::string("user\0ann\0database\0dbname=shop user=bob\0", 39)));
+    EXPECT_THAT(startup, testing::Not(HasSubstr("Iceland")));
+}
+
+TEST_F(Postgres, RunningOutOfDescriptorsIsNotTheServersFailure) {
+    RefusingPort const closed;
+    ASSERT_EQ(check(closed.port()).result, Health::failed);  // This also loads libpq.
+    rlimit usual{};
+    getrlimit(RLIMIT_NOFILE, &usual);
+    rlimit const none{0, usual.rlim_max};
+    setrlimit(RLIMIT_NOFILE, &none);
+    CheckOutcome const seen = check(closed.port());
+    setrlimit(RLIMIT_NOFILE, &usual);
+    EXPECT_EQ(seen.result, Health::unknown) << seen.message;
 }
 
 // What a server hears from one check, to its end.
@@ -347,7 +345,7 @@ struct Heard {
 };
 
 TEST_F(Postgres, AFarewellIsSaidOnlyWhereNoPasswordIsAwaited) {
-    for (int const kind : {static_cast<int>(PostgresAuthentication::sasl), static_cast<int>(PostgresAuthentication::ok)}) {
+    for (int const kind : {sasl, trusted}) {
         Heard heard;
         {
             Server const server([&](int fd) {
@@ -355,7 +353,7 @@ TEST_F(Postgres, AFarewellIsSaidOnlyWhereNoPasswordIsAwaited) {
                 std::string all;
                 ssize_t n = recv(fd, buffer, sizeof buffer, 0);
                 if (n > 0) all.append(buffer, static_cast<std::size_t>(n));
-                say(fd, wants(kind, kind == PostgresAuthentication::sasl ? std::string("SCRAM-SHA-256\0\0", 15) : std::string()));
+                say(fd, kind == sasl ? wants(sasl, scram_offer) : wants(trusted) + ready);
                 while ((n = recv(fd, buffer, sizeof buffer, 0)) > 0) all.append(buffer, static_cast<std::size_t>(n));
                 std::lock_guard lock(heard.mutex);
                 heard.bytes = all;
@@ -363,8 +361,8 @@ TEST_F(Postgres, AFarewellIsSaidOnlyWhereNoPasswordIsAwaited) {
             EXPECT_EQ(check(server.port()).result, Health::ok);
         }
         std::lock_guard lock(heard.mutex);
-        bool const farewell = heard.bytes.ends_with(write_postgres_message('X', {}));
-        EXPECT_EQ(farewell, kind == PostgresAuthentication::ok) << kind;
+        bool const farewell = heard.bytes.ends_with(postgres_message('X', {}));
+        EXPECT_EQ(farewell, kind == trusted) << kind;
     }
 }
 
@@ -383,7 +381,7 @@ TEST_F(Postgres, AQuestionThatIsGivenUpEndsAtTheServerToo) {
     });
     EXPECT_EQ(check(server.port(), {{"user", "ann"}}).result, Health::failed);
     std::lock_guard lock(heard.mutex);
-    EXPECT_THAT(heard.bytes, HasSubstr(std::string("statement_timeout\0", 18)));
+    EXPECT_THAT(heard.bytes, HasSubstr("-c statement_timeout="));
 }
 
 }  // namespace
