@@ -1,6 +1,7 @@
 // See disk.hpp.
 #include "agents/disk.hpp"
 
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
@@ -45,18 +46,18 @@ public:
 
     CheckOutcome check(Instant deadline) override {
         Instant const begun = boot_now();
-        File const file(path_);
-        if (file.fd < 0) return error(errno, "cannot create a test file");
+        UniqueFd const file = temporary_file(path_);
+        if (!file) return error(errno, "cannot create a test file");
         Block written, read;
         fill(written);
-        if (ssize_t const n = pwrite(file.fd, written.bytes.data(), size, 0); n != static_cast<ssize_t>(size))
+        if (ssize_t const n = pwrite(file.get(), written.bytes.data(), size, 0); n != static_cast<ssize_t>(size))
             return error(n < 0 ? errno : ENOSPC, "cannot write the test file");
-        if (fdatasync(file.fd) != 0) return error(errno, "cannot write the test file");
-        if (!past_the_cache(file.fd)) posix_fadvise(file.fd, 0, 0, POSIX_FADV_DONTNEED);
-        ssize_t n = pread(file.fd, read.bytes.data(), size, 0);
+        if (fdatasync(file.get()) != 0) return error(errno, "cannot write the test file");
+        if (!past_the_cache(file.get())) posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+        ssize_t n = pread(file.get(), read.bytes.data(), size, 0);
         if (n < 0 && errno == EINVAL) {  // takes the flag, but not the read
-            fcntl(file.fd, F_SETFL, 0);
-            n = pread(file.fd, read.bytes.data(), size, 0);
+            fcntl(file.get(), F_SETFL, 0);
+            n = pread(file.get(), read.bytes.data(), size, 0);
         }
         if (n < 0) return error(errno, "cannot read the test file");
         if (n != static_cast<ssize_t>(size) || read.bytes != written.bytes)
@@ -67,21 +68,14 @@ public:
 
 private:
     // Without a name where the filesystem can do that, else removed at once: nothing is left, whatever happens.
-    struct File {
-        int fd;
-        explicit File(std::string const& folder) {
-            fd = open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-            if (fd >= 0 || (errno != EOPNOTSUPP && errno != EISDIR)) return;
-            std::string name = folder + "/.clusterd-check-XXXXXX";
-            fd = mkostemp(name.data(), O_CLOEXEC);
-            if (fd >= 0) unlink(name.c_str());
-        }
-        ~File() {
-            if (fd >= 0) close(fd);
-        }
-        File(File const&) = delete;
-        File& operator=(File const&) = delete;
-    };
+    static UniqueFd temporary_file(std::string const& folder) {
+        UniqueFd file(open(folder.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600));
+        if (file || (errno != EOPNOTSUPP && errno != EISDIR)) return file;
+        std::string name = folder + "/.clusterd-check-XXXXXX";
+        file.reset(mkostemp(name.data(), O_CLOEXEC));
+        if (file) unlink(name.c_str());
+        return file;
+    }
 
     static bool past_the_cache(int fd) { return fcntl(fd, F_SETFL, O_DIRECT) == 0; }
     static long ms_since(Instant begun) { return static_cast<long>((boot_now() - begun).count() / 1'000'000); }

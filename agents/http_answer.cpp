@@ -2,6 +2,7 @@
 #include "agents/http_answer.hpp"
 
 #include "agents/text.hpp"
+#include "clusterd/core/model/text.hpp"
 
 #include <fmt/format.h>
 
@@ -16,12 +17,6 @@ bool same_ignoring_case(std::string_view a, std::string_view b) {
                                               [](unsigned char x, unsigned char y) { return std::tolower(x) == std::tolower(y); });
 }
 
-std::string_view trimmed(std::string_view s) {
-    constexpr std::string_view blank = " \t\r\n";
-    std::size_t const begin = s.find_first_not_of(blank);
-    return begin == std::string_view::npos ? std::string_view() : s.substr(begin, s.find_last_not_of(blank) - begin + 1);
-}
-
 }  // namespace
 
 bool HttpAnswer::header_line(std::string_view line) {
@@ -31,7 +26,7 @@ bool HttpAnswer::header_line(std::string_view line) {
     }
     headers_size_ += line.size();
     if (headers_size_ > max_headers) return false;
-    headers_.emplace_back(trimmed(line));
+    headers_.emplace_back(trim(line));
     return true;
 }
 
@@ -54,10 +49,10 @@ CheckOutcome HttpAnswer::judge(HttpExpectation const& expected, long status) con
         std::string seen;
         for (std::string_view line : headers_) {
             std::size_t const colon = line.find(':');
-            if (colon == std::string_view::npos || !same_ignoring_case(trimmed(line.substr(0, colon)), expected.header_name))
+            if (colon == std::string_view::npos || !same_ignoring_case(trim(line.substr(0, colon)), expected.header_name))
                 continue;
-            seen = one_line(trimmed(line.substr(colon + 1)), 100);
-            found = found || trimmed(line.substr(colon + 1)).find(expected.header_value) != std::string_view::npos;
+            seen = one_line(trim(line.substr(colon + 1)), 100);
+            found = found || trim(line.substr(colon + 1)).find(expected.header_value) != std::string_view::npos;
         }
         if (!found) {
             return {Health::failed,

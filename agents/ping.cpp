@@ -3,6 +3,7 @@
 
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/net/echo.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
@@ -35,17 +36,17 @@ public:
         if (getrandom(cookie.data(), cookie.size(), 0) != static_cast<ssize_t>(cookie.size()))
             return {Health::unknown, name_ + ": the check cannot get random numbers from the kernel"};
         Socket s(to_.address.ss_family);
-        if (s.fd < 0) {
+        if (!s.fd) {
             bool const refused = errno == EACCES || errno == EPERM;
             return {Health::unknown, fmt::format("{}: cannot open an ICMP socket: {}{}", name_, std::strerror(errno),
                                                  refused ? "; run as root, or allow the group in net.ipv4.ping_group_range" : "")};
         }
-        if (connect(s.fd, reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) return not_sent(errno);
+        if (connect(s.fd.get(), reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) return not_sent(errno);
         Instant const begun = boot_now();
         Duration const third = (deadline - begun) / 3;
         for (std::uint16_t i = 1; i <= 3; ++i) {
             std::string const echo = echo_request(to_.address.ss_family, i, cookie);
-            if (send(s.fd, echo.data(), echo.size(), MSG_NOSIGNAL) < 0 && errno != ECONNREFUSED) return not_sent(errno);
+            if (send(s.fd.get(), echo.data(), echo.size(), MSG_NOSIGNAL) < 0 && errno != ECONNREFUSED) return not_sent(errno);
             if (answered(s, cookie, i < 3 ? std::min(deadline, begun + third * i) : deadline)) {
                 double const ms = static_cast<double>((boot_now() - begun).count()) / 1e6;
                 return {Health::ok, fmt::format("{}: responded in {:.1f} ms", name_, ms)};
@@ -56,20 +57,15 @@ public:
 
 private:
     struct Socket {
-        int fd;
+        UniqueFd fd;
         bool raw = false;
         explicit Socket(int family) {
             int const protocol = family == AF_INET ? static_cast<int>(IPPROTO_ICMP) : static_cast<int>(IPPROTO_ICMPV6);
-            fd = socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
-            if (fd >= 0) return;
+            fd.reset(socket(family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol));
+            if (fd) return;
             raw = true;
-            fd = socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol);
+            fd.reset(socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, protocol));
         }
-        ~Socket() {
-            if (fd >= 0) close(fd);
-        }
-        Socket(Socket const&) = delete;
-        Socket& operator=(Socket const&) = delete;
     };
 
     CheckOutcome not_sent(int error) const {
@@ -78,9 +74,9 @@ private:
 
     // Whatever echo of this check: a late answer to the first is one, too. What the router says of it (unreachable) isn't waited out.
     bool answered(Socket const& s, EchoCookie const& cookie, Instant until) const {
-        while (wait_for(s.fd, POLLIN, until)) {
+        while (wait_for(s.fd.get(), POLLIN, until)) {
             char buffer[256];
-            ssize_t const n = recv(s.fd, buffer, sizeof buffer, 0);
+            ssize_t const n = recv(s.fd.get(), buffer, sizeof buffer, 0);
             if (n < 0) continue;
             int const family = to_.address.ss_family;
             auto const reply = read_echo_reply({buffer, static_cast<std::size_t>(n)}, family, family == AF_INET && s.raw);

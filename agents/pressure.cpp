@@ -1,13 +1,12 @@
 // See pressure.hpp.
 #include "agents/pressure.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>
 
-#include <fcntl.h>
 #include <unistd.h>
-#include <cerrno>
 #include <cstdlib>
 #include <cstring>
 
@@ -33,13 +32,9 @@ public:
     // /proc/pressure/cpu starts with: some avg10=0.12 avg60=0.08 avg300=0.02 total=12345 (Documentation/accounting/psi.rst)
     CheckOutcome check(Instant) override {
         std::string const path = "/proc/pressure/" + of_;
-        char text[256] = {};
-        int const fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-        ssize_t const n = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
-        int const error = errno;
-        if (fd >= 0) close(fd);
-        if (n < 0) return {Health::unknown, fmt::format("{}: {}; the kernel must provide pressure stall information (boot option psi=1)", path, std::strerror(error))};
-        char const* const avg = std::strstr(text, "some avg10=");
+        auto const text = os::read_file(path, 4096);
+        if (!text) return {Health::unknown, text.error() + "; the kernel must provide pressure stall information (boot option psi=1)"};
+        char const* const avg = std::strstr(text->c_str(), "some avg10=");
         if (!avg) return {Health::unknown, path + ": the file has no avg10 value"};
         double const percent = std::strtod(avg + std::strlen("some avg10="), nullptr);
         return {limits_.of(percent), fmt::format("during {:.0f} % of the last 10 s, at least one process was waiting for {}", percent, of_ == "cpu" ? "a CPU" : of_ == "io" ? "a disk" : "memory")};

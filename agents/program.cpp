@@ -5,6 +5,7 @@
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/guard/guard_events.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <fmt/format.h>
 
@@ -26,45 +27,34 @@ std::string next_role() {
     return fmt::format("check:{}.{}", getpid(), ++last);
 }
 
-struct Fd {
-    int fd = -1;
-    Fd() = default;
-    Fd(Fd const&) = delete;
-    Fd& operator=(Fd const&) = delete;
-    ~Fd() { reset(); }
-    void reset() {
-        if (fd >= 0) close(fd);
-        fd = -1;
-    }
-};
-
 // One run: the output so far, and how the program ended once it has.
 class Run {
 public:
     bool prepare() {
         int ends[2];
         if (pipe2(ends, O_CLOEXEC) != 0) return false;
-        read_.fd = ends[0], write_.fd = ends[1];
-        fcntl(read_.fd, F_SETFL, O_NONBLOCK);
-        ended_.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-        return ended_.fd >= 0;
+        read_.reset(ends[0]);
+        write_.reset(ends[1]);
+        fcntl(read_.get(), F_SETFL, O_NONBLOCK);
+        ended_.reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+        return ended_.get() >= 0;
     }
-    int output() const { return write_.fd; }
+    int output() const { return write_.get(); }
     void started() { write_.reset(); }
 
     // On the guard client's thread.
     void exited(int wait_status) {
         wait_status_ = wait_status;
         std::uint64_t const one = 1;
-        [[maybe_unused]] ssize_t const n = write(ended_.fd, &one, sizeof one);
+        [[maybe_unused]] ssize_t const n = write(ended_.get(), &one, sizeof one);
     }
 
     // True once the program has ended; false at the deadline.
     bool wait(Instant deadline) {
         for (;;) {
-            pollfd fds[] = {{ended_.fd, POLLIN, 0}, {read_.fd, POLLIN, 0}};
+            pollfd fds[] = {{ended_.get(), POLLIN, 0}, {read_.get(), POLLIN, 0}};
             int const ms = deadline == forever ? -1 : ms_left(deadline);
-            poll(fds, read_.fd >= 0 ? 2 : 1, ms);
+            poll(fds, read_.get() >= 0 ? 2 : 1, ms);
             read_some();
             if (fds[0].revents & POLLIN) return true;  // a child of its may hold the pipe: its end isn't waited for
             if (ms == 0) return false;
@@ -77,8 +67,8 @@ public:
 private:
     void read_some() {
         char buffer[4096];
-        for (int i = 0; i < 64 && read_.fd >= 0; ++i) {
-            ssize_t const n = read(read_.fd, buffer, sizeof buffer);
+        for (int i = 0; i < 64 && read_.get() >= 0; ++i) {
+            ssize_t const n = read(read_.get(), buffer, sizeof buffer);
             if (n < 0) return;
             total_ += static_cast<std::size_t>(n);
             if (text_.size() < max_plugin_output)
@@ -86,7 +76,7 @@ private:
             if (n == 0 || flooded()) read_.reset();
         }
     }
-    Fd read_, write_, ended_;
+    UniqueFd read_, write_, ended_;
     std::atomic<int> wait_status_{0};
     std::string text_;
     std::size_t total_ = 0;

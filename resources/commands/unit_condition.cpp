@@ -1,11 +1,11 @@
 // See unit_condition.hpp.
 #include "resources/commands/unit_condition.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <fmt/format.h>
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <cerrno>
@@ -16,19 +16,10 @@ namespace clusterd {
 namespace {
 
 // The file has to be complete after a power cut, because the next boot is when it matters most.
-bool write_drop_in_durably(std::filesystem::path const& path, std::string const& text) {
+Result<Done> write_drop_in_durably(std::filesystem::path const& path, std::string const& text) {
     std::error_code error;
     std::filesystem::create_directories(path.parent_path(), error);
-    std::string const draft = path.string() + ".new";
-    int const fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0) return false;
-    bool const written = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size()) && fsync(fd) == 0;
-    close(fd);
-    if (written && rename(draft.c_str(), path.c_str()) == 0) return true;
-    int const reason = errno;
-    unlink(draft.c_str());
-    errno = reason;
-    return false;
+    return os::replace_file(path, text, {.mode = 0644, .temporary_suffix = ".new"});
 }
 
 // The condition of a resource that had this unit under another name can never be met.
@@ -83,14 +74,15 @@ bool UnitCondition::belongs_to_another_resource(std::string const& id) const {
 Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
     std::string const name = unit_files::drop_in_name(resource_);
     std::string const text = drop_in_text();
-    auto const directories = unit_files::unit_directories();
-    for (auto const& directory : directories) {
+    std::string last_error;
+    for (auto const& directory : unit_files::unit_directories()) {
         auto const path = directory / (id + ".d") / name;
         if (unit_files::read_text(path) == text) return false;
-        if (write_drop_in_durably(path, text)) return true;
+        auto const written = write_drop_in_durably(path, text);
+        if (written) return true;
+        last_error = written.error();
     }
-    return Error{fmt::format("cannot write {}: {}. Without this file the unit could start on the standby",
-                             (directories.back() / (id + ".d") / name).string(), std::strerror(errno))};
+    return Error{last_error + ". Without this drop-in, the unit could start on the standby"};
 }
 
 bool UnitCondition::uninstall(std::string const& id) const {

@@ -1,73 +1,24 @@
 // See inspection_tools.hpp.
 #include "resources/common/inspection_tools.hpp"
 
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_child.hpp"
 #include "config/shares.hpp"
 
 #include <fcntl.h>
 #include <grp.h>
-#include <poll.h>
 #include <pwd.h>
-#include <spawn.h>
-#include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
-#include <csignal>
 #include <cstdlib>
-#include <fstream>
 #include <set>
 
 namespace clusterd {
 namespace {
 
-constexpr int inspection_program_timeout_ms = 6000;  // The worker waits 8 s for an inspection.
+constexpr Duration inspection_program_timeout = std::chrono::seconds(6);  // The worker waits 8 s for an inspection.
 constexpr std::size_t account_buffer_size = 256U << 10;
-
-std::vector<char*> null_terminated(std::vector<std::string>& words) {
-    std::vector<char*> pointers;
-    pointers.reserve(words.size() + 1);
-    for (std::string& word : words) pointers.push_back(word.data());
-    pointers.push_back(nullptr);
-    return pointers;
-}
-
-// Returns 0 on failure. The program leads a process group of its own.
-pid_t spawn_for_inspection(std::vector<std::string>& argv, std::vector<std::string>& environment, int output) {
-    posix_spawn_file_actions_t files;
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO);
-    posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1);
-    sigset_t none;
-    sigset_t all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_t attributes;
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-    pid_t pid = 0;
-    int const error =
-        posix_spawn(&pid, argv[0].c_str(), &files, &attributes, null_terminated(argv).data(), null_terminated(environment).data());
-    posix_spawnattr_destroy(&attributes);
-    posix_spawn_file_actions_destroy(&files);
-    return error == 0 ? pid : 0;
-}
-
-// Also kills whatever the program has left behind in its process group.
-int exit_code_within_timeout(pid_t pid) {
-    pollfd ended{static_cast<int>(syscall(SYS_pidfd_open, pid, 0)), POLLIN, 0};
-    while (poll(&ended, 1, inspection_program_timeout_ms) < 0 && errno == EINTR) {
-    }
-    if (ended.fd >= 0) close(ended.fd);
-    kill(-pid, SIGKILL);
-    int status = 0;
-    return waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
-}
 
 void add_setting_once(Setting setting, Inspection& found) {
     if (std::find(found.settings.begin(), found.settings.end(), setting) == found.settings.end())
@@ -105,32 +56,28 @@ std::string InspectionOutput::last_line() const {
 }
 
 InspectionOutput run_for_inspection(std::vector<std::string> argv, std::vector<std::string> environment) {
-    InspectionOutput result;
     argv[0] = find_program(argv[0]);
-    int const output = argv[0].empty() ? -1 : memfd_create("inspection", MFD_CLOEXEC | MFD_ALLOW_SEALING);
-    if (output < 0) return result;
+    if (argv[0].empty()) return {};
     environment.insert(environment.end(), {"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C"});
     for (char** variable = environ; *variable != nullptr; ++variable)
         if (std::string_view const text = *variable; !text.starts_with("PATH=") && !text.starts_with("LC_ALL="))
             environment.emplace_back(text);
-    bool const limited = ftruncate(output, largest_inspected_text) == 0 && fcntl(output, F_ADD_SEALS, F_SEAL_GROW) == 0;
-    if (pid_t const pid = limited ? spawn_for_inspection(argv, environment, output) : 0; pid != 0) {
-        result.exit_code = exit_code_within_timeout(pid);
-        result.output.resize(static_cast<std::size_t>(std::max<off_t>(lseek(output, 0, SEEK_CUR), 0)));
-        if (pread(output, result.output.data(), result.output.size(), 0) < 0) result.output.clear();
-    }
-    close(output);
+    auto const run = os::run_child({.argv = std::move(argv), .environment = std::move(environment), .own_process_group = true},
+                                   {.timeout = inspection_program_timeout, .max_output = largest_inspected_text, .kill_leftovers = true});
+    if (!run) return {};
+    InspectionOutput result;
+    result.exit_code = run->status.code;
+    result.output = run->output;
     return result;
 }
 
 std::optional<std::string> read_inspected_file(std::string const& path) {
     struct stat status{};
     if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return std::nullopt;
-    std::ifstream file(path, std::ios::binary);
+    UniqueFd const file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file) return std::nullopt;
-    std::string text(largest_inspected_text, '\0');
-    file.read(text.data(), static_cast<std::streamsize>(text.size()));
-    return text.substr(0, static_cast<std::size_t>(file.gcount()));
+    auto const text = os::read_up_to(file.get(), largest_inspected_text);
+    return text ? *text : std::string();
 }
 
 std::string path_for_tests_or(char const* variable, char const* usual) {

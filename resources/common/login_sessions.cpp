@@ -1,6 +1,9 @@
 // See login_sessions.hpp.
 #include "resources/common/login_sessions.hpp"
 
+#include "clusterd/platform/os/files.hpp"
+
+#include <fcntl.h>
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
@@ -27,10 +30,9 @@ std::set<std::string> words_outside_comments(std::string const& script) {
 std::string beginning_of(std::string const& path) {
     std::error_code error;
     if (!std::filesystem::is_regular_file(path, error)) return {};
-    std::string text(std::size_t{1} << 20, '\0');
-    std::ifstream file(path, std::ios::binary);
-    text.resize(static_cast<std::size_t>(file.read(text.data(), static_cast<std::streamsize>(text.size())).gcount()));
-    return text;
+    UniqueFd const file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    auto const text = os::read_up_to(file.get(), std::size_t{1} << 20);
+    return text ? *text : std::string();
 }
 
 bool opens_sessions(std::string const& script) {

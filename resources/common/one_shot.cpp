@@ -1,6 +1,7 @@
 // Runs one command of a resource through the guard; see one_shot.hpp.
 #include "resources/common/one_shot.hpp"
 
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "config/words.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/login_sessions.hpp"
@@ -29,20 +30,17 @@ constexpr auto end_after_kill = std::chrono::milliseconds(500);  // within what 
 class Output {
 public:
     Output() : fd_(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING)) {
-        if (fd_ >= 0 && (ftruncate(fd_, output_room) != 0 || fcntl(fd_, F_ADD_SEALS, F_SEAL_GROW | F_SEAL_SHRINK) != 0)) reset();
+        if (fd_ && (ftruncate(fd(), output_room) != 0 || fcntl(fd(), F_ADD_SEALS, F_SEAL_GROW | F_SEAL_SHRINK) != 0)) fd_.reset();
     }
-    Output(Output const&) = delete;
-    Output& operator=(Output const&) = delete;
-    ~Output() { reset(); }
-    int fd() const { return fd_; }
+    int fd() const { return fd_.get(); }
 
     // The last whole lines that fit; the position is shared with the writers.
     std::string tail(std::size_t kept) const {
-        off_t const written = fd_ < 0 ? 0 : lseek(fd_, 0, SEEK_CUR);
+        off_t const written = !fd_ ? 0 : lseek(fd(), 0, SEEK_CUR);
         if (written <= 0) return {};
         off_t const from = written > static_cast<off_t>(kept) ? written - static_cast<off_t>(kept) : 0;
         std::string text(static_cast<std::size_t>(written - from), '\0');
-        ssize_t const n = pread(fd_, text.data(), text.size(), from);
+        ssize_t const n = pread(fd(), text.data(), text.size(), from);
         text.resize(n > 0 ? static_cast<std::size_t>(n) : 0);
         if (from > 0)
             if (auto const line = text.find('\n'); line != std::string::npos && line + 1 < text.size()) text.erase(0, line + 1);
@@ -51,11 +49,7 @@ public:
     }
 
 private:
-    void reset() {
-        if (fd_ >= 0) close(fd_);
-        fd_ = -1;
-    }
-    int fd_;
+    UniqueFd fd_;
 };
 
 std::string next_role(std::string const& kind) {

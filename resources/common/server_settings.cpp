@@ -1,6 +1,7 @@
 // See server_settings.hpp.
 #include "resources/common/server_settings.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "config/shares.hpp"
 
 #include <fmt/format.h>
@@ -12,9 +13,7 @@ namespace clusterd {
 namespace {
 
 std::string without_outer(std::string_view text, std::string_view characters) {
-    std::size_t const first = text.find_first_not_of(characters);
-    if (first == std::string_view::npos) return {};
-    return std::string(text.substr(first, text.find_last_not_of(characters) - first + 1));
+    return std::string(trim(text, characters));
 }
 
 std::string cups_listen_host(std::string const& address) {

@@ -1,6 +1,7 @@
 // Watches cluster addresses by netlink events and repeats their announcements. See address_watch.hpp.
 #include "resources/network/address_watch.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/net/neighbours.hpp"
 #include "clusterd/platform/net/subnets.hpp"
@@ -97,24 +98,16 @@ Result<std::shared_ptr<AddressWatch>> AddressWatch::shared() {
     static std::weak_ptr<AddressWatch> current;
     std::lock_guard lock(mutex);
     if (auto watch = current.lock()) return watch;
-    int const fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-    sockaddr_nl at{};
-    at.nl_family = AF_NETLINK;
-    at.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
-    int const wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (fd < 0 || wake < 0 || bind(fd, reinterpret_cast<sockaddr const*>(&at), sizeof at) != 0) {
-        Error const e{fmt::format("can't listen to the kernel's netlink events: {}", std::strerror(errno))};
-        if (fd >= 0) close(fd);
-        if (wake >= 0) close(wake);
-        return e;
-    }
-    ignore_new_primary_addresses(fd);
-    auto watch = std::make_shared<AddressWatch>(fd, wake);
+    auto monitor = NetlinkMonitor::open({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR});
+    UniqueFd wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    if (!monitor || !wake) return Error{"can't listen to the kernel's netlink events: " + (monitor ? errno_text() : monitor.error())};
+    ignore_new_primary_addresses(monitor->fd());
+    auto watch = std::make_shared<AddressWatch>(std::move(*monitor), std::move(wake));
     current = watch;
     return watch;
 }
 
-AddressWatch::AddressWatch(int netlink_fd, int wake_fd) : netlink_fd_(netlink_fd), wake_fd_(wake_fd) {
+AddressWatch::AddressWatch(NetlinkMonitor monitor, UniqueFd wake_fd) : monitor_(std::move(monitor)), wake_fd_(std::move(wake_fd)) {
     thread_ = std::thread([this] {
         pthread_setname_np(pthread_self(), "addresses");
         run();
@@ -128,13 +121,11 @@ AddressWatch::~AddressWatch() {
     }
     wake();
     thread_.join();
-    close(netlink_fd_);
-    close(wake_fd_);
 }
 
 void AddressWatch::wake() {
     std::uint64_t const one = 1;
-    [[maybe_unused]] ssize_t const n = write(wake_fd_, &one, sizeof one);  // fails only where a wake-up is pending already
+    [[maybe_unused]] ssize_t const n = write(wake_fd_.get(), &one, sizeof one);  // fails only where a wake-up is pending already
 }
 
 std::uint64_t AddressWatch::watch(Watched watched) {
@@ -250,10 +241,10 @@ void AddressWatch::run() {
             review_entries();
             next = std::min({announce_due(), renew_due(), yield_due()});
         }
-        pollfd fds[] = {{netlink_fd_, POLLIN, 0}, {wake_fd_, POLLIN, 0}};
+        pollfd fds[] = {{monitor_.fd(), POLLIN, 0}, {wake_fd_.get(), POLLIN, 0}};
         poll(fds, 2, next == forever ? -1 : ms_left(next));
         std::uint64_t drained = 0;
-        [[maybe_unused]] ssize_t const n = read(wake_fd_, &drained, sizeof drained);
+        [[maybe_unused]] ssize_t const n = read(wake_fd_.get(), &drained, sizeof drained);
         std::lock_guard lock(mutex_);
         read_events();
     }
@@ -304,18 +295,12 @@ bool AddressWatch::renew(Entry& entry) {
 }
 
 void AddressWatch::read_events() {
-    alignas(nlmsghdr) static thread_local char buffer[32 << 10];
+    auto const handle = [this](nlmsghdr const& m) { on_message(m.nlmsg_type, NLMSG_DATA(&m), m.nlmsg_len - NLMSG_HDRLEN); };
     for (;;) {
-        ssize_t const n = recv(netlink_fd_, buffer, sizeof buffer, MSG_TRUNC);
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0 && errno != ENOBUFS) return;
-        if (n < 0 || static_cast<std::size_t>(n) > sizeof buffer) {  // events were lost: look at everything
+        auto const received = monitor_.receive(handle);
+        if (received == NetlinkMonitor::Received::all || received == NetlinkMonitor::Received::failed) return;
+        if (received == NetlinkMonitor::Received::overrun)  // events were lost: look at everything
             for (auto& [id, e] : entries_) verify(e);
-            continue;
-        }
-        auto left = static_cast<std::uint32_t>(n);
-        for (auto* m = reinterpret_cast<nlmsghdr*>(buffer); NLMSG_OK(m, left); m = NLMSG_NEXT(m, left))
-            on_message(m->nlmsg_type, NLMSG_DATA(m), m->nlmsg_len - NLMSG_HDRLEN);
     }
 }
 

@@ -9,6 +9,8 @@
 
 #include "resources/network/lifetime.hpp"
 #include "clusterd/platform/net/netlink.hpp"
+#include "clusterd/platform/net/netlink_monitor.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <chrono>
 #include <functional>
@@ -48,7 +50,7 @@ public:
     bool watches(std::uint64_t id);         // false: it was lost since, or forgotten
     void announce_again(std::uint64_t id, int times);  // beginning now; never waits
 
-    explicit AddressWatch(int netlink_fd, int wake_fd);
+    explicit AddressWatch(NetlinkMonitor monitor, UniqueFd wake_fd);
     ~AddressWatch();
 
 private:
@@ -81,8 +83,8 @@ private:
     bool renew(Entry& entry);
     void wake();
 
-    int const netlink_fd_;
-    int const wake_fd_;
+    NetlinkMonitor monitor_;
+    UniqueFd const wake_fd_;
     std::mutex mutex_;  // held while `lost` is called: that is what makes forget() a promise
     std::map<std::uint64_t, Entry> entries_;
     std::uint64_t last_ = 0;

@@ -1,6 +1,8 @@
 // See dns_update.hpp.
 #include "resources/network/dns_update.hpp"
 
+#include "clusterd/core/model/text.hpp"
+
 #include <fmt/format.h>
 
 #include <cctype>
@@ -15,7 +17,7 @@ char const* type_of(IpAddress const& address) { return address.v6 ? "AAAA" : "A"
 
 // The last line that says something; nsupdate's comments begin with ";".
 std::string last_words(std::string_view output) {
-    while (!output.empty() && std::isspace(static_cast<unsigned char>(output.back()))) output.remove_suffix(1);
+    output = trim_end(output);
     auto line = output.substr(output.rfind('\n') == std::string_view::npos ? 0 : output.rfind('\n') + 1);
     while (!line.empty() && (line.front() == ';' || line.front() == ' ')) line.remove_prefix(1);
     return std::string(line.substr(0, 200));
@@ -67,12 +69,9 @@ NsupdateAnswer read_nsupdate(bool succeeded, std::string_view output, DnsUpdate 
 Result<std::string> tsig_key_name(std::string_view text) {
     Error const wrong{"is not in the format that tsig-keygen writes: key \"NAME\" { algorithm hmac-sha256; secret \"...\"; };"};
     std::string bare;  // without comments
-    for (std::size_t at = 0; at < text.size();) {
-        std::size_t const end = std::min(text.find('\n', at), text.size());
-        std::string_view line = text.substr(at, end - at);
+    for (std::string_view line : split_lines(text)) {
         line = line.substr(0, std::min(line.find('#'), line.find("//")));
         bare += std::string(line) + ' ';
-        at = end + 1;
     }
     std::size_t at = bare.find_first_not_of(" \t\r");
     if (at == std::string::npos || bare.compare(at, 3, "key") != 0) return wrong;

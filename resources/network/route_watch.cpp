@@ -1,7 +1,7 @@
 // See route_watch.hpp.
 #include "resources/network/route_watch.hpp"
 
-#include <fmt/format.h>
+#include "clusterd/core/model/text.hpp"
 
 #include <linux/filter.h>
 #include <linux/netlink.h>
@@ -11,9 +11,7 @@
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <cerrno>
 #include <cstddef>
-#include <cstring>
 
 namespace clusterd {
 namespace {
@@ -39,44 +37,34 @@ void ignore_what_is_new(int fd) {
 
 Result<Done> RouteWatch::begin(bool v6, std::function<bool()> look) {
     end();
-    netlink_fd_ = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
-    wake_fd_ = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    sockaddr_nl at{};
-    at.nl_family = AF_NETLINK;
-    at.nl_groups = RTMGRP_LINK | (v6 ? RTMGRP_IPV6_ROUTE | RTMGRP_IPV6_IFADDR : RTMGRP_IPV4_ROUTE | RTMGRP_IPV4_IFADDR);
-    if (netlink_fd_ < 0 || wake_fd_ < 0 || bind(netlink_fd_, reinterpret_cast<sockaddr const*>(&at), sizeof at) != 0) {
-        Error const e{fmt::format("can't listen to the kernel's netlink events: {}", std::strerror(errno))};
-        end();
-        return e;
-    }
-    ignore_what_is_new(netlink_fd_);
+    auto monitor = net::NetlinkMonitor::open({RTNLGRP_LINK, v6 ? RTNLGRP_IPV6_ROUTE : RTNLGRP_IPV4_ROUTE, v6 ? RTNLGRP_IPV6_IFADDR : RTNLGRP_IPV4_IFADDR});
+    wake_fd_.reset(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
+    if (!monitor || !wake_fd_) return Error{"can't listen to the kernel's netlink events: " + (monitor ? errno_text() : monitor.error())};
+    monitor_ = std::move(*monitor);
+    ignore_what_is_new(monitor_->fd());
     thread_ = std::thread([this, look = std::move(look)] { run(look); });
     return Done{};
 }
 
 void RouteWatch::run(std::function<bool()> const& look) {
     while (look()) {
-        pollfd fds[] = {{netlink_fd_, POLLIN, 0}, {wake_fd_, POLLIN, 0}};
+        pollfd fds[] = {{monitor_->fd(), POLLIN, 0}, {wake_fd_.get(), POLLIN, 0}};
         poll(fds, 2, -1);
         if (poll(fds + 1, 1, settle_ms) > 0) return;
-        char buffer[16 << 10];
-        for (;;) {
-            ssize_t const n = recv(netlink_fd_, buffer, sizeof buffer, 0);
-            if (n < 0 && errno != EINTR && errno != ENOBUFS) break;
-        }
+        using Received = net::NetlinkMonitor::Received;
+        Received received = Received::some;
+        while (received == Received::some || received == Received::overrun) received = monitor_->receive([](nlmsghdr const&) {});
     }
 }
 
 void RouteWatch::end() {
     if (thread_.joinable()) {
         std::uint64_t const one = 1;
-        [[maybe_unused]] ssize_t const n = write(wake_fd_, &one, sizeof one);
+        [[maybe_unused]] ssize_t const n = write(wake_fd_.get(), &one, sizeof one);
         thread_.join();
     }
-    for (int* fd : {&netlink_fd_, &wake_fd_}) {
-        if (*fd >= 0) close(*fd);
-        *fd = -1;
-    }
+    monitor_.reset();
+    wake_fd_.reset();
 }
 
 }  // namespace clusterd

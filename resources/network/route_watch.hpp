@@ -2,8 +2,11 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/platform/net/netlink_monitor.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <functional>
+#include <optional>
 #include <thread>
 
 namespace clusterd {
@@ -22,7 +25,8 @@ public:
 
 private:
     void run(std::function<bool()> const& look);
-    int netlink_fd_ = -1, wake_fd_ = -1;
+    std::optional<net::NetlinkMonitor> monitor_;
+    UniqueFd wake_fd_;
     std::thread thread_;
 };
 

@@ -1,6 +1,7 @@
 // See nfs_words.hpp.
 #include "resources/shares/nfs_words.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "config/shares.hpp"
 #include "config/values.hpp"
 #include "config/attributes.hpp"
@@ -56,10 +57,7 @@ std::vector<std::string> unexportfs_command(KernelExport const& e) { return {"ex
 
 std::vector<KernelExport> read_etab(std::string_view text) {
     std::vector<KernelExport> all;
-    for (std::size_t at = 0; at < text.size();) {
-        std::size_t const end = std::min(text.find('\n', at), text.size());
-        std::string_view const line = text.substr(at, end - at);
-        at = end + 1;
+    for (std::string_view const line : split_lines(text)) {
         std::size_t const blank = line.find_first_of(" \t");
         if (blank == std::string_view::npos || line.front() != '/') continue;
         KernelExport e;

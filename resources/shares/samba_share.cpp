@@ -3,6 +3,7 @@
 // Shares stand in one file below /run/samba that smb.conf includes, not in Samba's registry: it is replaced as a whole by a rename, and it is
 // gone after a power cut, when a registry would go on offering the empty mount point. smbd reads it when it is told to; clients of other
 // shares don't notice.
+#include "clusterd/platform/os/files.hpp"
 #include "resources/shares/share_server.hpp"
 
 #include "clusterd/platform/guard/client.hpp"
@@ -26,9 +27,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <mutex>
-#include <sstream>
 #include <thread>
 
 namespace clusterd {
@@ -53,11 +52,8 @@ std::string configuration() {
 }
 
 std::optional<std::string> contents(std::string const& path) {
-    std::ifstream file(path);
-    if (!file) return std::nullopt;
-    std::stringstream text;
-    text << file.rdbuf();
-    return text.str();
+    auto const text = os::read_file(path, 64u << 20);
+    return text ? std::optional(*text) : std::nullopt;
 }
 
 class SambaShare final : public ShareServer {
@@ -185,16 +181,12 @@ private:
         auto const error = [](std::string const& what) { return Error{fmt::format("{} can't be written: {}; check that Samba is installed on this node", what, std::strerror(errno))}; };
         if (section.empty() && !contents(fragment()) && included().find(heading()) == std::string::npos) return Done{};
         if (mkdir(fragments().c_str(), 0755) != 0 && errno != EEXIST) return error(fragments());
-        int const lock = open(fragments().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-        if (lock < 0 || flock(lock, LOCK_EX) != 0) return error(fragments());
-        struct Closer {
-            int fd;
-            ~Closer() { close(fd); }
-        } const closer{lock};
+        UniqueFd const lock(open(fragments().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+        if (!lock || flock(lock.get(), LOCK_EX) != 0) return error(fragments());
         if (section.empty()) {
             if (unlink(fragment().c_str()) != 0 && errno != ENOENT) return error(fragment());
-        } else if (!replace(fragment(), section)) {
-            return error(fragment());
+        } else if (auto const written = replace(fragment(), section); !written) {
+            return written;
         }
         std::vector<std::string> names, sections;
         std::error_code listing;
@@ -203,16 +195,10 @@ private:
         if (listing) return Error{fmt::format("{} can't be listed: {}", fragments(), listing.message())};
         std::sort(names.begin(), names.end());
         for (std::string const& each : names) sections.push_back(contents(each).value_or(std::string()));
-        if (!replace(include_file(), samba_include_file(sections))) return error(include_file());
-        return Done{};
+        return replace(include_file(), samba_include_file(sections));
     }
-    static bool replace(std::string const& path, std::string const& text) {
-        std::string const fresh = path + ".new";
-        std::ofstream out(fresh, std::ios::trunc);
-        out << text << std::flush;
-        bool const written = static_cast<bool>(out);
-        out.close();
-        return written && rename(fresh.c_str(), path.c_str()) == 0;
+    static Result<Done> replace(std::string const& path, std::string const& text) {
+        return os::replace_file(path, text, {.mode = 0644, .temporary_suffix = ".new"});
     }
 
     // ---- Samba's programs

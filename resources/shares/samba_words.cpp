@@ -1,6 +1,7 @@
 // See samba_words.hpp.
 #include "resources/shares/samba_words.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "config/shares.hpp"
 #include "config/values.hpp"
 #include "config/attributes.hpp"
@@ -10,21 +11,6 @@
 
 namespace clusterd {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-    while (!text.empty() && std::isspace(static_cast<unsigned char>(text.front()))) text.remove_prefix(1);
-    while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back()))) text.remove_suffix(1);
-    return text;
-}
-
-template <class Visit>
-void for_each_line(std::string_view text, Visit visit) {
-    for (std::size_t at = 0; at < text.size();) {
-        std::size_t const end = std::min(text.find('\n', at), text.size());
-        visit(text.substr(at, end - at));
-        at = end + 1;
-    }
-}
 
 // A number at the beginning, up to what a pid may be; 0: none.
 int number_at(std::string_view text) {
@@ -63,20 +49,20 @@ std::string samba_include_file(std::vector<std::string> const& sections) {
 std::optional<std::map<std::string, std::string>> testparm_section(std::string_view output, std::string_view share) {
     std::optional<std::map<std::string, std::string>> found;
     bool inside = false;
-    for_each_line(output, [&](std::string_view line) {
-        line = trimmed(line);
+    for (std::string_view line : split_lines(output)) {
+        line = trim(line);
         if (line.size() > 2 && line.front() == '[' && line.back() == ']') {
             inside = smb_folded(line.substr(1, line.size() - 2)) == smb_folded(share);
             if (inside && !found) found.emplace();
-            return;
+            continue;
         }
         std::size_t const equals = line.find('=');
-        if (!inside || equals == std::string_view::npos) return;
+        if (!inside || equals == std::string_view::npos) continue;
         std::string name;
         for (char c : line.substr(0, equals))
             if (!std::isspace(static_cast<unsigned char>(c))) name += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-        (*found)[name] = trimmed(line.substr(equals + 1));
-    });
+        (*found)[name] = trim(line.substr(equals + 1));
+    }
     return found;
 }
 
@@ -90,15 +76,15 @@ std::string testparm_unknown_parameter(std::string_view output) {
 
 std::vector<int> smbstatus_sessions(std::string_view output, std::string_view share) {
     std::vector<int> pids;
-    for_each_line(output, [&](std::string_view line) {
-        if (line.size() <= share.size() || line[share.size()] != ' ' || smb_folded(line.substr(0, share.size())) != smb_folded(share)) return;
-        std::string_view const rest = trimmed(line.substr(share.size()));
-        std::string_view const machine = trimmed(rest.substr(std::min(rest.find_first_not_of("0123456789"), rest.size())));
+    for (std::string_view line : split_lines(output)) {
+        if (line.size() <= share.size() || line[share.size()] != ' ' || smb_folded(line.substr(0, share.size())) != smb_folded(share)) continue;
+        std::string_view const rest = trim(line.substr(share.size()));
+        std::string_view const machine = trim(rest.substr(std::min(rest.find_first_not_of("0123456789"), rest.size())));
         // "docs 2   31   10.0.0.9" is share "docs 2", not process 2 of share "docs": a machine isn't called by a number.
         bool const longer = machine.substr(0, machine.find(' ')).find_first_not_of("0123456789") == std::string_view::npos;
         int const pid = longer ? 0 : number_at(rest);
         if (pid > 1 && std::find(pids.begin(), pids.end(), pid) == pids.end()) pids.push_back(pid);
-    });
+    }
     return pids;
 }
 

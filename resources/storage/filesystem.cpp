@@ -2,6 +2,7 @@
 #include "resources/storage/filesystem.hpp"
 
 #include "clusterd/platform/guard/client.hpp"
+#include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/attributes.hpp"
 #include "resources/storage/missing_device.hpp"
@@ -335,10 +336,8 @@ private:
     }
 
     bool mounted_here() const {
-        std::ifstream file("/proc/self/mountinfo");
-        for (std::string line; std::getline(file, line);)
-            if (line.find(" " + point_ + " ") != std::string::npos) return true;
-        return false;
+        auto const mounts = os::read_mount_table();
+        return mounts && std::ranges::any_of(*mounts, [this](os::MountEntry const& mount) { return mount.mount_point == point_; });
     }
 
     // Unmounted to all that can be seen. The kernel says whether it really is.

@@ -1,22 +1,21 @@
 // See multipath.hpp. By sysfs, as the kernel's Documentation/ABI/testing/sysfs-block and sysfs-block-dm have it.
 #include "resources/storage/multipath.hpp"
 
+#include "clusterd/platform/os/files.hpp"
+
 #include <fmt/format.h>
 
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 
 namespace clusterd {
 namespace {
 
 std::string first_line(std::filesystem::path const& file) {
-    std::string line;
-    std::ifstream stream(file);
-    std::getline(stream, line);
-    return line;
+    auto const text = os::read_file(file, 4096);
+    return text ? text->substr(0, text->find('\n')) : std::string();
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "resources/storage/stray_mount.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/mount_table.hpp"
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/fstab.hpp"
 
@@ -71,11 +72,10 @@ bool fstab_lists_any(std::vector<std::string> const& points) {
 
 std::vector<std::string> mount_points_of(guard::DeviceNumber device) {
     std::vector<std::string> points;
-    guard::for_each_mount(device, [&points](char const* at, bool) {
-        std::string point = at;
-        for (std::size_t i = 0; (i = point.find("\\040", i)) != std::string::npos;) point.replace(i, 4, " ");
-        points.push_back(std::move(point));
-    });
+    auto const mounts = os::read_mount_table();
+    if (!mounts) return points;
+    for (os::MountEntry const& mount : *mounts)
+        if (mount.device == makedev(device.major, device.minor)) points.push_back(mount.mount_point);
     return points;
 }
 

@@ -6,32 +6,16 @@
 #include "clusterd/wire/api.hpp"
 #include "config/values.hpp"
 #include "config/words.hpp"
-#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 
-#include <fcntl.h>
-#include <poll.h>
-#include <spawn.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <algorithm>
 #include <cctype>
-#include <csignal>
 
 namespace clusterd {
 namespace {
-
-struct Fd {
-    int fd = -1;
-    Fd() = default;
-    Fd(Fd const&) = delete;
-    Fd& operator=(Fd const&) = delete;
-    ~Fd() {
-        if (fd >= 0) close(fd);
-    }
-};
 
 // CLUSTERD_EVENT_ID and so on. Not CLUSTERD_RESOURCE: by that the guard knows a resource's own processes, and it would end them with it.
 std::vector<std::string> environment(host::Alert const& alert) {
@@ -44,76 +28,17 @@ std::vector<std::string> environment(host::Alert const& alert) {
     return all;
 }
 
-std::vector<char*> pointers(std::vector<std::string>& texts) {
-    std::vector<char*> all;
-    for (auto& t : texts) all.push_back(t.data());
-    all.push_back(nullptr);
-    return all;
-}
-
-int spawn(pid_t& pid, std::vector<std::string> argv, std::vector<std::string> env, int output) {
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_adddup2(&actions, output, 1);
-    posix_spawn_file_actions_adddup2(&actions, output, 2);
-    posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-    posix_spawnattr_t attributes;
-    posix_spawnattr_init(&attributes);
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setpgroup(&attributes, 0);  // ended with what it started
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETPGROUP);
-    int const error = posix_spawnp(&pid, argv[0].c_str(), &actions, &attributes, pointers(argv).data(), pointers(env).data());
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
-    return error;
-}
-
-// Keeps the beginning of what is written, and lets the writer go on.
-void read_some(int fd, std::string& text) {
-    char buffer[4096];
-    for (ssize_t n = 1; n > 0;) {
-        n = read(fd, buffer, sizeof buffer);
-        if (n > 0 && text.size() < sizeof buffer) text.append(buffer, static_cast<std::size_t>(n));
-    }
-}
-
 // Not by way of the guard: what that starts counts as a resource's, and a standby on which anything of a resource runs would have to have an
 // emergency stop proven before it takes over from a lost peer. That is just when alerts are sent.
 std::string run_command(host::Alert const& alert) {
     auto const words = split_words(alert.command);
     if (!words || words->empty()) return "the alert's command is empty or not valid";
-    Instant const deadline = boot_now() + alert.timeout;
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) return "too many open files";
-    Fd out, in, process;
-    out.fd = ends[0];
-    in.fd = ends[1];
-    fcntl(out.fd, F_SETFL, O_NONBLOCK);
-    pid_t pid = 0;
-    if (int const error = spawn(pid, *words, environment(alert), in.fd); error != 0) return fmt::format("{} can't be run: {}", words->front(), std::strerror(error));
-    close(std::exchange(in.fd, -1));
-    process.fd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
-    std::string said;
-    pollfd fds[] = {{process.fd, POLLIN, 0}, {out.fd, POLLIN, 0}};
-    for (int ms = ms_left(deadline); process.fd >= 0 && ms > 0 && !(fds[0].revents & POLLIN); ms = ms_left(deadline)) {
-        poll(fds, 2, ms);
-        read_some(out.fd, said);
-        if (fds[1].revents & POLLHUP) fds[1].fd = -1;  // nothing more comes
-    }
-    bool const ended = (fds[0].revents & POLLIN) != 0;
-    if (!ended) kill(-pid, SIGKILL);
-    int status = 0;
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR) {
-    }
-    std::string const line = said.empty() ? "" : ": " + one_line(said, 200);
-    if (!ended) return fmt::format("{} did not finish within {} and was killed{}", words->front(), format_duration(alert.timeout), line);
-    if (WIFSIGNALED(status)) return fmt::format("{} was killed by signal {}{}", words->front(), WTERMSIG(status), line);
-    if (WEXITSTATUS(status) != 0) return fmt::format("{} exited with status {}{}", words->front(), WEXITSTATUS(status), line);
+    auto const run = os::run_child({.argv = *words, .environment = environment(alert), .own_process_group = true}, {.timeout = alert.timeout, .max_output = 4096});
+    if (!run) return fmt::format("{} can't be run: {}", words->front(), run.error());
+    std::string const line = run->output.empty() ? "" : ": " + one_line(run->output, 200);
+    if (run->end == os::RunEnd::timed_out) return fmt::format("{} did not finish within {} and was killed{}", words->front(), format_duration(alert.timeout), line);
+    if (run->status.signal != 0) return fmt::format("{} was killed by signal {}{}", words->front(), run->status.signal, line);
+    if (run->status.code != 0) return fmt::format("{} exited with status {}{}", words->front(), run->status.code, line);
     return {};
 }
 

@@ -3,6 +3,7 @@
 
 #include "agents/agent.hpp"
 #include "agents/text.hpp"
+#include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/parse.hpp"
 #include "config/types.hpp"
@@ -12,12 +13,9 @@
 #include <fmt/format.h>
 #include <boost/json.hpp>
 
-#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include <cerrno>
 #include <csignal>
-#include <cstring>
 #include <thread>
 
 namespace clusterd {
@@ -31,34 +29,11 @@ public:
         for (std::thread& t : waiters_) t.join();
     }
     Result<pid_t> spawn(SpawnRequest const& request) override {
-        int errors[2];
-        if (pipe2(errors, O_CLOEXEC) != 0) return Error{"cannot create a pipe"};
-        pid_t const pid = fork();
-        if (pid == 0) {
-            setpgid(0, 0);
-            dup2(request.output_fd, 1);
-            dup2(request.output_fd, 2);
-            std::vector<std::string> env{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8", "HOME=/root"};
-            env.insert(env.end(), request.env.begin(), request.env.end());
-            std::vector<char*> argv, envp;
-            for (auto const& a : request.argv) argv.push_back(const_cast<char*>(a.c_str()));
-            for (auto const& e : env) envp.push_back(const_cast<char*>(e.c_str()));
-            argv.push_back(nullptr);
-            envp.push_back(nullptr);
-            execvpe(argv[0], argv.data(), envp.data());
-            int const e = errno;
-            [[maybe_unused]] ssize_t const n = write(errors[1], &e, sizeof e);
-            _exit(127);
-        }
-        close(errors[1]);
-        int error = pid < 0 ? errno : 0;
-        bool const failed = pid < 0 || read(errors[0], &error, sizeof error) > 0;
-        close(errors[0]);
-        if (failed) {
-            if (pid > 0) waitpid(pid, nullptr, 0);
-            return Error{std::strerror(error)};
-        }
-        pid_ = pid;
+        std::vector<std::string> env{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8", "HOME=/root"};
+        env.insert(env.end(), request.env.begin(), request.env.end());
+        auto child = os::ChildProcess::start({.argv = request.argv, .environment = env, .descriptors = {{1, request.output_fd}, {2, request.output_fd}}, .own_process_group = true});
+        if (!child) return child.failure();
+        pid_t const pid = pid_ = child->detach();
         waiters_.emplace_back([this, pid, resource = request.resource, role = request.role] {
             GuardEvent event;
             event.kind = GuardEvent::Kind::exited;
