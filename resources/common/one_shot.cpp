@@ -1,6 +1,7 @@
 // Runs one command of a resource through the guard; see one_shot.hpp.
 #include "resources/common/one_shot.hpp"
 
+#include "clusterd/platform/guard/start_errors.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "config/words.hpp"
 #include "config/attributes.hpp"
@@ -86,7 +87,8 @@ Result<CommandSettings> command_settings(std::string const& resource, std::map<s
 }
 
 bool lasting_start_error(std::string const& error) {
-    for (char const* what : {"can't execute", "there is no user", "can't become user", "can't change to directory"})
+    using namespace guard::start_error;
+    for (char const* what : {cannot_execute, no_such_user, cannot_become_user, cannot_enter_directory})
         if (error.find(what) != std::string::npos) return true;
     return false;
 }
