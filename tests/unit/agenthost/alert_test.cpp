@@ -56,7 +56,7 @@ TEST_F(AlertSending, ACommandFindsTheEventInItsEnvironmentAndNoMarkOfAResource) 
 
 TEST_F(AlertSending, ACommandThatFailsIsToldWithWhatItSaid) {
     EXPECT_EQ(command("/bin/sh -c 'echo no route to pager >&2; exit 3'"), "/bin/sh exited with status 3: no route to pager");
-    EXPECT_EQ(command("/bin/sh -c 'kill -9 $$'"), "/bin/sh was ended by signal 9");
+    EXPECT_EQ(command("/bin/sh -c 'kill -9 $$'"), "/bin/sh was killed by signal 9");
     EXPECT_EQ(command("/no/such/program"), "/no/such/program can't be run: No such file or directory");
     EXPECT_EQ(command("/bin/sh -c 'yes | head -c 1000000'"), "");  // more than a pipe holds
     EXPECT_EQ(command("/bin/sh -c 'exec >&- 2>&-; sleep 0.1'"), "");
@@ -64,7 +64,7 @@ TEST_F(AlertSending, ACommandThatFailsIsToldWithWhatItSaid) {
 
 TEST_F(AlertSending, ACommandThatHangsIsKilledWithWhatItStarted) {
     Instant const begun = boot_now();
-    EXPECT_EQ(command("/bin/sh -c 'sleep 1000 & echo $! >" + directory_ + "/child; wait'", std::chrono::milliseconds(500)), "/bin/sh didn't end within 500ms and was killed");
+    EXPECT_EQ(command("/bin/sh -c 'sleep 1000 & echo $! >" + directory_ + "/child; wait'", std::chrono::milliseconds(500)), "/bin/sh did not finish within 500ms and was killed");
     EXPECT_LT(boot_now() - begun, std::chrono::seconds(60));
     int const child = std::atoi(read("child").c_str());
     ASSERT_GT(child, 0);
@@ -96,11 +96,11 @@ TEST_F(AlertSending, AWebhookOfAFileIsNeverNamed) {
         say(fd, "HTTP/1.1 403 Forbidden\r\nConnection: close\r\n\r\nno such token\n");
     });
     alert_.webhook_file = file("url", server.url("/services/s3cret") + "\n");
-    EXPECT_EQ(send_alert(alert_), "it answered 403: no such token");
+    EXPECT_EQ(send_alert(alert_), "the server responded with HTTP status 403: no such token");
     alert_.webhook_file = file("open", "http://127.0.0.1/", 0644);
     EXPECT_NE(send_alert(alert_).find("chmod 600"), std::string::npos);
     alert_.webhook_file = file("none", "# nothing\n");
-    EXPECT_NE(send_alert(alert_).find("a URL is expected in its first line"), std::string::npos);
+    EXPECT_NE(send_alert(alert_).find("its first line must be the webhook's URL"), std::string::npos);
 }
 
 TEST_F(AlertSending, AWebhookThatDoesntAnswerIsGivenUpInTime) {

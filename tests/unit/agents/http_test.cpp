@@ -103,7 +103,7 @@ TEST_F(Http, BodyHeaderAndStatusMustBeAsAskedFor) {
     EXPECT_NE(outcome.message.find("missing"), std::string::npos) << outcome.message;
     outcome = check({{"url", server->url()}, {"status", "204"}});
     EXPECT_EQ(outcome.result, Health::failed);
-    EXPECT_NE(outcome.message.find("status 200, 204 expected"), std::string::npos) << outcome.message;
+    EXPECT_NE(outcome.message.find("status 200, expected 204"), std::string::npos) << outcome.message;
 }
 
 TEST_F(Http, ErrorsOfTheServerAreFailures) {
@@ -132,7 +132,7 @@ TEST_F(Http, WithoutAFileForItsSocketItIsUnknown) {
     auto const outcome = check({{"url", server->url()}});
     setrlimit(RLIMIT_NOFILE, &before);
     EXPECT_EQ(outcome.result, Health::unknown) << outcome.message;
-    EXPECT_NE(outcome.message.find("no socket: Too many open files"), std::string::npos) << outcome.message;
+    EXPECT_NE(outcome.message.find("cannot open a socket: Too many open files"), std::string::npos) << outcome.message;
     EXPECT_EQ(check({{"url", server->url()}}).result, Health::ok);
 }
 

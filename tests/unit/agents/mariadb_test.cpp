@@ -104,7 +104,7 @@ protected:
         expect({{"user", "monitor"}, {"password-file", folder_ + "/missing"}}, Health::unknown, "missing");
         expect(login("monitor", "se same", {{"database", "shop"}, {"query", "SELECT DATABASE()"}}), Health::ok, ": shop");
         expect(login("monitor", "se same", {{"query", "SELECT @@max_statement_time > 0"}}), Health::ok, "> 0: 1");
-        expect(login("monitor", "se same", {{"query", "SELECT '' UNION SELECT 2"}}), Health::ok, "serves");
+        expect(login("monitor", "se same", {{"query", "SELECT '' UNION SELECT 2"}}), Health::ok, "the query succeeded");
         expect(login("monitor", "se same", {{"query", "DO 1"}}), Health::ok, "done");
         expect(login("monitor", "se same", {{"query", "SELECT * FROM shop.gone"}}), Health::failed, "(error 1146)");
     }

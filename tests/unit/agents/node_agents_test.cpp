@@ -57,7 +57,7 @@ TEST_F(Neighbour, ArpFindsAGatewayThatAnswersNoPings) {
     }
     CheckOutcome const nobody = asker_.check("arp", {{"address", "10.9.0.3"}, {"interface", "eth0"}}, 200);
     EXPECT_EQ(nobody.result, Health::failed);
-    EXPECT_NE(nobody.message.find("nobody on eth0"), std::string::npos) << nobody.message;
+    EXPECT_NE(nobody.message.find("no host on eth0"), std::string::npos) << nobody.message;
     EXPECT_EQ(asker_.check("arp", {{"address", "10.9.0.2"}, {"interface", "eth7"}}).result, Health::unknown);
     ASSERT_TRUE(ip_b("link set eth0 down"));
     CheckOutcome const cut = asker_.check("arp", {{"address", "10.9.0.2"}, {"interface", "eth0"}}, 200);

@@ -96,7 +96,7 @@ TEST_F(Asking, RedisForReal) {
     EXPECT_EQ(ok.result, Health::ok) << ok.message;
     CheckOutcome const role = check("redis", {{"port", port}, {"password-file", password}, {"role", "replica"}});
     EXPECT_EQ(role.result, Health::failed);
-    EXPECT_TRUE(says(role, "it is a master, replica expected")) << role.message;
+    EXPECT_TRUE(says(role, "role is master; expected replica")) << role.message;
     CheckOutcome const wrong = check("redis", {{"port", port}, {"password-file", file("wrong", "open\n")}});
     EXPECT_EQ(wrong.result, Health::unknown) << wrong.message;
     EXPECT_EQ(check("redis", {{"port", port}, {"password-file", file("shared", "sesame\n", 0644)}}).result, Health::unknown);
@@ -121,7 +121,7 @@ TEST_F(Asking, RedisThatARestartWouldHarmIsDegraded) {
         Program const client({"redis-cli", "-p", port, "EVAL", "while true do end", "0"});
         EXPECT_EQ(result_once_it_says("BUSY"), Health::degraded);
         tell("SCRIPT KILL");
-        EXPECT_EQ(result_once_it_says("serves"), Health::ok);
+        EXPECT_EQ(result_once_it_says("responds to PING"), Health::ok);
     }
     RefusingPort const master;
     tell("CONFIG SET replica-serve-stale-data no");
@@ -153,7 +153,7 @@ TEST_F(Asking, RedisThatLoadsOrIsNone) {
         hear(fd, "PING");
         say(fd, "HTTP/1.1 400 Bad Request\r\n\r\n");
     });
-    EXPECT_TRUE(says(check("redis", {{"port", std::to_string(web.port())}}), "doesn't speak as Redis does"));
+    EXPECT_TRUE(says(check("redis", {{"port", std::to_string(web.port())}}), "is not from Redis"));
     EXPECT_EQ(check("redis", {{"port", std::to_string(free_port())}}).result, Health::failed);
 }
 
@@ -183,12 +183,12 @@ TEST_F(Asking, DnsForReal) {
     Program const server(words);
     CheckOutcome const ok = once_up("dns", {{"port", port}, {"name", "www.shop.test"}});
     EXPECT_EQ(ok.result, Health::ok) << ok.message;
-    EXPECT_TRUE(says(ok, "is 10.0.0.80")) << ok.message;
+    EXPECT_TRUE(says(ok, "resolves to 10.0.0.80")) << ok.message;
     EXPECT_EQ(check("dns", {{"port", port}, {"name", "WWW.shop.test."}, {"answer", "10.0.0.80"}}).result, Health::ok);
     EXPECT_EQ(check("dns", {{"port", port}, {"name", "www.shop.test"}, {"record", "AAAA"}, {"answer", "fd00:0::80"}}).result, Health::ok);
     CheckOutcome const other = check("dns", {{"port", port}, {"name", "www.shop.test"}, {"answer", "10.0.0.81"}});
     EXPECT_EQ(other.result, Health::failed);
-    EXPECT_TRUE(says(other, "10.0.0.81 expected")) << other.message;
+    EXPECT_TRUE(says(other, "expected 10.0.0.81")) << other.message;
     CheckOutcome const none = check("dns", {{"port", port}, {"name", "nobody.shop.test"}});
     EXPECT_EQ(none.result, Health::failed);
     EXPECT_TRUE(says(none, "no such name")) << none.message;
@@ -248,16 +248,16 @@ TEST_F(Asking, Nfs) {
     EXPECT_EQ(ok.result, Health::ok) << ok.message;
     CheckOutcome const other = answered(*this, accepted + std::string("\0\0\0\2\0\0\0\3\0\0\0\3", 12), ask);
     EXPECT_EQ(other.result, Health::failed);
-    EXPECT_TRUE(says(other, "it serves versions 3 to 3")) << other.message;
-    EXPECT_TRUE(says(answered(*this, accepted + std::string("\0\0\0\1", 4), ask), "no such program"));
-    EXPECT_TRUE(says(answered(*this, std::string("\0\0\0\1", 4), ask), "denies"));
-    EXPECT_TRUE(says(answered(*this, "", ask), "no reply of an RPC server"));
+    EXPECT_TRUE(says(other, "supports only NFS versions 3 to 3")) << other.message;
+    EXPECT_TRUE(says(answered(*this, accepted + std::string("\0\0\0\1", 4), ask), "does not offer NFS"));
+    EXPECT_TRUE(says(answered(*this, std::string("\0\0\0\1", 4), ask), "denied"));
+    EXPECT_TRUE(says(answered(*this, "", ask), "not from an RPC server"));
     Server web([](int fd) { say(fd, "HTTP/1.1 400 Bad Request\r\n\r\n"); });
-    EXPECT_TRUE(says(ask(std::to_string(web.port())), "no reply of an RPC server"));
+    EXPECT_TRUE(says(ask(std::to_string(web.port())), "not from an RPC server"));
     Server* self = nullptr;
     Server silent([&](int fd) { self->hold(fd); });
     self = &silent;
-    EXPECT_TRUE(says(check("nfs", {{"port", std::to_string(silent.port())}}, 100), "no answer in time"));
+    EXPECT_TRUE(says(check("nfs", {{"port", std::to_string(silent.port())}}, 100), "no response in time"));
 }
 
 // ---- certificate --------------------------------------------------------------------------------------------------------------
@@ -271,7 +271,7 @@ TEST_F(Asking, CertificateForReal) {
     std::string const url = "https://web.test:" + port;
     CheckOutcome const ok = once_up("certificate", {{"url", url}, {"connect", "127.0.0.1"}});
     EXPECT_EQ(ok.result, Health::ok) << ok.message;
-    EXPECT_TRUE(says(ok, ", in ") && says(ok, "the certificate ends on 2")) << ok.message;
+    EXPECT_TRUE(says(ok, ", in ") && says(ok, "the certificate expires on 2")) << ok.message;
     CheckOutcome const soon = check("certificate", {{"url", url}, {"connect", "127.0.0.1"}, {"days", "31"}});
     EXPECT_EQ(soon.result, Health::degraded) << soon.message;
     EXPECT_EQ(check("certificate", {{"url", "https://web.test:" + std::to_string(free_port())}, {"connect", "127.0.0.1"}}).result, Health::failed);
@@ -288,7 +288,7 @@ TEST_F(Asking, CertificateThatHasEnded) {
     Program const server({"openssl", "s_server", "-quiet", "-accept", "127.0.0.1:" + port, "-key", folder_ + "/key", "-cert", folder_ + "/cert"});
     CheckOutcome const ended = once_up("certificate", {{"url", "https://127.0.0.1:" + port}});
     EXPECT_EQ(ended.result, Health::failed);
-    EXPECT_TRUE(says(ended, "has ended on 2020-02-01")) << ended.message;
+    EXPECT_TRUE(says(ended, "expired on 2020-02-01")) << ended.message;
 }
 
 }  // namespace

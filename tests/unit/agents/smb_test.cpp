@@ -44,14 +44,14 @@ TEST(SmbAnswer, AllElseIsAnError) {
         auto const read = read_smb_negotiate(bytes);
         return !read ? "waits" : *read ? "accepted" : read->error();
     };
-    std::string const none = "what came is no answer of an SMB2 server";
+    std::string const none = "the response is not from an SMB2 server";
     EXPECT_EQ(error("HTTP/1.1 400"), none);
     EXPECT_EQ(error(std::string("\0\0\0\1x", 5)), none);
     EXPECT_EQ(error(std::string("\0\xff\xff\xff", 4)), none);
     EXPECT_EQ(error(answer(0, 0x02ff)), none);  // the wildcard, which nobody asked for
     EXPECT_EQ(error(answer(0, 0x0311, 9)), none);
-    EXPECT_EQ(error(answer(0xc00000bb, 0)), "it speaks no dialect from SMB 2.0.2 to 3.1.1");
-    EXPECT_EQ(error(answer(0xc0000022, 0)), "it refuses to negotiate: status 0xc0000022");
+    EXPECT_EQ(error(answer(0xc00000bb, 0)), "the server supports no dialect from SMB 2.0.2 to 3.1.1");
+    EXPECT_EQ(error(answer(0xc0000022, 0)), "the server refused to negotiate: status 0xc0000022");
 }
 
 TEST(SmbAnswer, AStatusIsFoundInWhatSmbclientSays) {
@@ -124,13 +124,13 @@ TEST_F(Smb, ForReal) {
         seen = check({{"port", samba.port()}});
         if (seen.result != Health::ok) usleep(100'000);
     }
-    EXPECT_EQ(seen.message, "127.0.0.1:" + samba.port() + ": speaks SMB 3.1.1");
+    EXPECT_EQ(seen.message, "127.0.0.1:" + samba.port() + ": the server supports SMB 3.1.1");
     seen = check({{"port", samba.port()}, {"share", "docs"}});
     EXPECT_EQ(seen.result, Health::ok) << seen.message;
     EXPECT_NE(seen.message.find("serves share docs"), std::string::npos) << seen.message;
     seen = check({{"port", samba.port()}, {"share", "secret"}});
     EXPECT_EQ(seen.result, Health::ok) << seen.message;
-    EXPECT_NE(seen.message.find("not for guests"), std::string::npos) << seen.message;
+    EXPECT_NE(seen.message.find("no guest access"), std::string::npos) << seen.message;
     for (char const* share : {"nosuch", "gone"}) {
         seen = check({{"port", samba.port()}, {"share", share}});
         EXPECT_EQ(seen.result, Health::failed) << seen.message;
@@ -149,13 +149,13 @@ TEST_F(Smb, WhoIsNoneOrSilent) {
     Server web([](int fd) { say(fd, "HTTP/1.1 400 Bad Request\r\n\r\n"); });
     CheckOutcome seen = check({{"port", std::to_string(web.port())}});
     EXPECT_EQ(seen.result, Health::failed);
-    EXPECT_NE(seen.message.find("no answer of an SMB2 server"), std::string::npos) << seen.message;
+    EXPECT_NE(seen.message.find("not from an SMB2 server"), std::string::npos) << seen.message;
     Server* self = nullptr;
     Server silent([&](int fd) { self->hold(fd); });
     self = &silent;
     seen = check({{"port", std::to_string(silent.port())}}, 100);
     EXPECT_EQ(seen.result, Health::failed);
-    EXPECT_NE(seen.message.find("no answer in time"), std::string::npos) << seen.message;
+    EXPECT_NE(seen.message.find("no response in time"), std::string::npos) << seen.message;
     seen = check({{"port", std::to_string(RefusingPort().port())}});
     EXPECT_EQ(seen.result, Health::failed);
     EXPECT_NE(seen.message.find("Connection refused"), std::string::npos) << seen.message;

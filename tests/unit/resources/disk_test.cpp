@@ -96,9 +96,9 @@ TEST_F(DiskDriver, WithoutItsDeviceOrWithAnotherItDoesntStart) {
         char const* why;
     } const table[] = {
         {{{"device", "/dev/disk/by-id/no-such-disk"}}, "disk web: /dev/disk/by-id/no-such-disk: No such file or directory"},
-        {{{"device", "/dev/null"}}, "/dev/null is no block device"},
-        {{{"size", "4096"}}, "has 33554432 bytes, not 4096: it is another disk"},
-        {{{"uuid", "0fc63daf-8483-4772-8e79-3d69d8477de4"}}, "not 0fc63daf-8483-4772-8e79-3d69d8477de4: it is another disk"},
+        {{{"device", "/dev/null"}}, "/dev/null is not a block device"},
+        {{{"size", "4096"}}, "has 33554432 bytes, not 4096: it is a different disk"},
+        {{{"uuid", "0fc63daf-8483-4772-8e79-3d69d8477de4"}}, "not 0fc63daf-8483-4772-8e79-3d69d8477de4: it is a different disk"},
     };
     for (auto const& row : table) {
         DriverOutcome const outcome = make(row.attributes).start(within(20'000));
@@ -134,7 +134,7 @@ TEST_F(DiskDriver, KnowsTheUuidThatBlkidPrints) {
 TEST_F(DiskDriver, AnEmptyOneIsNotTheOneThatIsMeant) {
     plain("");
     if (IsSkipped()) return;
-    EXPECT_THAT(make({{"uuid", "0fc63daf-8483-4772-8e79-3d69d8477de4"}}).start(within(20'000)).message, HasSubstr("neither an ext2/3/4 nor an xfs filesystem nor a GPT"));
+    EXPECT_THAT(make({{"uuid", "0fc63daf-8483-4772-8e79-3d69d8477de4"}}).start(within(20'000)).message, HasSubstr("has no ext2/3/4 or xfs filesystem and no GPT"));
 }
 
 TEST_F(DiskDriver, ErrorsAreToldWhileItIsOnline) {
@@ -144,7 +144,7 @@ TEST_F(DiskDriver, ErrorsAreToldWhileItIsOnline) {
     order("data reio");
     DriverOutcome const told = world.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
-    EXPECT_THAT(told.message, HasSubstr("it can't be read: Input/output error"));
+    EXPECT_THAT(told.message, HasSubstr("cannot read the device: Input/output error"));
     EXPECT_FALSE(told.restart_here);
     EXPECT_EQ(world.driver->probe(within(20'000)).state, ResourceState::failed);
     order("data ok");
@@ -159,15 +159,15 @@ TEST_F(DiskDriver, OneThatHangsIsToldAndHoldsNothingUp) {
     order("data hang");
     DriverOutcome outcome = disk.start(within(20'000));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("doesn't answer: a read of it has not come back in 2s"));
-    EXPECT_THAT(disk.start(within(20'000)).message, HasSubstr("doesn't answer"));
+    EXPECT_THAT(outcome.message, HasSubstr("does not respond: a read request did not complete within 2s"));
+    EXPECT_THAT(disk.start(within(20'000)).message, HasSubstr("does not respond"));
     EXPECT_EQ(threads_named("disk"), 1) << "no second read beside one that hangs";
     order("data ok");
     for (int i = 0; i < 4000 && threads_named("disk") > 0; ++i) std::this_thread::sleep_for(5ms);
     outcome = disk.start(within(20'000));
     ASSERT_EQ(outcome.state, ResourceState::online) << outcome.message;
     order("data hang");
-    EXPECT_THAT(world.wait_told().message, HasSubstr("doesn't answer"));
+    EXPECT_THAT(world.wait_told().message, HasSubstr("does not respond"));
     EXPECT_EQ(disk.stop(within(20'000)).state, ResourceState::offline) << "although a read hangs";
     EXPECT_EQ(threads_named("disk"), 1) << "(else this shows nothing)";
 }

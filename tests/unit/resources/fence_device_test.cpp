@@ -70,7 +70,7 @@ TEST_F(FenceAgents, RoutineCheckOfFenceDummyUsesStatus) {
     world.write("power", "neither on nor off");
     DriverOutcome const outcome = dummy().probe(in(60s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("its status exited"));
+    EXPECT_THAT(outcome.message, HasSubstr("action 'status' exited"));
 }
 
 TEST_F(FenceAgents, RoutineCheckUsesMonitorIfTheAgentHasNoStatus) {

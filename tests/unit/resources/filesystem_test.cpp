@@ -140,7 +140,7 @@ TEST_P(FilesystemDriver, ABusyOneIsNamedAndEnded) {
     pid_t const polite = hold(), stubborn = hold(true);
     auto const stopped = driver->stop(in(20s));
     EXPECT_EQ(stopped.state, ResourceState::offline) << stopped.message;
-    EXPECT_THAT(stopped.message, HasSubstr("it was held by unit_resources ("));
+    EXPECT_THAT(stopped.message, HasSubstr("was in use by unit_resources ("));
     EXPECT_TRUE(ended(polite));
     EXPECT_TRUE(ended(stubborn)) << "which needs SIGKILL";
     ASSERT_EQ(driver->start(in(20s)).state, ResourceState::online);
@@ -158,7 +158,7 @@ TEST_P(FilesystemDriver, WhoHoldsItIsSaidWhereThatCantBeEnded) {
     for (int again = 0; again < 30 && stuck.message.find("busy") == std::string::npos; ++again) stuck = driver->stop(in(1s));  // an umount alone may take as long on a busy disk
     EXPECT_EQ(stuck.state, ResourceState::failed);
     EXPECT_THAT(stuck.message, HasSubstr("busy"));
-    EXPECT_THAT(stuck.message, HasSubstr("it is held by unit_resources (" + std::to_string(stubborn) + ")"));
+    EXPECT_THAT(stuck.message, HasSubstr("is in use by unit_resources (" + std::to_string(stubborn) + ")"));
     umount2((point + "/below").c_str(), MNT_DETACH);
     EXPECT_EQ(driver->stop(in(20s)).state, ResourceState::offline);
 }
@@ -167,10 +167,10 @@ TEST_P(FilesystemDriver, ALazyUnmountIsNotOffline) {
     ASSERT_EQ(driver->start(in(20s)).state, ResourceState::online);
     pid_t const holder = hold();
     ASSERT_EQ(umount2(point.c_str(), MNT_DETACH), 0);
-    EXPECT_THAT(world.wait_told().message, HasSubstr("it isn't mounted any more")) << "known by the kernel's word";
+    EXPECT_THAT(world.wait_told().message, HasSubstr("was unmounted outside the cluster")) << "known by the kernel's word";
     auto const probed = driver->probe(in(20s));
     EXPECT_EQ(probed.state, ResourceState::failed);
-    EXPECT_THAT(probed.message, HasSubstr("unmounted lazily"));
+    EXPECT_THAT(probed.message, HasSubstr("lazily unmounted"));
     EXPECT_EQ(driver->stop(in(500ms)).state, ResourceState::failed);
     EXPECT_EQ(driver->start(in(20s)).state, ResourceState::failed);
     kill(holder, SIGKILL);
@@ -203,19 +203,19 @@ TEST_P(FilesystemDriver, AMountInAnotherNamespaceIsNotOffline) {
 TEST_P(FilesystemDriver, IsNotMountedASecondTimeNorOverAnother) {
     fs::create_directory(world.dir + "/other");
     ASSERT_EQ(mount(device->path.c_str(), (world.dir + "/other").c_str(), GetParam(), 0, nullptr), 0);
-    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("mounted elsewhere: " + world.dir + "/other"));
+    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("mounted at another mount point: " + world.dir + "/other"));
     EXPECT_EQ(driver->stop(in(20s)).state, ResourceState::offline) << "wherever it is";
     ASSERT_EQ(mount("tmpfs", point.c_str(), "tmpfs", 0, nullptr), 0);
-    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("something else is mounted at " + point));
+    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("another filesystem is mounted at " + point));
     umount2(point.c_str(), 0);
     fs::remove(point);
-    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("make the directory"));
+    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("create the mount point"));
 }
 
 TEST_P(FilesystemDriver, ADeviceThatSomethingElseHasIsRefused) {
     int const fd = open(device->path.c_str(), O_RDWR | O_EXCL | O_CLOEXEC);
     ASSERT_GE(fd, 0);
-    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("its device is in use on this node"));
+    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("the device is in use on this node"));
     EXPECT_FALSE(mounted());
     close(fd);
     EXPECT_EQ(driver->start(in(20s)).state, ResourceState::online);
@@ -233,7 +233,7 @@ TEST_P(FilesystemDriver, WithoutItsDeviceItIsOfflineAndCantStart) {
     EXPECT_EQ(driver->stop(in(20s)).state, ResourceState::offline);
     EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("No such file or directory"));
     make({{"device", world.dir + "/image"}});
-    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("no block device"));
+    EXPECT_THAT(driver->start(in(20s)).message, HasSubstr("not a block device"));
 }
 
 TEST_P(FilesystemDriver, ADamagedOneIsLeftToTheAdministrator) {

@@ -137,7 +137,7 @@ TEST_F(Inspections, FilesystemThatCouldNotBeMountedIsALack) {
     provide("CLUSTERD_FSTAB", "fstab", device->path + " /mnt ext4 nofail 0 2\n");
     EXPECT_THAT(inspected("filesystem", filesystem).lacks, HasSubstr("/etc/fstab mounts"));
     ASSERT_EQ(mount("tmpfs", point.c_str(), "tmpfs", 0, nullptr), 0);
-    EXPECT_THAT(inspected("filesystem", filesystem).lacks, HasSubstr("something else is mounted"));
+    EXPECT_THAT(inspected("filesystem", filesystem).lacks, HasSubstr("another filesystem is mounted"));
     std::filesystem::create_directory_symlink(point, filesystem["mount"] = world.dir + "/link");
     filesystem["type"] = "xfs";
     EXPECT_THAT(inspected("filesystem", filesystem).lacks, testing::AllOf(HasSubstr("symbolic link"), HasSubstr("holds no xfs")));
@@ -229,7 +229,7 @@ TEST(Drbd9, DisklessPeerDoesNotHideTheOtherNode) {
 }
 
 TEST(Drbd9, ResourceThatIsStillComingUpIsAnObstacle) {
-    EXPECT_THAT(mirror_obstacle(read_mirror_state("exists -\n"), "r0"), HasSubstr("DRBD doesn't run r0"));
+    EXPECT_THAT(mirror_obstacle(read_mirror_state("exists -\n"), "r0"), HasSubstr("DRBD resource r0 is not up"));
     MirrorState const attaching =
         read_mirror_state("exists resource name:r0 role:Secondary suspended:no\nexists device name:r0 volume:0 disk:Attaching\n");
     EXPECT_THAT(mirror_obstacle(attaching, "r0"), HasSubstr("is Attaching"));

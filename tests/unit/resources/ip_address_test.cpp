@@ -348,7 +348,7 @@ TEST_P(IpAddressBoth, TheKernelTakesItOffByThePermitsEndWhenNobodyRenewsIt) {
     auto const told = heard_.wait();
     ASSERT_TRUE(told);
     EXPECT_EQ(told->state, ResourceState::failed);
-    EXPECT_NE(told->message.find("its lifetime ended"), std::string::npos) << told->message;
+    EXPECT_NE(told->message.find("its lifetime expired"), std::string::npos) << told->message;
     grant(3s);
     EXPECT_EQ(d->start(in_time()).state, ResourceState::online) << "and can come back";
 }

@@ -102,7 +102,7 @@ TEST_P(DrbdCommonSection, ResourceThatIsNotUpIsAnObstacle) {
     Driver& driver = world.make(make_mirror_driver, {{"drbd", "r0"}});
     EXPECT_EQ(driver.obstacle(in(60s)), "");
     replace("/usr/sbin/drbdsetup", "#!/bin/sh\necho 'exists -'\n");
-    EXPECT_THAT(driver.obstacle(in(60s)), HasSubstr("DRBD doesn't run r0"));
+    EXPECT_THAT(driver.obstacle(in(60s)), HasSubstr("DRBD resource r0 is not up"));
 }
 
 INSTANTIATE_TEST_SUITE_P(ModuleVersions, DrbdCommonSection, testing::Values("8.4.11", "9.1.0"));

@@ -133,18 +133,18 @@ TEST_F(NetworkNames, ChangedBySomebodyElseItIsNoticedAndLeftAtTheStop) {
     DriverOutcome const told = world_.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
     EXPECT_TRUE(told.restart_here);
-    EXPECT_THAT(told.message, HasSubstr("says it is 10.9.9.9, not 10.0.0.100; somebody else has changed it"));
+    EXPECT_THAT(told.message, HasSubstr("returns 10.9.9.9 instead of 10.0.0.100; the record was changed outside the cluster"));
     EXPECT_EQ(name.stop(in(30s)).state, ResourceState::offline);
     EXPECT_EQ(dig("web.shop.test A"), "10.9.9.9\n");
 }
 
 TEST_F(NetworkNames, WhatTheServerRefusesIsToldInWords) {
     for (auto const& [attributes, words] : std::initializer_list<std::pair<std::map<std::string, std::string>, std::string>>{
-             {{{"key-file", world_.dir + "/wrong.key"}}, "knows the key web-key with another secret: copy the server's key file to this node"},
+             {{{"key-file", world_.dir + "/wrong.key"}}, "has a different secret for the key web-key; copy the server's key file to this node"},
              {{{"key-file", world_.dir + "/unknown.key"}}, "doesn't know the key unknown-key"},
-             {{{"key-file", world_.dir + "/other.key"}}, "refuses: the key other-key may not change web.shop.test and _clusterd.web.shop.test; allow it there"},
-             {{{"dns-name", "web.else.test"}}, "isn't the primary of a zone with web.else.test; give it as server"},
-             {{{"dns-name", "web.else.test"}, {"zone", "else.test"}}, "isn't the primary of zone else.test"},
+             {{{"key-file", world_.dir + "/other.key"}}, "refused the update: the key other-key may not change web.shop.test and _clusterd.web.shop.test. Allow this on the server"},
+             {{{"dns-name", "web.else.test"}}, "isn't the primary server of a zone that contains web.else.test; check the attributes"},
+             {{{"dns-name", "web.else.test"}, {"zone", "else.test"}}, "isn't the primary server of zone else.test"},
              {{{"key-file", world_.dir + "/none.key"}}, "/none.key can't be opened: No such file or directory"},
              {{{"key-file", world_.dir + "/named.conf"}}, "/named.conf can be read or changed by others; run: chmod 600"},
          }) {
@@ -156,7 +156,7 @@ TEST_F(NetworkNames, WhatTheServerRefusesIsToldInWords) {
     }
     world_.write("bad.key", "secret words\n", 0600);
     DriverOutcome const bad = make({{"key-file", world_.dir + "/bad.key"}}).start(in(60s));
-    EXPECT_THAT(bad.message, AllOf(HasSubstr("isn't a key as tsig-keygen writes it"), Not(HasSubstr("secret words"))));
+    EXPECT_THAT(bad.message, AllOf(HasSubstr("is not in the format that tsig-keygen writes"), Not(HasSubstr("secret words"))));
 }
 
 TEST_F(NetworkNames, AServerThatIsDownHindersNoStop) {
@@ -167,12 +167,12 @@ TEST_F(NetworkNames, AServerThatIsDownHindersNoStop) {
     DriverOutcome const stopped = name.stop(in(60s));
     kill(named_, SIGCONT);
     EXPECT_EQ(stopped.state, ResourceState::offline);
-    EXPECT_THAT(stopped.message, HasSubstr("it is left in DNS: DNS server 127.0.0.1 port " + port_ + " doesn't answer"));
+    EXPECT_THAT(stopped.message, testing::ContainsRegex("the name could not be removed from DNS: DNS server 127.0.0.1 port " + port_ + " (does|did) not respond"));
     end_named();
     DriverOutcome const started = name.start(in(60s));
     EXPECT_EQ(started.state, ResourceState::failed);
     EXPECT_TRUE(started.restart_here);
-    EXPECT_THAT(started.message, HasSubstr("doesn't answer"));
+    EXPECT_THAT(started.message, HasSubstr("does not respond"));
     EXPECT_EQ(name.stop(in(60s)).state, ResourceState::offline);
     EXPECT_EQ(name.probe(in(2s)).state, ResourceState::offline);
 }
@@ -200,9 +200,9 @@ TEST(DnsUpdate, WhatNsupdateSays) {
     auto const read = [&](std::string const& output) { return read_nsupdate(false, output, u, "k"); };
     EXPECT_EQ(read("update failed: NXRRSET\n").what, What::not_ours);
     EXPECT_EQ(read(";; Communication with 10.0.0.53#53 failed: timed out\ncould not reach any name server\n").what, What::no_answer);
-    EXPECT_THAT(read("; TSIG error with server: clocks are unsynchronized\nupdate failed: NOTAUTH(BADTIME)\n").message, HasSubstr("different clocks"));
+    EXPECT_THAT(read("; TSIG error with server: clocks are unsynchronized\nupdate failed: NOTAUTH(BADTIME)\n").message, HasSubstr("synchronize the clocks"));
     EXPECT_THAT(read("sh: 1: exec: nsupdate: not found\n").message, HasSubstr("install the package bind9-dnsutils"));
-    EXPECT_THAT(read("; one\nupdate failed: SERVFAIL\n").message, HasSubstr("didn't take the update: update failed: SERVFAIL"));
+    EXPECT_THAT(read("; one\nupdate failed: SERVFAIL\n").message, HasSubstr("rejected the update: update failed: SERVFAIL"));
     EXPECT_EQ(read_nsupdate(true, "could not read key from x.{private,key}: file not found\n", u, "k").what, What::refused);  // and it goes on without one
 }
 

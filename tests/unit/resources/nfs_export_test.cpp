@@ -208,7 +208,7 @@ TEST_F(GaneshaExports, WhatCantBeAddedSaysWhy) {
     DriverOutcome seen = make().start(in(20s));
     EXPECT_EQ(seen.state, ResourceState::failed);
     EXPECT_FALSE(seen.restart_here);
-    EXPECT_THAT(seen.message, HasSubstr("has an export 77 of its own on this node (/elsewhere)"));
+    EXPECT_THAT(seen.message, HasSubstr("already has a different export with ID 77 on this node (/elsewhere)"));
     EXPECT_EQ(world_.driver->stop(in(20s)).state, ResourceState::offline);  // and leaves it alone
     EXPECT_THAT(calls(), ElementsAre());
     {
@@ -218,8 +218,8 @@ TEST_F(GaneshaExports, WhatCantBeAddedSaysWhy) {
     }
     seen = make().start(in(20s));
     EXPECT_EQ(seen.state, ResourceState::failed);
-    EXPECT_THAT(seen.message, HasSubstr("nfs-ganesha doesn't add it: 0 export entries added; Details; see its log"));
-    EXPECT_THAT(make({{"path", world_.dir + "/none"}}).start(in(20s)).message, HasSubstr("isn't there"));
+    EXPECT_THAT(seen.message, HasSubstr("nfs-ganesha failed to add the export: 0 export entries added; Details; see the log"));
+    EXPECT_THAT(make({{"path", world_.dir + "/none"}}).start(in(20s)).message, HasSubstr("does not exist"));
     ganesha_->stop();
     seen = make().start(in(20s));
     EXPECT_EQ(seen.state, ResourceState::failed);
@@ -236,7 +236,7 @@ TEST_F(GaneshaExports, TheirEndIsTold) {
         std::lock_guard lock(ganesha_->mutex);
         ganesha_->exports.clear();
     }
-    EXPECT_THAT(world_.wait_told().message, HasSubstr("export 77 has vanished from nfs-ganesha"));
+    EXPECT_THAT(world_.wait_told().message, HasSubstr("export 77 has disappeared from nfs-ganesha"));
     ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online);
     ganesha_->stop();
     EXPECT_THAT(world_.wait_told().message, HasSubstr("nfs-ganesha isn't running on this node"));
@@ -245,7 +245,7 @@ TEST_F(GaneshaExports, TheirEndIsTold) {
     kill(daemon_, SIGKILL);
     DriverOutcome const told = world_.wait_told();
     EXPECT_EQ(told.state, ResourceState::unknown);
-    EXPECT_THAT(told.message, HasSubstr("message bus can't be reached"));
+    EXPECT_THAT(told.message, HasSubstr("cannot connect to the system D-Bus"));
 }
 
 TEST_F(GaneshaExports, StoppedServerIsAnObstacle) {
@@ -367,7 +367,7 @@ TEST_F(KernelExports, TheirFaultsAreTold) {
     Driver& driver = make();
     ASSERT_EQ(driver.start(in(20s)).state, ResourceState::online);
     world_.write("etab", "");
-    EXPECT_THAT(world_.wait_told().message, HasSubstr("it has vanished from the exports"));
+    EXPECT_THAT(world_.wait_told().message, HasSubstr("the export has disappeared"));
     world_.write("etab.broken", "");
     DriverOutcome seen = driver.start(in(20s));
     EXPECT_EQ(seen.state, ResourceState::failed);

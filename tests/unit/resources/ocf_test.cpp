@@ -42,7 +42,7 @@ TEST_F(Ocf, ExitCodesMeanWhatTheStandardSays) {
         DriverOutcome const outcome = agent("echo no licence >&2; exit " + std::to_string(code)).start(in(10s));
         EXPECT_EQ(outcome.state, ResourceState::failed) << code;
         EXPECT_EQ(outcome.restart_here, again) << code;
-        EXPECT_THAT(outcome.message, HasSubstr("ocf web (test:mine): its start says"));
+        EXPECT_THAT(outcome.message, HasSubstr("ocf web (test:mine): the start action reported"));
         EXPECT_THAT(outcome.message, HasSubstr("no licence"));
     }
     EXPECT_EQ(agent("exit 1").stop(in(10s)).state, ResourceState::failed);
@@ -60,7 +60,7 @@ TEST_F(Ocf, AnAgentThatSwitchesUsersCannotReachLogindWhenItStarts) {
 TEST_F(Ocf, WhatHangsIsKilledAndSaysNothing) {
     DriverOutcome const outcome = agent("sleep 60").probe(boot_now() + 600ms);
     EXPECT_EQ(outcome.state, ResourceState::unknown);
-    EXPECT_THAT(outcome.message, HasSubstr("took too long"));
+    EXPECT_THAT(outcome.message, HasSubstr("timed out"));
     EXPECT_EQ(agent("sleep 60").stop(boot_now() + 600ms).state, ResourceState::unknown);
 }
 
@@ -79,7 +79,7 @@ TEST_F(Ocf, AnAgentThatMayNotBeExecutedIsToldFromOneThatIsntThere) {
     DriverOutcome const outcome = driver.start(in(10s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
     EXPECT_FALSE(outcome.restart_here);
-    EXPECT_THAT(outcome.message, HasSubstr("ocf/resource.d/test/mine is there but may not be executed on this node: chmod +x /"));
+    EXPECT_THAT(outcome.message, HasSubstr("ocf/resource.d/test/mine is not executable on this node; run: chmod +x /"));
 }
 
 TEST_F(Ocf, TheEnvironmentIsTheStandardsAndSecretsComeFromFiles) {

@@ -205,7 +205,7 @@ TEST_F(PrintQueues, AJobThatCouldNotBePrintedStaysUntilItIsBack) {
     print("kept page");
     DriverOutcome const stopped = queue.stop(in(30s));
     EXPECT_EQ(stopped.state, ResourceState::offline);
-    EXPECT_THAT(stopped.message, HasSubstr("1 job stays in it on this node"));
+    EXPECT_THAT(stopped.message, HasSubstr("1 job stays in the queue on this node"));
     EXPECT_EQ(queue.probe(in(20s)).state, ResourceState::offline);
     EXPECT_THAT(cups("sh -c 'echo no | lp -d laser'"), HasSubstr("not accepting"));
     printer_->on();
@@ -230,7 +230,7 @@ TEST_F(PrintQueues, AJobThatIsBeingPrintedIsWaitedFor) {
 
 TEST_F(PrintQueues, ItsEndIsToldByWhateverEndsIt) {
     Driver& queue = make();
-    for (auto const& [command, words] : {std::pair{"lpadmin -x laser", "somebody deleted it"}, {"cupsdisable -r 'out of toner' laser", "somebody stopped its printing (out of toner)"}, {"cupsreject laser", "takes no jobs any more"}}) {
+    for (auto const& [command, words] : {std::pair{"lpadmin -x laser", "the queue was deleted"}, {"cupsdisable -r 'out of toner' laser", "was disabled outside the cluster (out of toner)"}, {"cupsreject laser", "no longer accepts jobs"}}) {
         ASSERT_TRUE(comes_online(queue));
         cups(command);
         DriverOutcome const told = world_.wait_told();
@@ -242,7 +242,7 @@ TEST_F(PrintQueues, ItsEndIsToldByWhateverEndsIt) {
     EXPECT_THAT(world_.wait_told().message, HasSubstr("CUPS isn't running on this node"));
     EXPECT_EQ(queue.probe(in(20s)).state, ResourceState::offline);
     EXPECT_EQ(queue.stop(in(30s)).state, ResourceState::offline);
-    EXPECT_THAT(queue.start(in(30s)).message, HasSubstr("CUPS isn't running on this node: systemctl start cups"));
+    EXPECT_THAT(queue.start(in(30s)).message, HasSubstr("CUPS isn't running on this node; run: systemctl start cups"));
     start_cupsd();  // it remembers the queue: a clean start takes it over, a stop takes it away
     ASSERT_TRUE(comes_online(queue));
     EXPECT_EQ(queue.kill(in(30s)).state, ResourceState::offline);
@@ -275,7 +275,7 @@ TEST_F(PrintQueues, APrinterThatCantBeAskedIsSaidSo) {
     DriverOutcome const outcome = make({{"device", "ipp://127.0.0.1:1/ipp/print"}, {"model", "everywhere"}}).start(in(60s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
     // The lpadmin of Debian 12 succeeds, and the driver finds the problem. That of Debian 13 reports it itself.
-    EXPECT_THAT(outcome.message, ::testing::AnyOf(HasSubstr("switched on"), HasSubstr("Unable to connect to 127.0.0.1:1")));
+    EXPECT_THAT(outcome.message, ::testing::AnyOf(HasSubstr("powered on"), HasSubstr("Unable to connect to 127.0.0.1:1")));
     EXPECT_THAT(make({{"model", "no-such-model"}}).start(in(60s)).message, HasSubstr("print queue web (laser): "));
 }
 

@@ -166,7 +166,7 @@ TEST_F(Process, OneThatEndsBeforeItIsReadyHasFailed) {
 TEST_F(Process, OneThatIsNotReadyInTimeIsEnded) {
     auto const outcome = make({{"command", "sleep 1000"}, {"ready", "file:" + world.dir + "/never"}}).start(in(500ms));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("not ready"));
+    EXPECT_THAT(outcome.message, HasSubstr("did not become ready"));
     EXPECT_EQ(*world.guard.count("web"), 0);
 }
 
@@ -183,7 +183,7 @@ TEST_F(Process, IsReadyWhenItsPortTakesConnections) {
     auto& driver = make({{"command", "python3 -m http.server --bind 127.0.0.1 " + port}, {"ready", "tcp:" + port}});
     auto const taken = driver.start(in(10s));
     EXPECT_EQ(taken.state, ResourceState::failed);
-    EXPECT_THAT(taken.message, HasSubstr("already takes connections on port " + port));
+    EXPECT_THAT(taken.message, HasSubstr("is already listening on port " + port));
     close(fd);
     EXPECT_EQ(driver.start(in(60s)).state, ResourceState::online);
     EXPECT_EQ(driver.stop(in(10s)).state, ResourceState::offline);

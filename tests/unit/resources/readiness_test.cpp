@@ -174,7 +174,7 @@ TEST_F(NodeThatLacks, AMountPoint) {
     type("filesystem", {{"device", loop.path}, {"mount", dir + "/mount"}, {"type", "ext4"}});
     EXPECT_THAT(lacks_of(spec, {}), IsEmpty());
     fs::remove(dir + "/mount");
-    lacks("the mount point " + dir + "/mount isn't there");
+    lacks("the mount point " + dir + "/mount does not exist");
     write("mount", "", 0644);
     lacks("isn't a directory");
 }
@@ -184,7 +184,7 @@ TEST_F(NodeThatLacks, AMountPoint) {
 TEST_F(NodeThatLacks, AnOcfAgent) {
     setenv("CLUSTERD_OCF_ROOT", dir.c_str(), 1);
     type("ocf", {{"agent", "heartbeat:pgsql"}});
-    lacks("resource.d/heartbeat/pgsql isn't there");
+    lacks("resource.d/heartbeat/pgsql does not exist");
     fs::create_directories(dir + "/resource.d/heartbeat");
     write("resource.d/heartbeat/pgsql", "", 0644);
     lacks("isn't executable");

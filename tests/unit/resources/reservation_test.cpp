@@ -178,7 +178,7 @@ TEST_F(ReservedDisk, AStrangersIsLeftAlone) {
     ASSERT_TRUE(claim_disk(path["beta"], theirs, always));
     DriverOutcome const outcome = make(alpha).start(soon());
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr(fmt::format("is reserved by somebody else (key {:#018x})", theirs.key)));
+    EXPECT_THAT(outcome.message, HasSubstr(fmt::format("has a foreign reservation (key {:#018x})", theirs.key)));
     EXPECT_EQ(write("beta"), 0);
     EXPECT_EQ(write("alpha"), EBADE);
     EXPECT_TRUE(release_disk(path["beta"], theirs.key));
@@ -187,9 +187,9 @@ TEST_F(ReservedDisk, AStrangersIsLeftAlone) {
 TEST_F(ReservedDisk, OneWithoutReservationsIsRefusedWithTheReason) {
     NEEDS_ORDERS();
     ASSERT_TRUE(order("alpha no-aptpl"));  // and no SCSI command can be sent to a file
-    EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("its key can't be registered: refused with status 0x2"));
+    EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("cannot register this node's reservation key: refused with status 0x2"));
     ASSERT_TRUE(order("alpha no-keys"));
-    EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("doesn't tell its reservations: it needs a SCSI disk"));
+    EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("does not report persistent reservations. They require a SCSI disk"));
     EXPECT_EQ(write("beta"), 0);
 }
 
@@ -327,7 +327,7 @@ TEST_F(ReservedDisk, OneThatHangsHoldsNeitherStartNorStopUp) {
     ASSERT_TRUE(order("alpha hang"));
     EXPECT_EQ(alpha.driver->stop(soon()).state, ResourceState::offline);
     ASSERT_EQ(make(beta).start(soon()).state, ResourceState::online) << "what the other one left on it is no hindrance";
-    EXPECT_THAT(make(alpha, {{"check-timeout", "300ms"}}).start(soon()).message, HasSubstr("doesn't answer"));
+    EXPECT_THAT(make(alpha, {{"check-timeout", "300ms"}}).start(soon()).message, HasSubstr("does not respond"));
     ASSERT_TRUE(order("alpha ok"));  // what hung is done now
     for (int i = 0; i < 200; ++i) {
         EXPECT_EQ(write("beta"), 0);

@@ -131,7 +131,7 @@ TEST_F(Routes, RemovedByHandItIsNoticed) {
     DriverOutcome const outcome = told();
     EXPECT_EQ(outcome.state, ResourceState::failed);
     EXPECT_TRUE(outcome.restart_here);
-    EXPECT_THAT(outcome.message, HasSubstr("it was removed by someone else"));
+    EXPECT_THAT(outcome.message, HasSubstr("the route was removed outside the cluster"));
 }
 
 TEST_F(Routes, ReplacedByHandItIsNoticed) {
@@ -140,7 +140,7 @@ TEST_F(Routes, ReplacedByHandItIsNoticed) {
     ASSERT_TRUE(ip_a("route replace 10.99.0.0/16 via 10.88.0.9 proto 79"));
     DriverOutcome const outcome = told();
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("stands as 10.99.0.0/16 via 10.88.0.9 dev eth0; take this resource offline"));
+    EXPECT_THAT(outcome.message, HasSubstr("was changed to 10.99.0.0/16 via 10.88.0.9 dev eth0; take this resource offline"));
     EXPECT_EQ(route->stop(in_time()).state, ResourceState::offline);
     EXPECT_EQ(routes("proto 79"), "");
     auto const again = usual();
@@ -220,7 +220,7 @@ TEST_F(Routes, GoesWithItsSourceAddress) {
     ASSERT_EQ(route->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_a("address del 10.88.0.100/24 dev eth0"));
     DriverOutcome const outcome = told();
-    EXPECT_THAT(outcome.message, HasSubstr("it went with its source address 10.88.0.100"));
+    EXPECT_THAT(outcome.message, HasSubstr("disappeared because its source address 10.88.0.100"));
     EXPECT_TRUE(outcome.restart_here);
 }
 

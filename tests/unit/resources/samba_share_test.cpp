@@ -129,11 +129,11 @@ TEST_F(SambaShares, AClientThatIsConnectedIsNoHindrance) {
 TEST_F(SambaShares, RefusesWhatWouldNotWork) {
     DriverOutcome seen = make({{"path", world_.dir + "/none"}}).start(in(60s));
     EXPECT_EQ(seen.state, ResourceState::failed);
-    EXPECT_THAT(seen.message, HasSubstr("its directory " + world_.dir + "/none isn't there"));
+    EXPECT_THAT(seen.message, HasSubstr("its directory " + world_.dir + "/none does not exist"));
     seen = make({{"share", "fixed"}}).start(in(60s));
     EXPECT_EQ(seen.state, ResourceState::failed);
     EXPECT_FALSE(seen.restart_here);
-    EXPECT_THAT(seen.message, HasSubstr("has a share [fixed] of its own"));
+    EXPECT_THAT(seen.message, HasSubstr("already defines a share [fixed]"));
     configure("");
     seen = make().start(in(60s));
     EXPECT_EQ(seen.state, ResourceState::failed);
@@ -161,12 +161,12 @@ TEST_F(SambaShares, ItsEndIsToldByWhateverEndsIt) {
     Driver& driver = make();
     start(driver);
     world_.write("clusterd.conf", "[global]\n");
-    EXPECT_THAT(world_.wait_told().message, HasSubstr("it was removed from " + world_.dir + "/clusterd.conf"));
+    EXPECT_THAT(world_.wait_told().message, HasSubstr("the share was removed from " + world_.dir + "/clusterd.conf"));
 
     ASSERT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
     start(driver);
     std::filesystem::rename(world_.dir + "/docs", world_.dir + "/gone");
-    EXPECT_THAT(world_.wait_told().message, HasSubstr("isn't there"));
+    EXPECT_THAT(world_.wait_told().message, HasSubstr("does not exist"));
     std::filesystem::rename(world_.dir + "/gone", world_.dir + "/docs");
 
     ASSERT_EQ(driver.stop(in(60s)).state, ResourceState::offline);
@@ -203,7 +203,7 @@ TEST_F(SambaShares, StartWithoutAStopRepairsTheShareAndWatchesAgain) {
         EXPECT_THAT(client("docs"), HasSubstr("docs says hello"));
         world_.write("clusterd.conf", "[global]\n");
         DriverOutcome const told = world_.wait_told();
-        EXPECT_THAT(told.message, HasSubstr("it was removed"));
+        EXPECT_THAT(told.message, HasSubstr("the share was removed"));
         EXPECT_EQ(told.obstacle, "");
     }
 }
@@ -213,7 +213,7 @@ TEST_F(SambaShares, InspectionFindsWhatWouldFailATakeover) {
     std::string const include = "  include = " + world_.dir + "/clusterd.conf\n";
     EXPECT_EQ(inspect("docs").lacks, "");
     EXPECT_THAT(inspect("docs", {.runs_here = true}).settings, testing::Contains(Setting{Setting::server, "Samba's users (pdbedit -L)", "none"}));
-    EXPECT_THAT(inspect("fixed").lacks, HasSubstr("has a share [fixed] of its own"));
+    EXPECT_THAT(inspect("fixed").lacks, HasSubstr("already defines a share [fixed]"));
     EXPECT_THAT(inspect("docs", {.addresses = {"10.0.0.100"}}).lacks, HasSubstr("would not listen on 10.0.0.100"));
     configure("");
     EXPECT_THAT(inspect("docs").lacks, HasSubstr("does not include the cluster's shares"));

@@ -81,7 +81,7 @@ TEST_F(Script, ACommandThatHangsIsEndedInTime) {
     auto& driver = make({{"start", "sh -c 'echo connecting; sleep 1000'"}, {"status", "sleep 1000"}});
     auto const start = driver.start(in(800ms));
     EXPECT_EQ(start.state, ResourceState::failed);
-    EXPECT_THAT(start.message, HasSubstr("took too long and was killed"));
+    EXPECT_THAT(start.message, HasSubstr("timed out and was killed"));
     EXPECT_THAT(start.message, HasSubstr("connecting"));
     EXPECT_EQ(driver.probe(in(600ms)).state, ResourceState::unknown);
     Instant const limit = in(20s);  // what the shell had started is buried by others, a moment later
@@ -117,7 +117,7 @@ TEST_F(Script, StatusIsLookedAtWhileItIsOnline) {
     std::filesystem::remove(world.dir + "/up");
     auto const told = world.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
-    EXPECT_THAT(told.message, HasSubstr("says it is offline"));
+    EXPECT_THAT(told.message, HasSubstr("reports that it is offline"));
 }
 
 TEST_F(Script, AStatusThatCanNotBeRunIsUnknownAndNotAtOnce) {

@@ -176,7 +176,7 @@ TEST_F(Services, ItsEndIsToldBySignal) {
     auto const told = heard_.wait();
     ASSERT_TRUE(told);
     EXPECT_EQ(told->state, ResourceState::failed);
-    EXPECT_THAT(told->message, HasSubstr("unit web.service: its main process was ended by signal 9"));
+    EXPECT_THAT(told->message, HasSubstr("unit web.service: its main process was killed by signal 9"));
     EXPECT_EQ(driver_->probe(in_time()).state, ResourceState::failed);
     EXPECT_EQ(driver_->stop(in_time()).state, ResourceState::offline);
     EXPECT_TRUE(systemd_->was_called("ResetFailedUnit"));
@@ -188,7 +188,7 @@ TEST_F(Services, ItsEndIsToldAlsoAfterTheConnectionWasLost) {
     systemd_->dies("exit-code", 1);
     auto const told = heard_.wait();
     ASSERT_TRUE(told);
-    EXPECT_THAT(told->message, HasSubstr("exit code 1"));
+    EXPECT_THAT(told->message, HasSubstr("exited with status 1"));
 }
 
 // A package's upgrade does that to the unit it brings.
@@ -204,7 +204,7 @@ TEST_F(Services, ARestartWithoutTheClusterIsNoFailureUnlessItFails) {
     systemd_->becomes("inactive", false);
     auto const told = heard_.wait();
     ASSERT_TRUE(told);
-    EXPECT_THAT(told->message, HasSubstr("it was stopped without the cluster"));
+    EXPECT_THAT(told->message, HasSubstr("was stopped outside the cluster"));
 }
 
 // PostgreSQL's unit has ExecStart=-, so its end is a success to systemd; and then its ExecStop= finds nothing to stop.
@@ -214,13 +214,13 @@ TEST_F(Services, ASignalIsToldWhateverTheUnitMakesOfIt) {
         int code, status;
         std::string told;
     } const ends[] = {
-        {"success", CLD_KILLED, 9, "was ended by signal 9 (Killed)"},
-        {"exit-code", CLD_DUMPED, 11, "was ended by signal 11"},
-        {"success", CLD_KILLED, 15, "it was stopped without the cluster"},
-        {"success", CLD_EXITED, 9, "it was stopped without the cluster"},
+        {"success", CLD_KILLED, 9, "was killed by signal 9 (Killed)"},
+        {"exit-code", CLD_DUMPED, 11, "was killed by signal 11"},
+        {"success", CLD_KILLED, 15, "was stopped outside the cluster"},
+        {"success", CLD_EXITED, 9, "was stopped outside the cluster"},
         {"exit-code", CLD_KILLED, 15, "one of its commands"},
-        {"exit-code", CLD_EXITED, 2, "exit code 2"},
-        {"timeout", CLD_KILLED, 9, "not stopped in time"},
+        {"exit-code", CLD_EXITED, 2, "exited with status 2"},
+        {"timeout", CLD_KILLED, 9, "did not stop in time"},
     };
     for (auto const& end : ends) {
         ASSERT_EQ(driver_->start(in_time()).state, ResourceState::online);
@@ -238,7 +238,7 @@ TEST_F(Services, AnEndFromBeforeAStartIsNotToldOfWhatWasStarted) {
         systemd_->dies("exit-code", code);
         auto const told = heard_.wait();
         ASSERT_TRUE(told);
-        ASSERT_THAT(told->message, ::testing::EndsWith("exit code " + std::to_string(code)));
+        ASSERT_THAT(told->message, ::testing::EndsWith("exited with status " + std::to_string(code)));
         ASSERT_EQ(driver_->stop(in_time()).state, ResourceState::offline);
     }
 }
@@ -247,7 +247,7 @@ TEST_F(Services, WhatDoesNotStartSaysHow) {
     systemd_->starts = false;
     DriverOutcome const outcome = driver_->start(in_time());
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("exit code 3; see journalctl -u web.service"));
+    EXPECT_THAT(outcome.message, HasSubstr("exited with status 3; see journalctl -u web.service"));
     EXPECT_TRUE(outcome.restart_here);
 }
 
