@@ -114,7 +114,8 @@ private:
 
     Result<QueueSeen> look(OneShot& shot, Instant deadline) const {
         auto seen = look_once(shot, deadline);
-        if (!seen || !seen->server || seen->there) return seen;
+        // A queue that is deleted while lpstat runs appears to be enabled without accepting jobs.
+        if (!seen || !seen->server || (seen->there && (seen->accepting || !seen->enabled))) return seen;
         return look_once(shot, deadline);  // a cupsd that is just ending cuts lpstat off, which then says that there is no such queue
     }
 
