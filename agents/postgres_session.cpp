@@ -135,6 +135,8 @@ std::optional<PostgresProblem> PostgresSession::screen_next_message(bool has_pas
 
 PostgresProblem PostgresSession::login_problem() const {
     std::string_view const message = pq_.error_message(connection_.get());
+    // Newer versions of libpq give no reason if they cannot create the socket.
+    if (message.empty()) return {ProblemKind::cannot_check, "the check cannot open a socket"};
     if (auto error = server_error_in(message)) return *error;
     PostgresProblem problem = library_problem();
     if (scram_ != Scram::unused) return {ProblemKind::cannot_check, "SCRAM authentication failed: " + problem.message};
