@@ -1,6 +1,7 @@
 // See alerts.hpp.
 #include "clusterd/programs/worker/alerts.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/status.hpp"
 
@@ -20,7 +21,7 @@ constexpr int told_after = 3;                        // failures: a moment's tro
 // Without what may be a secret in a URL: its path.
 std::string name_of(AlertSpec const& spec) {
     if (!spec.command.empty()) return "the command " + spec.command;
-    if (spec.webhook.empty()) return "the webhook of " + spec.webhook_file;
+    if (spec.webhook.empty()) return "the webhook in " + spec.webhook_file;
     std::size_t const host = spec.webhook.find("://") + 3;
     return "the webhook " + spec.webhook.substr(0, spec.webhook.find_first_of("/?#", host));
 }
@@ -77,7 +78,7 @@ void Alerts::next(Receiver& r) {
     r.ticket = ++last_ticket_;
     r.timer = loop_.at(now + r.spec.timeout + grace, [this, &r] {
         callbacks_.hangs(r.ticket);
-        failed(r, fmt::format("it didn't end within {} s", (r.spec.timeout + grace) / std::chrono::seconds(1)));
+        failed(r, fmt::format("it did not finish within {} s", (r.spec.timeout + grace) / std::chrono::seconds(1)));
     });
     callbacks_.send({r.ticket, r.spec.command, r.spec.webhook, r.spec.webhook_file, r.spec.header_file, r.spec.timeout, r.waiting.front().fields});
 }
@@ -92,7 +93,7 @@ void Alerts::answered(std::uint64_t ticket, std::string const& error) {
     r.ticket = 0;
     r.failures = 0;
     r.error.clear();
-    if (std::exchange(r.told, false)) callbacks_.note(Severity::info, "alerts get through again: " + name_of(r.spec));
+    if (std::exchange(r.told, false)) callbacks_.note(Severity::info, reasons::alert_delivery_restored(name_of(r.spec)));
     next(r);
 }
 
@@ -103,13 +104,13 @@ void Alerts::failed(Receiver& r, std::string const& error) {
     Duration const pause = std::min<Duration>(std::chrono::seconds(1) * (1 << std::min(r.failures, 6)), longest_pause);
     r.timer = loop_.at(loop_.now().mono + pause, [this, &r] { next(r); });
     if (++r.failures < told_after || std::exchange(r.told, true)) return;
-    callbacks_.note(Severity::warning, fmt::format("alerts don't get through: {}: {}. Each is tried for 15 minutes", name_of(r.spec), error));
+    callbacks_.note(Severity::warning, reasons::alert_delivery_failed(name_of(r.spec), error));
 }
 
 std::vector<std::string> Alerts::warnings() const {
     std::vector<std::string> all;
     for (auto const& r : receivers_)
-        if (r->failures > 0) all.push_back(fmt::format("alerts don't get through: {}: {}; {} wait", name_of(r->spec), r->error, r->waiting.size()));
+        if (r->failures > 0) all.push_back(fmt::format("cannot deliver alerts to {}: {}. Alerts waiting: {}", name_of(r->spec), r->error, r->waiting.size()));
     return all;
 }
 

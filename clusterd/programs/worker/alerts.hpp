@@ -26,7 +26,7 @@ public:
     struct Callbacks {
         std::function<void(host::Alert const&)> send;                       // answered() tells what came of it
         std::function<void(std::uint64_t ticket)> hangs;                    // it wasn't answered in its time: nobody waits for it any more
-        std::function<void(Severity, std::string const& message)> note;  // for the record
+        std::function<void(Severity, Reason const&)> note;                  // for the record
     };
     // All of them outlive it.
     Alerts(Loop& loop, metrics::Counts& counts, Callbacks callbacks) : loop_(loop), counts_(counts), callbacks_(std::move(callbacks)) {}

@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/client_watch.hpp"
 
+#include "clusterd/programs/worker/peer_messages.hpp"
 #include "clusterd/adapters/link/address.hpp"
 #include "config/values.hpp"
 
@@ -13,7 +14,6 @@ namespace clusterd {
 
 namespace {
 
-constexpr std::string_view word = "client-answer";
 constexpr Duration pace = std::chrono::milliseconds(10), patience = std::chrono::milliseconds(200), until = std::chrono::seconds(30), old = std::chrono::seconds(5);
 constexpr std::int64_t longest_ms = 86'400'000;  // of what a peer may claim
 
@@ -141,11 +141,11 @@ void ClientWatch::answered(Question const& q) {
     measured_(answer);
 }
 
-std::string to_line(ClientAnswer const& a) { return std::string(word) + " " + a.failover + " " + std::to_string(a.first_ms) + " " + std::to_string(a.without_ms); }
+std::string to_line(ClientAnswer const& a) { return peer_line(PeerMessage::client_answer, a.failover + " " + std::to_string(a.first_ms) + " " + std::to_string(a.without_ms)); }
 
 std::optional<ClientAnswer> parse_client_answer(std::string const& line) {
     auto const words = split_blanks(line);
-    if (words.size() != 4 || words[0] != word) return std::nullopt;
+    if (words.size() != 4 || read_peer_line(line).type != PeerMessage::client_answer) return std::nullopt;
     auto const first = milliseconds(words[2]), without = milliseconds(words[3]);
     if (!first || !without) return std::nullopt;
     return ClientAnswer{words[1], *first, *without};

@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/fences.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/fence_kind.hpp"
 
 #include <utility>
@@ -16,8 +17,7 @@ constexpr Duration unfencing_retry = std::chrono::seconds(5);
 Fences::Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks)
     : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)),
       unfencing_(self, {[this](effect::ResourceAction const& e) { hosts_.perform(e); }, callbacks_.refused,
-                        [this](Severity severity, std::string const& text) { callbacks_.note(EventKind::fence_device, severity, text); },
-                        callbacks_.status,
+                        callbacks_.note, callbacks_.status,
                         [this] { unfencing_retry_ = loop_.at(loop_.now().mono + unfencing_retry, [this] { unfencing_.retry(); }); }}) {}
 
 void Fences::configure(Spec const& spec) {
@@ -40,7 +40,7 @@ void Fences::configure(Spec const& spec) {
         if (f.node != self_ || cuts_only_storage(f.device)) d.next = loop_.at(loop_.now().mono, [this, name] { look(name); });
     }
     for (auto const& [name, d] : before)  // what comes of it isn't known to the new one, and the core waits for an answer
-        if (d.fencing != 0) callbacks_.done({d.fencing, name, false, "its configuration was changed meanwhile"});
+        if (d.fencing != 0) callbacks_.done({d.fencing, name, false, "the device's configuration changed during the fencing"});
     unfencing_.configure(spec);
 }
 
@@ -55,7 +55,7 @@ void Fences::look(std::string const& name) {
 
 void Fences::perform(effect::Fence const& e) {
     auto const it = devices_.find(e.device);
-    if (it == devices_.end()) return callbacks_.done({e.id, e.device, false, "it isn't configured any more"});
+    if (it == devices_.end()) return callbacks_.done({e.id, e.device, false, "the device is no longer configured"});
     unfencing_.retry();  // fence_scsi can remove a key only from a node that is registered
     it->second.fencing = e.id;
     it->second.asked = loop_.now().mono;
@@ -67,11 +67,11 @@ void Fences::perform(effect::Fence const& e) {
 Result<Done> Fences::switch_on(std::string const& node) {
     bool any = false, storage = false;
     for (auto const& [name, d] : devices_) {
-        if (d.fencing != 0) return Error{name + " is switching " + node + " off just now; see 'clusterctl events'"};
+        if (d.fencing != 0) return Error{"fence device " + name + " is fencing " + node + " right now. Wait for the result in 'clusterctl events', then try again"};
         if (d.spec.node != self_) (cuts_only_storage(d.spec.device) ? storage : any) = true;
     }
     if (!any && storage) return Error{"the fence devices of " + node + " cut only its storage access. " + node + " unfences itself when clusterd runs there"};
-    if (!any) return Error{"there is no <fence node=\"" + node + "\"> in the configuration: switch it on yourself"};
+    if (!any) return Error{"there is no <fence node=\"" + node + "\"> in the configuration. Power on " + node + " manually"};
     for (auto const& [name, d] : devices_)
         if (d.spec.node != self_ && !cuts_only_storage(d.spec.device)) hosts_.perform(effect::ResourceAction{ActionKind::stop, name, switching_on, d.spec.timeout});
     return Done{};
@@ -84,8 +84,9 @@ bool Fences::take(event::ResourceChanged const& e) {
     Device& d = it->second;
     if (e.action == switching_on) {
         bool const done = e.state == ResourceState::offline && e.message == "on";
-        std::string const why = e.state == ResourceState::offline ? "its agent host is of an older version, and can't yet" : e.message;
-        callbacks_.note(EventKind::fence_device, done ? Severity::info : Severity::warning, d.spec.device.name + (done ? " has switched its node on" : " could not switch its node on: " + why));
+        std::string const why = e.state == ResourceState::offline ? "this node still uses the resource drivers of the previous version, which cannot do that" : e.message;
+        if (done) callbacks_.note(Severity::info, reasons::fence_powered_on(d.spec.device.name));
+        else callbacks_.note(Severity::warning, reasons::fence_power_on_failed(d.spec.device.name, why));
         return true;
     }
     d.shown.message = e.message;
@@ -94,8 +95,8 @@ bool Fences::take(event::ResourceChanged const& e) {
         FenceState const was = std::exchange(d.shown.state, d.fencing != 0 ? FenceState::fencing : now);
         d.shown.looked_wall_ms = loop_.now().wall_ms;
         if (now == was || d.fencing != 0) return true;
-        if (now == FenceState::failed) callbacks_.note(EventKind::fence_device, Severity::warning, d.spec.device.name + " doesn't answer this node: " + e.message);
-        else if (was == FenceState::failed) callbacks_.note(EventKind::fence_device, Severity::info, d.spec.device.name + " answers again");
+        if (now == FenceState::failed) callbacks_.note(Severity::warning, reasons::fence_device_unresponsive(d.spec.device.name, e.message));
+        else if (was == FenceState::failed) callbacks_.note(Severity::info, reasons::fence_device_responds(d.spec.device.name));
     } else if (d.fencing != 0 && e.action == looking + d.fencing) {
         // Offline: the node may still be running (fence_device.hpp). This node was alone before it asked, so the peer's permit is over by then.
         if (e.state == ResourceState::offline) d.confirmation = loop_.at(d.asked + permit_, [this, name = e.resource] { report(devices_.at(name), true); });
@@ -119,7 +120,7 @@ std::vector<std::string> Fences::problems() const {
     std::vector<std::string> all;
     for (auto const& name : order_) {
         Device const& d = devices_.at(name);
-        if (d.spec.node != self_ && d.shown.state == FenceState::failed) all.push_back("fence device " + name + " doesn't answer this node: " + d.shown.message);
+        if (d.spec.node != self_ && d.shown.state == FenceState::failed) all.push_back(text_of(reasons::fence_device_unresponsive(name, d.shown.message)));
     }
     if (!unfencing_.problem().empty()) all.push_back(unfencing_.problem());
     return all;

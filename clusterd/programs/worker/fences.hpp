@@ -21,7 +21,7 @@ class Fences {
 public:
     struct Callbacks {
         std::function<void(event::FenceDone)> done;
-        std::function<void(EventKind, Severity, std::string)> note;
+        std::function<void(Severity, Reason const&)> note;
         std::function<void(event::ResourceChanged)> refused;  // a start that was held back
         std::function<Status()> status;
     };

@@ -1,6 +1,8 @@
 // See key_change.hpp. Level-triggered: whatever was lost, the next line or the next turn of the timer leads to the same step again.
 #include "clusterd/programs/worker/key_change.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
+
 #include <utility>
 
 namespace clusterd {
@@ -43,9 +45,9 @@ KeyChange::KeyChange(Loop& loop, NodeIndex self, std::string peer_name, std::str
 }
 
 Result<Done> KeyChange::begin() {
-    if (ring_.two() || storing_) return Error{"the key is being changed already; clusterctl status says what it waits for"};
-    if (!peer_) return Error{peer_name_ + " isn't reached (or runs an older clusterd), and a key that only one node has would shut it out; bring it back first"};
-    if (peer_->stage != KeyStage::one || peer_->key != name_of(ring_.key)) return Error{peer_name_ + " hasn't finished the last change of the key yet; try again in a moment"};
+    if (ring_.two() || storing_) return Error{"a key rotation is already in progress. 'clusterctl status' shows what it is waiting for"};
+    if (!peer_) return Error{peer_name_ + " is unreachable or runs an older clusterd, so a new key would lock it out. Reconnect or upgrade " + peer_name_ + " first"};
+    if (peer_->stage != KeyStage::one || peer_->key != name_of(ring_.key)) return Error{peer_name_ + " has not finished the previous key rotation yet. Try again in a moment"};
     problem_.clear();  // the last one's: another failure is told again
     store({ring_.key, KeyStage::prepared, random_key()});
     return Done{};
@@ -97,16 +99,16 @@ void KeyChange::store(KeyRing const& next) {
 void KeyChange::stored(KeyRing const& next, Result<Done> const& done) {
     storing_ = false;
     if (!done) {
-        if (problem_.empty()) callbacks_.note(Severity::error, "the change of the key can't go on: " + done.error());
+        if (problem_.empty()) callbacks_.note(Severity::error, reasons::key_rotation_blocked(done.error()));
         problem_ = done.error();
         return tick();  // not at once: a full disk stays full
     }
     problem_.clear();
     ring_ = next;
     switch (ring_.stage) {
-    case KeyStage::prepared: callbacks_.note(Severity::info, "a new key for the cluster is stored here; both are accepted, the old one still seals"); break;
-    case KeyStage::changed: callbacks_.note(Severity::info, peer_name_ + " accepts the new key: it seals from now on, and the old one is still accepted"); break;
-    case KeyStage::one: callbacks_.note(Severity::info, "the cluster's key is changed: the old one is accepted no more"); break;
+    case KeyStage::prepared: callbacks_.note(Severity::info, reasons::key_rotation_stored()); break;
+    case KeyStage::changed: callbacks_.note(Severity::info, reasons::key_rotation_switched(peer_name_)); break;
+    case KeyStage::one: callbacks_.note(Severity::info, reasons::key_rotation_complete()); break;
     }
     use();
     tell();
@@ -138,19 +140,19 @@ void KeyChange::tell() { callbacks_.tell(key_news_line(news())); }
 std::string KeyChange::waits_for(Instant other_key_heard) const {
     Instant const now = loop_.now().mono;
     if (!problem_.empty()) return problem_;
-    if (peer_ && ring_.stage == KeyStage::changed && peer_->stage == KeyStage::changed && !peer_->disk_sealed) return "until " + peer_name_ + " has sealed its part of the quorum disk anew: see its status";
+    if (peer_ && ring_.stage == KeyStage::changed && peer_->stage == KeyStage::changed && !peer_->disk_sealed) return peer_name_ + " has not yet rewritten its part of the quorum disk with the new key. Run 'clusterctl status' on " + peer_name_;
     if (peer_ || now - silent_since_ < short_while) return {};
     bool const old_key = ring_.stage == KeyStage::changed && other_key_heard != long_ago && now - other_key_heard < short_while;
     if (old_key)
-        return peer_name_ + " seals with the old key and doesn't take the new one: was its key file set back? Copy " + path_ + " from this node to the same place there (scp -p), then restart clusterd there";
-    return "until " + peer_name_ + " is back; it goes on by itself then";
+        return peer_name_ + " uses the old key and rejects the new one, perhaps because its key file was restored from a backup. Copy " + path_ + " from this node to the same path on " + peer_name_ + " (scp -p), then restart clusterd there";
+    return peer_name_ + " is unreachable. The rotation continues automatically when " + peer_name_ + " is back";
 }
 
 KeyInfo KeyChange::info(Instant other_key_heard) const { return {to_hex(name_of(ring_.key)), ring_.two() || storing_, ring_.two() ? waits_for(other_key_heard) : std::string()}; }
 
 std::string KeyChange::warning(Instant other_key_heard) const {
     std::string const why = ring_.two() ? waits_for(other_key_heard) : std::string();
-    return why.empty() ? why : "the cluster's key is being changed, and the old one is accepted as well: " + why;
+    return why.empty() ? why : "a key rotation is in progress, and the old key is still accepted: " + why;
 }
 
 }  // namespace clusterd

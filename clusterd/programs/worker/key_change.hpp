@@ -33,7 +33,7 @@ public:
         std::function<void(KeyRing const&)> use;                                             // by links and sync channel
         std::function<void(KeyRing const&, std::function<void(Result<Done>)>)> use_on_disk;  // by the quorum disk; answers once it is all sealed
         std::function<void(std::string)> tell;                                               // the peer; lost where it can't be reached
-        std::function<void(Severity, std::string)> note;
+        std::function<void(Severity, Reason const&)> note;
     };
     // `path`: the key file. The loop and what the callbacks use outlive it.
     KeyChange(Loop& loop, NodeIndex self, std::string peer_name, std::string path, KeyRing const& ring, Callbacks callbacks);

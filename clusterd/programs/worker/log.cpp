@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/log.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/status.hpp"
@@ -36,10 +37,12 @@ void put(std::string const& format, EventRecord const& e) {
     std::string const line = line_of(e);
     if (format == "journal") {
         auto const kind = find_kind(e.kind);
+        // Without a code, the null pointer ends the list of fields early.
+        char const* const code_field = e.code.empty() ? nullptr : "CLUSTER_CODE=%s";
         int const sent = sd_journal_send("MESSAGE=%s", line.c_str(), "MESSAGE_ID=%s", message_id(kind ? kind->kind : EventKind::note).c_str(), "PRIORITY=%i",
                                          priority_of(e.severity), "SYSLOG_IDENTIFIER=clusterd", "CLUSTER_EVENT=%s", e.id.c_str(), "CLUSTER_KIND=%s", e.kind.c_str(),
                                          "CLUSTER_NODE=%s", e.node.c_str(), "CLUSTER_GROUP=%s", e.group.c_str(), "CLUSTER_RESOURCE=%s", e.resource.c_str(),
-                                         "CLUSTER_EVIDENCE=%s", e.evidence.c_str(), nullptr);
+                                         "CLUSTER_EVIDENCE=%s", e.evidence.c_str(), code_field, e.code.c_str(), nullptr);
         if (sent == 0) return;
     }
     if (format == "json") {
@@ -85,7 +88,8 @@ void Log::write(EventRecord const& e) const {
     ++*waiting;
     background_->thread.run([waiting, lost = std::exchange(background_->lost, 0), format = format_, e] {
         if (lost > 0) {
-            EventRecord gap{e.id, e.time_ms, e.node, "warning", {}, {}, std::to_string(lost) + " messages before this one are missing here, for nobody took them; clusterctl events has them", "note", {}};
+            Reason const dropped = reasons::log_messages_dropped(lost);
+            EventRecord gap{e.id, e.time_ms, e.node, "warning", {}, {}, text_of(dropped), "note", {}, reason_name(dropped.code)};
             put(format, gap);
         }
         put(format, e);

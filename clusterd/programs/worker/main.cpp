@@ -1,5 +1,6 @@
 // clusterd-worker: loads what may refuse the start, makes the Worker and runs its loop. Started by the guard (clusterd) only.
 // Exit: 0 clean leave, 1 start refused, 2 usage; anything else is a crash that the guard answers with a new worker.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/programs/worker/log.hpp"
 #include "clusterd/programs/worker/memory.hpp"
 #include "clusterd/programs/worker/worker.hpp"
@@ -32,14 +33,14 @@ std::string log_format;  // as --log-format says
 
 int inherited_fd(char const* variable) {
     char const* const text = getenv(variable);
-    if (!text || *text == '\0') refuse(std::string("clusterd-worker is started by clusterd, not by hand (") + variable + " is not set)");
+    if (!text || *text == '\0') refuse(std::string("clusterd-worker cannot be run directly (") + variable + " is not set). Start clusterd instead");
     return std::atoi(text);
 }
 
 // Hardly more than is allowed, whatever it is (a device, a fifo).
 Result<std::string> read_file(std::string const& path) {
     std::ifstream in(path, std::ios::binary);
-    if (!in) return Error{path + " can't be read: is it there, and readable?"};
+    if (!in) return Error{path + " can't be read. Check that the file exists and is readable"};
     std::string text;
     for (char part[4096]; in && text.size() <= config_max_bytes;) text.append(part, static_cast<std::size_t>(in.read(part, sizeof part).gcount()));
     if (text.size() <= config_max_bytes) return text;
@@ -54,10 +55,10 @@ bool resumes() {
 }
 
 // The file seeds the first start; once a decision is stored, its configuration counts and a bad file is only worth a warning.
-ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std::vector<std::string>& warnings) {
+ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std::vector<Reason>& warnings) {
     auto const problem = [&](std::string const& text) {
         if (!stored) refuse(text);
-        warnings.push_back(text + " (ignored: the committed configuration counts)");
+        warnings.push_back(reasons::config_file_ignored(text));
         return stored->config;
     };
     auto xml = read_file(options.config);
@@ -68,22 +69,22 @@ ConfigPtr load_seed(WorkerOptions const& options, DecisionPtr const& stored, std
         if (!committed) *xml = standard_text(*xml);
         parsed = parse_config(*xml, options.config);
         for (auto const& p : parsed.problems)
-            if (p.warning) warnings.push_back(format(p, options.config));
+            if (p.warning) warnings.push_back(reasons::config_file_warning(format(p, options.config)));
         if (!parsed.spec) return problem("the configuration is not valid:\n" + make_config(*xml, options.config, Standing::proposed).error());
     }
     if (!stored) return std::make_shared<Config const>(Config{hash_config(*xml), *xml, std::move(*parsed.spec)});
-    if (stored->config->xml != *xml) warnings.push_back(options.config + " differs from the committed configuration, which stays in effect. To apply the file: clusterctl apply " + options.config);
+    if (stored->config->xml != *xml) warnings.push_back(reasons::config_file_differs(options.config));
     return stored->config;
 }
 
 // Never fatal: each thing that isn't granted is a warning. First of all: one that follows a dead worker has until the permit's end, also
 // on a busy machine.
-void claim_promptness(std::vector<std::string>& warnings, bool quiet) {
+void claim_promptness(std::vector<Reason>& warnings, bool quiet) {
     mallopt(M_ARENA_MAX, 1);
-    if (!lock_memory() && !quiet) warnings.push_back("memory can't be locked (mlockall): under memory pressure the daemon may be late");
+    if (!lock_memory() && !quiet) warnings.push_back(reasons::memory_not_locked());
     sched_param const priority{.sched_priority = 10};
     if (sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &priority) != 0 && !quiet)
-        warnings.push_back("real-time scheduling (SCHED_RR) is not granted: under load the daemon may be late");
+        warnings.push_back(reasons::realtime_not_granted());
 }
 
 // The disk's and the store's threads as well: a cycle must not wait for others' work, and a killed worker is gone only when each of
@@ -102,7 +103,7 @@ void refuse_what_needs_root(Spec const& spec) {
     for (auto const& g : spec.groups)
         for (auto const& r : g.resources) {
             TypeInfo const* type = find_type(r.type);
-            if (type && type->needs_root) refuse("resource " + r.name + " is of type " + r.type + ", which needs root; start clusterd as root or take it out");
+            if (type && type->needs_root) refuse("resource " + r.name + " is of type " + r.type + ", which needs root. Start clusterd as root, or remove the resource from the configuration");
         }
 }
 
@@ -128,8 +129,9 @@ int run(int argc, char** argv) {
     }
     log_format = options->log_format;
     WorkerStart start;
-    claim_promptness(start.warnings, resumes());
-    if (geteuid() != 0 && !resumes()) start.warnings.push_back("not root: there is no address gate, so this node can't have ip-address resources");
+    StartWarnings warnings;
+    claim_promptness(warnings.of_node, resumes());
+    if (geteuid() != 0 && !resumes()) warnings.of_node.push_back(reasons::not_running_as_root());
     if (sodium_init() < 0) refuse("libsodium can't be initialised");
     start.options = *options;
     start.guard_fd = inherited_fd("CLUSTERD_GUARD_FD");
@@ -149,10 +151,10 @@ int run(int argc, char** argv) {
                                   *loop);
     if (!store) refuse(store.error());
     auto const& loaded = (*store)->loaded();
-    start.warnings.insert(start.warnings.end(), loaded.warnings.begin(), loaded.warnings.end());
+    for (auto const& w : loaded.warnings) warnings.of_node.push_back(reasons::state_directory_problem(w));
 
     StartState& node = start.node;
-    node.seed = load_seed(*options, loaded.decision, start.file_warnings);
+    node.seed = load_seed(*options, loaded.decision, warnings.of_file);
     Spec const& spec = (loaded.decision ? loaded.decision->config : node.seed)->spec;
     auto const found = node_for_host_name(spec, options->node);
     if (found) node.self = *found;
@@ -173,7 +175,7 @@ int run(int argc, char** argv) {
 
     Worker made(*loop, std::move(start));
     worker = &made;
-    if (auto const opened = made.open(); !opened) refuse(opened.error());
+    if (auto const opened = made.open(warnings); !opened) refuse(opened.error());
     claim_promptness_of_threads();
     made.start();
     loop->run();

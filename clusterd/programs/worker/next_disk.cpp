@@ -1,12 +1,13 @@
 #include "clusterd/programs/worker/next_disk.hpp"
 
+#include "clusterd/programs/worker/peer_messages.hpp"
+
 #include <utility>
 
 namespace clusterd {
 
 namespace {
 
-constexpr std::string_view ask = "quorum-disk? ", told_word = "quorum-disk ";  // lines of the shell's own to the peer
 constexpr std::uint64_t look_id = 0;                                            // the core's requests count from 1
 constexpr Duration kept_for = std::chrono::seconds(10);                         // for the configuration that is to name it
 
@@ -21,20 +22,21 @@ std::optional<std::vector<QuorumSeen>> NextDisk::look(QuorumPlace const& place, 
         if (peer_asks_ && !both_ask) refuse(place_);
         asked_ = place;
         theirs_.reset();
-        callbacks_.tell(std::string(ask) + quorum_place_json(place));
+        callbacks_.tell(peer_line(PeerMessage::quorum_disk_request, quorum_place_json(place)));
         open(place);
         peer_asks_ = both_ask;
     }
     auto const in_vain = [&place](std::string const& node, char const* why) { return QuorumSeen{node, place.path, 0, why}; };
-    if (asked_ && asked_ != place) return std::vector{in_vain(node_, "somebody asked about another one meanwhile; try again")};
+    if (asked_ && asked_ != place) return std::vector{in_vain(node_, "another operator has started to check a different quorum disk. Try again")};
     if (looking() && !last) return {};  // without asked_ it lasted too long, and all is forgotten
-    constexpr char const* silent = "it didn't say in time whether it reads it: the disk hangs there, or its clusterd is an older one";
+    constexpr char const* silent = "the node did not report in time whether it can read the disk. Either the disk hangs there, or the node runs an older clusterd";
     return std::vector{own_ ? *own_ : in_vain(node_, silent), theirs_ ? *theirs_ : in_vain(peer_, silent)};
 }
 
 bool NextDisk::take(std::string const& line) {
-    if (line.starts_with(ask)) {
-        auto const place = parse_quorum_place(std::string_view(line).substr(ask.size()));
+    PeerLine const received = read_peer_line(line);
+    if (received.type == PeerMessage::quorum_disk_request) {
+        auto const place = parse_quorum_place(received.payload);
         if (place && looking() && asked_ != *place) {
             refuse(*place);
         } else if (place) {
@@ -44,8 +46,8 @@ bool NextDisk::take(std::string const& line) {
         }
         return true;
     }
-    if (!line.starts_with(told_word)) return false;
-    auto const seen = parse_quorum_seen(std::string_view(line).substr(told_word.size()));
+    if (received.type != PeerMessage::quorum_disk_result) return false;
+    auto const seen = parse_quorum_seen(received.payload);
     if (!seen || !asked_ || seen->path != asked_->path) return true;
     theirs_ = *seen;
     callbacks_.told();
@@ -58,13 +60,13 @@ bool NextDisk::take(Event const& event) {
     if (!disk_) return true;  // let go of
     own_ = QuorumSeen{node_, place_.path, read->ok ? read->disk : 0, read->error};
     if (!read->ok) unusable_ = loop_.at(loop_.now().mono, [this] { close(); });  // not within a call of its own
-    if (std::exchange(peer_asks_, false)) callbacks_.tell(std::string(told_word) + quorum_seen_json(*own_));
+    if (std::exchange(peer_asks_, false)) callbacks_.tell(peer_line(PeerMessage::quorum_disk_result, quorum_seen_json(*own_)));
     if (asked_) callbacks_.told();
     return true;
 }
 
 void NextDisk::refuse(QuorumPlace const& place) {
-    callbacks_.tell(std::string(told_word) + quorum_seen_json({node_, place.path, 0, "an operator there asks about another one just now; try again"}));
+    callbacks_.tell(peer_line(PeerMessage::quorum_disk_result, quorum_seen_json({node_, place.path, 0, "an operator on that node is checking a different quorum disk right now. Try again"})));
 }
 
 void NextDisk::open(QuorumPlace const& place) {

@@ -19,11 +19,11 @@ Result<WorkerOptions> parse_worker_options(int argc, char** argv) {
         if (!target) return Error{"unknown option " + std::string(arg)};
         if (equals != std::string_view::npos) *target = arg.substr(equals + 1);
         else if (i + 1 < argc) *target = argv[++i];
-        else return Error{"option " + std::string(arg) + " wants a value"};
+        else return Error{"option " + std::string(arg) + " requires a value"};
     }
     if (o.node.empty()) return Error{"--node NAME is missing"};
     if (!o.log_format.empty() && o.log_format != "journal" && o.log_format != "text" && o.log_format != "json")
-        return Error{"--log-format is journal, text or json, not '" + o.log_format + "'"};
+        return Error{"--log-format must be journal, text or json, not '" + o.log_format + "'"};
     return o;
 }
 

@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/revisions.hpp"
 
+#include "clusterd/programs/worker/peer_messages.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/values.hpp"
 
@@ -13,7 +14,6 @@ namespace {
 constexpr std::size_t kept = 100;
 constexpr std::uint64_t file_bytes = 16U << 20;
 constexpr std::size_t answer_bytes = 1U << 20;  // of the channel that decisions wait for, too: then the other node asks again
-constexpr std::string_view known_word = "revisions-known", more_word = "revisions-more", one_word = "revision ";
 
 bool same(ConfigRevision const& x, ConfigRevision const& y) { return x.revision == y.revision && x.hash == y.hash; }
 bool earlier(ConfigRevision const& x, ConfigRevision const& y) { return x.revision != y.revision ? x.revision < y.revision : x.time_ms < y.time_ms; }
@@ -53,35 +53,36 @@ void Revisions::write(ConfigRevision const& revision) {
 }
 
 std::string Revisions::known() const {
-    std::string line(known_word);
+    std::string line = peer_line(PeerMessage::revisions_known);
     for (auto const& r : all_) line += " " + name_of(r);
     return line;
 }
 
-std::string Revisions::ask_again() { return std::string(more_word); }
+std::string Revisions::ask_again() { return peer_line(PeerMessage::revisions_more); }
 
 std::optional<std::vector<std::string>> Revisions::take(std::string const& line) {
     std::vector<std::string> answers;
-    if (line.starts_with(known_word)) {
+    PeerLine const received = read_peer_line(line);
+    if (received.type == PeerMessage::revisions_known) {
         auto const words = split_blanks(line);
         std::set<std::string> const had(words.begin(), words.end());
         std::size_t told = 0;
         for (auto const& r : all_) {
             if (had.contains(name_of(r))) continue;
             if (told > answer_bytes) {
-                answers.emplace_back(more_word);
+                answers.push_back(ask_again());
                 break;
             }
             ConfigRevision whole = r;
             whole.xml = r.text.whole();
-            answers.push_back(std::string(one_word) + revision_json(whole, true));
+            answers.push_back(peer_line(PeerMessage::revision, revision_json(whole, true)));
             told += answers.back().size();
         }
         return answers;
     }
-    if (line == more_word) return std::vector{known()};
-    if (!line.starts_with(one_word)) return std::nullopt;
-    auto told = parse_revision(std::string_view(line).substr(one_word.size()));
+    if (received.type == PeerMessage::revisions_more) return std::vector{known()};
+    if (received.type != PeerMessage::revision) return std::nullopt;
+    auto told = parse_revision(received.payload);
     if (!told || told->xml.empty() || std::any_of(all_.begin(), all_.end(), [&](auto const& r) { return same(r, *told); })) return answers;
     write(*told);
     auto const place = std::upper_bound(all_.begin(), all_.end(), *told, earlier);

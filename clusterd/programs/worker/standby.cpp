@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/standby.hpp"
 
+#include "clusterd/programs/worker/peer_messages.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/takeover_rules.hpp"
 
@@ -12,7 +13,6 @@ namespace clusterd {
 
 namespace {
 
-constexpr std::string_view told_word = "ready ", ask = "ready?";  // lines of the shell's own to the peer
 constexpr Duration pace = std::chrono::minutes(1);
 constexpr Duration patience = std::chrono::seconds(8);       // for a look; systemd is given 5 s
 constexpr std::int64_t clocks_apart_ms = 2000;               // more is told: windows of failback and the history go by the wall clock
@@ -100,7 +100,7 @@ void Standby::finish() {
     patience_.reset();
     for (auto const& name : awaited_)
         if (!owned_.contains(name))
-            next_.lacks.push_back({name, {fmt::format("it couldn't be looked at within {} s: something that it needs hangs", patience / std::chrono::seconds(1)), "a disk or systemd that doesn't answer? dmesg, systemctl status"}});
+            next_.lacks.push_back({name, {fmt::format("the readiness check did not finish within {} s, because something that it needs hangs", patience / std::chrono::seconds(1)), "check whether a disk or systemd has stopped responding: see dmesg and systemctl status"}});
     awaited_.clear();
     auto const by_resource = [](auto const& a, auto const& b) { return a.resource < b.resource; };
     std::stable_sort(next_.lacks.begin(), next_.lacks.end(), by_resource);
@@ -124,25 +124,19 @@ Readinesses Standby::both() const {
 void Standby::tell_own() {
     if (!both_.own) return;
     both_.own->wall_ms = loop_.now().wall_ms;
-    callbacks_.tell(std::string(told_word) + readiness_json(*both_.own));
+    callbacks_.tell(peer_line(PeerMessage::readiness, readiness_json(*both_.own)));
 }
 
-bool Standby::take(std::string const& line) {
-    if (line == ask) {
-        look();
-        return true;
-    }
-    if (!line.starts_with(told_word)) return false;
-    auto told = parse_readiness(std::string_view(line).substr(told_word.size()));
-    if (!told) return true;  // of another version: nothing is known of it
+void Standby::take_peer_report(std::string_view json) {
+    auto told = parse_readiness(json);
+    if (!told) return;  // of another version: nothing is known of it
     clock_apart_ms_ = told->wall_ms - loop_.now().wall_ms;
     both_.peer = std::move(*told);
     callbacks_.peer_reported(*both_.peer);
-    return true;
 }
 
 void Standby::look_on_both() {
-    callbacks_.tell(std::string(ask));
+    callbacks_.tell(peer_line(PeerMessage::readiness_request));
     look();
 }
 
@@ -163,14 +157,14 @@ std::vector<std::string> Standby::warnings(bool peer_up) const {
             bool const has_it_now = f.group && decision && decision->groups.contains(f.group->name) && decision->groups.at(f.group->name).owner == node;
             if (has_it_now) continue;
             std::string const todo = lack.todo.empty() ? "" : " (" + lack.todo + ")";
-            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.what, todo) : fmt::format("{} could not start {}: {}{}", (*r)->node, resource, lack.what, todo));
+            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.what, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.what, todo));
         }
     }
     if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)
-        add(fmt::format("clusterd is {} on {} and {} on {}: install the same on both nodes", both_.own->version, both_.own->node, both_.peer->version, both_.peer->node));
+        add(fmt::format("the nodes run different versions of clusterd: {} on {} and {} on {}. Install the same version on both nodes", both_.own->version, both_.own->node, both_.peer->version, both_.peer->node));
     if (peer_up && both_.peer && std::abs(clock_apart_ms_) > clocks_apart_ms)
-        add(fmt::format("the clocks of the nodes are {} s apart: windows of failback and the order of events go by them; run chrony or systemd-timesyncd on both", std::abs(clock_apart_ms_) / 1000));
-    if (untold > 0) out.push_back(fmt::format("and {} more things that a takeover would lack: clusterctl check-standby", untold));
+        add(fmt::format("the clocks of the nodes are {} s apart. Failback windows and the order of events depend on them. Run chrony or systemd-timesyncd on both nodes", std::abs(clock_apart_ms_) / 1000));
+    if (untold > 0) out.push_back(fmt::format("{} more problems would hinder a takeover. 'clusterctl check-standby' lists all of them", untold));
     return out;
 }
 

@@ -32,7 +32,7 @@ public:
 
     void look();                        // now; again every minute
     void peer_up() { tell_own(); }      // it may have missed what was told
-    bool take(std::string const& line); // from the peer: false where the line isn't about this
+    void take_peer_report(std::string_view json);
     void look_on_both();                // an operator asks
     Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
     std::vector<std::string> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more

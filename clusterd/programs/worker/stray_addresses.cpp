@@ -1,6 +1,7 @@
 // See stray_addresses.hpp.
 #include "clusterd/programs/worker/stray_addresses.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "config/interfaces.hpp"
 
 #include <fmt/format.h>
@@ -61,11 +62,10 @@ void StrayAddresses::reported(std::string const& resource, ResourceState state) 
     if (state != ResourceState::offline) return;
     watched.claimed = false;
     if (std::string const interface = std::exchange(watched.taken_from, {}); !interface.empty())
-        callbacks_.record({Severity::warning, watched.spec.group, resource,
-                           fmt::format("removed {0} from {1} of {2}, because the resource went offline there. {2} had this address "
-                                       "before it was configured as a floating address",
-                                       format_address(watched.spec.address.address), interface, node_),
-                           EventKind::stray});
+        callbacks_.record(
+            record_of(Severity::warning, EventKind::stray,
+                      reasons::preexisting_address_removed(format_address(watched.spec.address.address), interface, node_),
+                      {.group = watched.spec.group, .resource = resource}));
     if (started_ && interfaces_.refresh()) review(watched, true);
 }
 
@@ -113,17 +113,10 @@ void StrayAddresses::removed(std::string const& resource, net::AddressOnLink con
     if (auto const it = watched_.find(resource); it != watched_.end() && now - it->second.reported_at >= between_stray_events) {
         it->second.reported_at = now;
         std::string const address = fmt::format("{}/{}", format_address(present.address), present.prefix);
-        std::string const found =
-            fmt::format("{} was found on {} of {}, where the resource is offline", address, interface_of(present), node_);
-        std::string const message =
-            result ? fmt::format(
-                         "{}, and was removed. If it is a floating address, delete it from the network configuration of {}. "
-                         "If it is that node's own address, give the resource another one, then restore it",
-                         found, node_)
-                   : fmt::format("{}, and could not be removed ({}). Run 'ip address del {} dev {}'", found, result.error(),
-                                 address, interface_of(present));
-        callbacks_.record(
-            {result ? Severity::warning : Severity::error, it->second.spec.group, resource, message, EventKind::stray});
+        Reason const reason = result ? reasons::stray_address_removed(address, interface_of(present), node_)
+                                     : reasons::stray_address_not_removed(address, interface_of(present), node_, result.error());
+        callbacks_.record(record_of(result ? Severity::warning : Severity::error, EventKind::stray, reason,
+                                    {.group = it->second.spec.group, .resource = resource}));
     }
     for (auto const& perform : waiting) perform();
     review();

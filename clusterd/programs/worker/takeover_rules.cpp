@@ -3,8 +3,8 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/core/placement/planner.hpp"
 #include "clusterd/core/model/protection.hpp"
+#include "clusterd/core/placement/planner.hpp"
 
 #include <fmt/format.h>
 
@@ -41,8 +41,9 @@ Lack describe_account_difference(Setting const& here, std::string const& there, 
     bool const is_user = here.kind == Setting::user;
     std::string const option = fmt::format("-{} {} {}", is_user ? 'u' : 'g', there, here.name);
     if (here.value.empty())
-        return {fmt::format("{} {} owns files of the group on {}, but does not exist on this node", here.kind, here.name, owner),
-                fmt::format("create it with the same number: {}add {}", here.kind, option)};
+        return {fmt::format("{} {} owns files of the resource group on {}, but does not exist on this node", here.kind, here.name,
+                            owner),
+                fmt::format("create it with the same ID: {}add {}", here.kind, option)};
     return {fmt::format("{} {} has {} {} on this node, but {} on {}, so files that move with the group would change their {}",
                         here.kind, here.name, is_user ? "uid" : "gid", here.value, there, owner, is_user ? "owner" : "group"),
             fmt::format("on this node, run '{}mod {}', and correct the ownership of its local files", here.kind, option)};
@@ -55,7 +56,7 @@ Lack describe_difference(Setting const& here, std::string const& there, std::str
                             owner),
                 "use a name that means the same disk on both nodes, such as one in /dev/disk/by-id"};
     return {fmt::format("the nodes differ in {}: \"{}\" on this node, \"{}\" on {}", here.name, here.value, there, owner),
-            "configure the same on both nodes"};
+            "use the same value on both nodes"};
 }
 
 bool has_shared_data(GroupSpec const& group) {
@@ -88,10 +89,10 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
         standby.lacks.push_back({"", {std::move(what), std::move(todo)}});
     };
     if (!spec.quorum_disk)
-        lack(fmt::format("the cluster has no third vote, so this node takes nothing over if {} loses power or hangs",
+        lack(fmt::format("the cluster has no third vote, so this node cannot take over if {} loses power or hangs",
                          name_of(spec, other(node))),
              "add a quorum disk or a witness: <quorum> in the configuration");
-    if (decision.paused[at(node)]) lack("this node is paused, so it is given no group", "clusterctl resume " + standby.node);
+    if (decision.paused[at(node)]) lack("this node is paused, so no group can move to it", "clusterctl resume " + standby.node);
     if (flaps(decision, node, wall_ms))
         lack(fmt::format("this node was lost at least {} times within the last hour, so it may not stay up", flaps_at),
              "find the cause with 'clusterctl events'; this clears when the losses are an hour old");
@@ -108,7 +109,7 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
     if (state.draining_to)
         add(standby.lacks, fmt::format("group {} is moving, so it was not checked", group.name), "repeat the check after the move");
     if (state.maintenance_until != 0)
-        add(standby.remarks, fmt::format("group {} is in maintenance, so a failed resource does not move it", group.name),
+        add(standby.remarks, fmt::format("group {} is in maintenance, so it does not fail over when a resource fails", group.name),
             "clusterctl maintenance off " + group.name);
     if (group.failover_limit == 0 || static_cast<int>(state.failovers.size()) < group.failover_limit) return;
     if (group.failover_backoff)
@@ -116,8 +117,9 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
             "clusterctl reset " + group.name);
     else
         add(standby.lacks,
-            fmt::format("group {} has reached its failover-limit of {}, so a failed resource does not move it to this node",
-                        group.name, group.failover_limit),
+            fmt::format(
+                "group {} has reached its failover-limit of {}, so it will not fail over to this node when a resource fails",
+                group.name, group.failover_limit),
             "once the cause is fixed: clusterctl reset " + group.name);
 }
 

@@ -1,6 +1,7 @@
 // See unfencing.hpp.
 #include "clusterd/programs/worker/unfencing.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/fence_kind.hpp"
 #include "clusterd/core/model/protection.hpp"
 
@@ -46,7 +47,7 @@ void Unfencing::configure_devices(Spec const& spec) {
     devices_ = std::move(devices);
     peer_devices_ = std::move(peer_devices);
     pending_.clear();
-    problem_.clear();
+    problem_ = {};
     registered_ = postponed_ = false;
     if (devices_.empty()) release_starts({});
     advance();
@@ -75,10 +76,10 @@ bool Unfencing::take(event::ResourceChanged const& result) {
     if ((result.action & unfencing_action) == 0) return false;
     if (result.action != unfencing_action + round_ || pending_.erase(result.resource) == 0) return true;
     if (step_ == Step::unfence && result.state != ResourceState::offline)
-        failure_ = "fence device " + result.resource + " could not give this node access to the storage: " + result.message;
+        failure_ = reasons::unfencing_failed(result.resource, result.message);
     if (step_ != Step::unfence && result.state != ResourceState::online)
-        failure_ = "fence device " + result.resource +
-                   (result.state == ResourceState::offline ? " reports off" : " does not respond: " + result.message);
+        failure_ = result.state == ResourceState::offline ? reasons::fence_device_reports_off(result.resource)
+                                                          : reasons::fence_device_unresponsive(result.resource, result.message);
     if (pending_.empty()) end_step();
     return true;
 }
@@ -151,7 +152,7 @@ void Unfencing::advance(bool peer_is_registered) {
 void Unfencing::begin(Step step) {
     step_ = step;
     ++round_;
-    failure_.clear();
+    failure_ = {};
     std::vector<FenceSpec> const& devices = step == Step::check_peer ? peer_devices_ : devices_;
     ActionKind const kind = step == Step::unfence ? ActionKind::stop : ActionKind::probe;
     for (FenceSpec const& fence : devices) pending_.insert(fence.device.name);
@@ -160,30 +161,28 @@ void Unfencing::begin(Step step) {
 
 void Unfencing::end_step() {
     if (step_ == Step::check_peer)
-        return failure_.empty() || !may_lock_out_peer(callbacks_.status()) ? advance(failure_.empty()) : postpone(failure_);
+        return !failure_ || !may_lock_out_peer(callbacks_.status()) ? advance(!failure_) : postpone(text_of(failure_));
     if (step_ == Step::unfence) return finish(failure_);
     if (no_leftovers_) return advance();  // The resources have stopped meanwhile.
-    if (failure_.empty()) return finish({});
-    finish("this node cannot be unfenced until its disks and filesystems are offline (" + failure_ +
-           "). Move their groups to the peer, or take them offline once");
+    if (!failure_) return finish({});
+    finish(reasons::unfencing_needs_offline_storage(failure_));
 }
 
 // The peer usually registers within moments, so the first attempt reports nothing.
 void Unfencing::postpone(std::string const& reason) {
     callbacks_.retry_later();
     if (callbacks_.status().role != Role::joined || !std::exchange(postponed_, true)) return;
-    finish("this node is not unfenced, because that could lock the peer out of storage that it uses (" + reason +
-           "). Move all groups with disks or filesystems to one node, and upgrade the peer if it is older");
+    finish(reasons::unfencing_would_lock_out_peer(reason));
 }
 
 // Without unfencing there may be no reservation at all, and then fencing the peer would protect nothing. So the held starts fail.
-void Unfencing::finish(std::string const& failure) {
-    if (failure.empty() && !problem_.empty()) callbacks_.note(Severity::info, "this node has access to the storage again");
-    if (!failure.empty() && problem_.empty()) callbacks_.note(Severity::warning, failure);
+void Unfencing::finish(Reason const& failure) {
+    if (!failure && problem_) callbacks_.note(Severity::info, reasons::unfencing_recovered());
+    if (failure && !problem_) callbacks_.note(Severity::warning, failure);
     problem_ = failure;
-    registered_ = failure.empty();
+    registered_ = !failure;
     if (registered_) postponed_ = false;
-    release_starts(problem_);
+    release_starts(problem());
 }
 
 void Unfencing::release_starts(std::string const& refusal) {

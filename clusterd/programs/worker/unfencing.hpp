@@ -22,7 +22,7 @@ public:
     struct Callbacks {
         std::function<void(effect::ResourceAction const&)> perform;  // Passes an action to the agent hosts.
         std::function<void(event::ResourceChanged const&)> refuse;   // Tells the core that a start has failed.
-        std::function<void(Severity, std::string const&)> note;
+        std::function<void(Severity, Reason const&)> note;
         std::function<Status()> status;     // The core's current view of both nodes.
         std::function<void()> retry_later;  // Asks for a call of retry() in a few seconds.
     };
@@ -37,7 +37,7 @@ public:
     void retry();
     // Drops the waiting starts. The core probes all resources again afterwards.
     void emergency_stop();
-    std::string const& problem() const { return problem_; }  // Why the last unfencing failed, or empty.
+    std::string problem() const { return text_of(problem_); }  // Why the last unfencing failed, or empty.
 
 private:
     enum class Use { unknown, offline, active };
@@ -50,7 +50,7 @@ private:
     void begin(Step step);
     void end_step();
     void postpone(std::string const& reason);
-    void finish(std::string const& failure);
+    void finish(Reason const& failure);
     void release_starts(std::string const& refusal);
 
     NodeIndex self_;
@@ -66,8 +66,8 @@ private:
     std::vector<effect::ResourceAction> held_;
     std::set<std::string> pending_;  // The devices whose result is awaited.
     std::uint64_t round_ = 0;
-    std::string failure_;  // Of the round in progress.
-    std::string problem_;
+    Reason failure_;  // Of the round in progress.
+    Reason problem_;
 };
 
 }  // namespace clusterd

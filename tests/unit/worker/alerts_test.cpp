@@ -71,8 +71,8 @@ protected:
                   {.send = [this](host::Alert const& a) { sent.push_back(a); },
                    .hangs = [this](std::uint64_t t) { hung.push_back(t); },
                    .note =
-                       [this](Severity s, std::string const& m) {
-                           notes.push_back(m);
+                       [this](Severity s, Reason const& reason) {
+                           notes.push_back(text_of(reason));
                            happens("note", s, "alerts-fail");  // as the worker does
                        }}};
 };
@@ -107,7 +107,7 @@ TEST_F(AlertsTest, WhatFailsIsTriedAgainFurtherAndFurtherApartAndToldOnce) {
     }
     EXPECT_EQ(pauses, (std::vector<int>{1, 2, 4, 8, 16, 32, 60, 60}));
     ASSERT_EQ(notes.size(), 1u);
-    EXPECT_EQ(notes[0], "alerts don't get through: the webhook https://hooks.example.com: it answered 500. Each is tried for 15 minutes");  // the path may be a secret
+    EXPECT_EQ(notes[0], "cannot deliver alerts to the webhook https://hooks.example.com: it answered 500. Each alert is retried for 15 minutes");  // the path may be a secret
     ASSERT_EQ(alerts.warnings().size(), 1u);
     answer();
     EXPECT_EQ(notes.size(), 2u);

@@ -36,7 +36,7 @@ struct Node {
                                              KeyChange::Callbacks{.use = [this](KeyRing const& k) { keys = k; links->use_keys(k); replica->use_keys(k); },
                                                                   .use_on_disk = [this](KeyRing const& k, auto sealed) { quorum->use_keys(k, std::move(sealed)); },
                                                                   .tell = [this](std::string const& line) { if (replica->up()) replica->send_aux(line); },
-                                                                  .note = [this](Severity, std::string const& text) { notes.push_back(text); }});
+                                                                  .note = [this](Severity, Reason const& reason) { notes.push_back(text_of(reason)); }});
     }
     void beat() {
         Heartbeat h;
@@ -126,7 +126,7 @@ TEST_F(KeyRotation, GoesOnAfterANodeWasAwayInItsMiddle) {
     ASSERT_TRUE(loop.run_until([&] { return static_cast<bool>(a->change->begin()); }));
     ASSERT_TRUE(loop.run_until([&] { return a->keys.two(); }));
     b.reset();  // wherever it was
-    ASSERT_TRUE(loop.run_until([&] { return a->change->warning(long_ago).find("until the other is back") != std::string::npos; })) << a->change->warning(long_ago);
+    ASSERT_TRUE(loop.run_until([&] { return a->change->warning(long_ago).find("when the other is back") != std::string::npos; })) << a->change->warning(long_ago);
     EXPECT_FALSE(a->change->begin());
     a.reset();
     start(a, NodeIndex::a);
@@ -144,7 +144,7 @@ TEST_F(KeyRotation, ANodeWhoseFileWasSetBackIsNamed) {
     std::filesystem::copy_file(dir / "backup", dir / "b/key", std::filesystem::copy_options::overwrite_existing);
     start(b, NodeIndex::b);
     test::make_disk(disk, spec.cluster, true);
-    ASSERT_TRUE(run_with_heartbeats([&] { return a->change->warning(a->links->other_key_heard()).find("was its key file set back?") != std::string::npos; }))
+    ASSERT_TRUE(run_with_heartbeats([&] { return a->change->warning(a->links->other_key_heard()).find("its key file was restored") != std::string::npos; }))
         << a->change->warning(a->links->other_key_heard());
     // What it says helps.
     b.reset();
@@ -157,7 +157,7 @@ TEST_F(KeyRotation, IsRefusedWhileTheOtherNodeIsAway) {
     ASSERT_TRUE(loop.run_until([&] { return !a->change->info(long_ago).changing && a->replica->up(); }));
     b.reset();
     ASSERT_TRUE(loop.run_until([&] { return !a->replica->up(); }));
-    EXPECT_THAT(a->change->begin().error(), HasSubstr("bring it back first"));
+    EXPECT_THAT(a->change->begin().error(), HasSubstr("would lock it out"));
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ TEST_F(TwoNodes, OneThatSaysNothingIsNamed) {
     auto const seen = a.next.look(place, false, true);
     ASSERT_TRUE(seen);
     EXPECT_NE(seen->front().disk, 0u);
-    EXPECT_THAT(seen->back().error, HasSubstr("didn't say"));
+    EXPECT_THAT(seen->back().error, HasSubstr("did not report"));
 }
 
 TEST_F(TwoNodes, OneQuestionAtATime) {
@@ -91,15 +91,15 @@ TEST_F(TwoNodes, OneQuestionAtATime) {
     EXPECT_FALSE(a.next.look(place, true, false));
     EXPECT_FALSE(b.next.look(another, true, false)) << "alpha is busy with the other one";
     ASSERT_TRUE(loop.run_until([&] { return a.next.look(place, false, false).has_value(); })) << "beta has an operator, too, and says so";
-    EXPECT_THAT(a.next.look(place, false, false)->back().error, HasSubstr("try again"));
+    EXPECT_THAT(a.next.look(place, false, false)->back().error, HasSubstr("Try again"));
     ASSERT_TRUE(loop.run_until([&] { return b.next.look(another, false, false).has_value(); }));
-    EXPECT_THAT(b.next.look(another, false, false)->back().error, HasSubstr("try again"));
+    EXPECT_THAT(b.next.look(another, false, false)->back().error, HasSubstr("Try again"));
     EXPECT_FALSE(b.next.look(place, true, false));
     EXPECT_FALSE(a.next.look(place, true, false)) << "both ask the same";
     ASSERT_TRUE(loop.run_until([&] { return a.next.look(place, false, false) && b.next.look(place, false, false); }));
     EXPECT_THAT(b.next.look(place, false, false)->back().error, HasSubstr("No such file"));
     EXPECT_FALSE(a.next.look(another, true, false));
-    EXPECT_THAT(a.next.look(place, false, false)->front().error, HasSubstr("try again")) << "who waited for the first";
+    EXPECT_THAT(a.next.look(place, false, false)->front().error, HasSubstr("Try again")) << "who waited for the first";
 }
 
 TEST_F(TwoNodes, OtherLinesAndEventsAreNobodysHere) {

@@ -1,4 +1,5 @@
 // What the worker keeps for people: configurations that counted, failovers with what clients had of them. On two nodes, over restarts.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/programs/worker/history.hpp"
 #include "clusterd/programs/worker/revisions.hpp"
 #include "tests/unit/quorum/queue_loop.hpp"
@@ -89,6 +90,13 @@ TEST(History, TellsWhenAResourceWasRestartedLast) {
     history.take({"beta-1", 3000, "beta", "warning", "web", "web-server", "failed", "restarted"});
     EXPECT_THAT(history.times_of(EventKind::restarted, "alpha"), ElementsAre(Pair("web-ip", ElementsAre(1000, 2000)), Pair("web-server", ElementsAre(1000, 2000))));
     EXPECT_THAT(history.times_of(EventKind::restarted, "beta"), ElementsAre(Pair("web-server", ElementsAre(3000))));
+}
+
+TEST(History, AnEventHasTheCodeOfItsReason) {
+    Kept node;
+    History history("alpha", node.dir / "state", *node.store, Log("text"));
+    EXPECT_EQ(history.add({}, record_of(Severity::info, EventKind::key_change, reasons::key_rotation_complete())).code, "key-rotation-complete");
+    EXPECT_EQ(history.add({}, {Severity::info, "", "", "only a text", EventKind::note}).code, "");
 }
 
 TEST(History, WhatClientsHadOfAFailoverIsKeptWithIt) {

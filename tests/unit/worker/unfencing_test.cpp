@@ -71,7 +71,7 @@ protected:
                              last_action = action.action;
                          },
                          [this](event::ResourceChanged const& result) { log.push_back("refused " + result.resource); },
-                         [](Severity, std::string const&) {}, [this] { return status; }, [] {}}};
+                         [](Severity, Reason const&) {}, [this] { return status; }, [] {}}};
 };
 
 TEST_F(UnfencingTest, TheFirstStartWaitsForIt) {

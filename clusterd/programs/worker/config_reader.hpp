@@ -1,0 +1,39 @@
+// Parses configurations for the worker. With thousands of resources, parsing takes longer than a heartbeat may wait, so it can run
+// on another thread, and the settings for metrics and alerts are kept from the last parse.
+#pragma once
+
+#include "clusterd/core/model/decision.hpp"
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+#include "config/parse.hpp"
+#include "config/telling.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+namespace clusterd {
+
+// Fails if the XML has errors. `telling` receives the settings for metrics and alerts. It may be called on any thread.
+Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Standing standing, Telling* telling = nullptr);
+
+class ConfigReader {
+public:
+    using Completion = std::function<void(Result<ConfigPtr> const&)>;
+
+    // `last_parsed` describes the stored configuration, which was parsed before the worker existed.
+    ConfigReader(Loop& loop, std::pair<Hash, Telling> last_parsed);
+
+    Result<ConfigPtr> read(std::string const& xml, std::string const& file_name);
+    // `done` is called later, on the loop's thread.
+    void read_in_background(std::string xml, std::string file_name, Standing standing, Completion done);
+    Telling monitoring_of(Config const& config) const;
+
+private:
+    Loop& loop_;
+    std::pair<Hash, Telling> last_parsed_;
+    std::unique_ptr<IoThread> thread_;  // Created when it is first needed.
+};
+
+}  // namespace clusterd

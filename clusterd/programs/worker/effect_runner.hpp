@@ -1,0 +1,68 @@
+// Performs the core's effects, strictly in the order in which the core gave them. Each goes to the part that is responsible for it.
+#pragma once
+
+#include "clusterd/adapters/api/api.hpp"
+#include "clusterd/adapters/link/link.hpp"
+#include "clusterd/adapters/link/replica.hpp"
+#include "clusterd/programs/worker/client_watch.hpp"
+#include "clusterd/programs/worker/config_changes.hpp"
+#include "clusterd/programs/worker/enforcement.hpp"
+#include "clusterd/programs/worker/fences.hpp"
+#include "clusterd/programs/worker/floating_addresses.hpp"
+#include "clusterd/programs/worker/guard_state.hpp"
+#include "clusterd/programs/worker/network_watch.hpp"
+#include "clusterd/programs/worker/quorum_access.hpp"
+
+namespace clusterd {
+
+class EffectRunner {
+public:
+    struct Uses {
+        AsioLoop& loop;
+        Node const& node;
+        StateStore& store;
+        PeerMessages const& peer;
+        EventQueue& queue;
+        EventRecorder& recorder;
+        ConfigChanges& config_changes;
+        GuardClient& guard;
+        GuardState& guard_state;
+        Hosts& hosts;
+        Fences& fences;
+        Enforcement& enforcement;
+        FloatingAddresses& addresses;
+        ClientWatch& clients;
+        Links& links;
+        Replica& replica;
+        NetworkWatch const& networks;
+        QuorumAccess& quorum;
+        ApiServer& api;
+    };
+    explicit EffectRunner(Uses const& uses) : uses_(uses) {}
+
+    void run(Effect const& effect);
+
+private:
+    void perform(effect::Permit const& permit) { uses_.enforcement.set_permit(permit.end); }
+    void perform(effect::EmergencyStop const&) { uses_.enforcement.begin_emergency_stop(); }
+    void perform(effect::SendHeartbeat const& send) { uses_.links.send(send.heartbeat); }
+    void perform(effect::SendSync const& send) { uses_.replica.send(send.message); }
+    void perform(effect::Say const& say);
+    void perform(effect::Persist const& persist) { uses_.store.persist(persist); }
+    void perform(effect::DiskCycle const& cycle);
+    void perform(effect::DiskRead const& read);
+    void perform(effect::DiskStoreDecision const& store);
+    void perform(effect::DiskLoadDecisions const& load);
+    void perform(effect::ResourceAction const& action);
+    void perform(effect::Checks const& checks) { uses_.hosts.perform(checks); }
+    void perform(effect::Fence const& fence) { uses_.fences.perform(fence); }
+    void perform(effect::RevertConfiguration const& rollback) { uses_.config_changes.roll_back(rollback); }
+    void perform(effect::CommandUpdate const& update) { uses_.api.command_update(update); }
+    void perform(effect::RecordEvent const& event) { uses_.recorder.record(event); }
+    void perform(effect::RecordFailover const& failover);
+    void perform(effect::Left const&);
+
+    Uses uses_;
+};
+
+}  // namespace clusterd

@@ -1,0 +1,104 @@
+// The workers' text messages. Their bytes are those of release 0.1.0, because the peer may run it.
+#include "clusterd/programs/worker/peer_messages.hpp"
+
+#include "clusterd/programs/worker/mixed_versions.hpp"
+#include "clusterd/wire/key_news.hpp"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <vector>
+
+namespace clusterd {
+namespace {
+
+PeerMessage type_of_line(std::string const& line) {
+    return read_peer_line(line).type;
+}
+
+TEST(PeerMessages, EveryTypeKeepsItsBytes) {
+    struct Case {
+        PeerMessage type;
+        std::string payload;
+        std::string line;
+    };
+    std::vector<Case> const cases{
+        {PeerMessage::has_old_agent_hosts, "", "has old agent hosts"},
+        {PeerMessage::reads_second_format, "", "reads configuration format 2"},
+        {PeerMessage::lets_go, "", "lets go"},
+        {PeerMessage::do_you_store, "", "do you store"},
+        {PeerMessage::this_is_stored, "", "this is stored"},
+        {PeerMessage::macs, "02:00:00:00:00:01 02:00:00:00:00:02", "macs 02:00:00:00:00:01 02:00:00:00:00:02"},
+        {PeerMessage::own_addresses, "{}", "own-addresses {}"},
+        {PeerMessage::readiness_request, "", "ready?"},
+        {PeerMessage::readiness, "{}", "ready {}"},
+        {PeerMessage::key_news, "0 ab", "keys 0 ab"},
+        {PeerMessage::new_key, "ab", "new-key ab"},
+        {PeerMessage::quorum_disk_request, "{}", "quorum-disk? {}"},
+        {PeerMessage::quorum_disk_result, "{}", "quorum-disk {}"},
+        {PeerMessage::client_answer, "F-alpha-1 3 40", "client-answer F-alpha-1 3 40"},
+        {PeerMessage::revisions_known, "", "revisions-known"},
+        {PeerMessage::revisions_known, "1:ab 2:cd", "revisions-known 1:ab 2:cd"},
+        {PeerMessage::revisions_more, "", "revisions-more"},
+        {PeerMessage::revision, "{}", "revision {}"},
+        {PeerMessage::event, R"({"id":"alpha-1"})", R"({"id":"alpha-1"})"},
+    };
+    for (Case const& each : cases) {
+        SCOPED_TRACE(each.line);
+        EXPECT_EQ(peer_line(each.type, each.payload), each.line);
+        EXPECT_EQ(read_peer_line(each.line).type, each.type);
+        EXPECT_EQ(read_peer_line(each.line).payload, each.payload);
+    }
+}
+
+TEST(PeerMessages, TheLinesOfKeyRotationAreRecognized) {
+    EXPECT_EQ(type_of_line(key_news_line({})), PeerMessage::key_news);
+    EXPECT_EQ(type_of_line(new_key_line(random_key(), new_key_box().open)), PeerMessage::new_key);
+}
+
+TEST(PeerMessages, ALineOfANewerVersionIsNotMistakenForAKnownOne) {
+    for (std::string const line : {"", "lets go now", "macsec on", "ready?!", "revisions", "something new"})
+        EXPECT_EQ(type_of_line(line), PeerMessage::event) << line;
+}
+
+class PeerChannel : public testing::Test {
+protected:
+    bool up = true;
+    std::vector<std::string> sent;
+    PeerMessages peer{{.is_up = [this] { return up; }, .send = [this](std::string_view line) { sent.emplace_back(line); }}};
+};
+
+TEST_F(PeerChannel, ALineReachesOnlyTheHandlerOfItsType) {
+    std::vector<std::string> reports;
+    peer.on(PeerMessage::readiness, [&](PeerLine const& line) { reports.emplace_back(line.payload); });
+    peer.receive("ready?");
+    peer.receive("ready {}");
+    peer.receive("lets go");
+    EXPECT_THAT(reports, testing::ElementsAre("{}"));
+}
+
+TEST_F(PeerChannel, OldAgentHostsAreAnnouncedInEverySession) {
+    MixedVersions versions(NodeIndex::a, peer);
+    up = false;
+    versions.found_old_agent_hosts(NodeIndex::a);
+    EXPECT_THAT(sent, testing::IsEmpty());
+    up = true;
+    versions.peer_connected();
+    EXPECT_THAT(sent, testing::ElementsAre("has old agent hosts", "reads configuration format 2", "lets go"));
+}
+
+TEST_F(PeerChannel, ThePeersOldAgentHostsAreForgottenWhenItReconnects) {
+    MixedVersions versions(NodeIndex::a, peer);
+    versions.found_old_agent_hosts(NodeIndex::b);
+    EXPECT_THAT(sent, testing::IsEmpty());
+    Status before;
+    versions.add_warnings(before);
+    EXPECT_EQ(before.warnings.size(), 1U);
+    versions.peer_connected();
+    Status after;
+    versions.add_warnings(after);
+    EXPECT_THAT(after.warnings, testing::IsEmpty());
+}
+
+}  // namespace
+}  // namespace clusterd
