@@ -1,15 +1,17 @@
 #include "clusterd/programs/worker/config_file_watch.hpp"
 
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/parse.hpp"
 #include "config/standard_text.hpp"
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <algorithm>
-#include <fstream>
 
 namespace clusterd {
 namespace {
@@ -41,17 +43,13 @@ std::optional<ConfigFileState> read_config_file_state(std::string const& path, s
         file.modified_wall_ms = (info.st_mtim.tv_sec * 1000) + (info.st_mtim.tv_nsec / 1'000'000);
     }
     if (known && known->version == file.version) return std::nullopt;
-    std::ifstream in;
-    if (regular) in.open(path, std::ios::binary);
-    if (!in.is_open()) {
-        file.error = path + " is missing, or it is not a readable file";
-        return file;
-    }
+    UniqueFd const opened(regular ? ::open(path.c_str(), O_RDONLY | O_CLOEXEC) : -1);
     // One byte more than the limit is enough for the parser to refuse a file that is too large.
-    std::string bytes(std::min(static_cast<std::size_t>(info.st_size), config_max_bytes + 1), '\0');
-    in.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    bytes.resize(static_cast<std::size_t>(in.gcount()));
-    examine_config_text(path, bytes, file);
+    auto const bytes = opened ? os::read_up_to(opened.get(), config_max_bytes + 1) : Error{};
+    if (bytes)
+        examine_config_text(path, *bytes, file);
+    else
+        file.error = path + " is missing, or it is not a readable file";
     return file;
 }
 

@@ -1,6 +1,8 @@
 // clusterd-worker: loads what may refuse the start, makes the Worker and runs its loop. Started by the guard (clusterd) only.
 // Exit: 0 clean leave, 1 start refused, 2 usage; anything else is a crash that the guard answers with a new worker.
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/programs/worker/log.hpp"
 #include "clusterd/programs/worker/memory.hpp"
 #include "clusterd/programs/worker/worker.hpp"
@@ -12,9 +14,8 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <fcntl.h>
 #include <filesystem>
-#include <filesystem>
-#include <fstream>
 #include <malloc.h>
 #include <sched.h>
 #include <sodium.h>
@@ -39,11 +40,11 @@ int inherited_fd(char const* variable) {
 
 // Hardly more than is allowed, whatever it is (a device, a fifo).
 Result<std::string> read_file(std::string const& path) {
-    std::ifstream in(path, std::ios::binary);
-    if (!in) return Error{path + " can't be read. Check that the file exists and is readable"};
-    std::string text;
-    for (char part[4096]; in && text.size() <= config_max_bytes;) text.append(part, static_cast<std::size_t>(in.read(part, sizeof part).gcount()));
-    if (text.size() <= config_max_bytes) return text;
+    UniqueFd const file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+    if (!file) return Error{path + " can't be read. Check that the file exists and is readable"};
+    auto text = os::read_up_to(file.get(), config_max_bytes + 1);
+    if (!text) return Error{path + " can't be read: " + text.error()};
+    if (text->size() <= config_max_bytes) return text;
     std::error_code no_size;  // a device or a FIFO
     auto const size = std::filesystem::file_size(path, no_size);
     return Error{path + " has " + (no_size ? "too many" : std::to_string(size)) + " bytes, but a configuration may have at most " + std::to_string(config_max_bytes) + " (4 MiB)"};

@@ -57,7 +57,7 @@ protected:
         enforcement.watchdog().configure(wanted);
     }
 
-    test::QueueLoop loop;
+    QueueLoop loop;
     std::vector<std::string> calls;
     std::vector<bool> results;
     std::vector<ReasonCode> codes;
