@@ -26,7 +26,7 @@ public:
     void record(effect::RecordEvent const& event);
     void record(Severity severity, EventKind kind, Reason const& reason) { record(record_of(severity, kind, reason)); }
     // For an adapter that reports only a text. The event has no code.
-    void record_text(Severity severity, EventKind kind, std::string const& text) { record({severity, "", "", text, kind}); }
+    void record(Severity severity, EventKind kind, std::string const& text) { record({severity, "", "", text, kind}); }
     // Returns the record with its id, or nothing if the peer has sent it before.
     std::optional<FailoverRecord> record(effect::RecordFailover const& failover);
     void record(ClientAnswer const& answer);

@@ -28,7 +28,7 @@ FloatingAddresses::FloatingAddresses(NodeIndex self, Uses uses)
       interfaces_(
           uses.loop, [this] { interfaces_changed(); },
           [this](std::string const& why) {
-              uses_.recorder.record(Severity::warning, EventKind::start_warning, reasons::interfaces_not_monitored(why));
+              uses_.recorder.record(Severity::warning, EventKind::start_warning, reasons::interface_monitor_failed(why));
           }) {
     interfaces_.refresh();
     strays_ = std::make_unique<StrayAddresses>(

@@ -16,7 +16,7 @@ Heartbeats::Heartbeats(NodeIndex self, Key const& key, Uses uses, std::function<
       links_(uses.loop, uses.node.spec(), self, key,
              {.heartbeat = [this](Heartbeat const& heartbeat, int link) { received(heartbeat, link); },
               .note = [this](Severity severity,
-                             std::string const& text) { uses_.recorder.record_text(severity, EventKind::link_problem, text); }}) {}
+                             auto const& what) { uses_.recorder.record(severity, EventKind::link_problem, what); }}) {}
 
 void Heartbeats::received(Heartbeat const& heartbeat, int link) {
     Instant const now = uses_.loop.now().mono;

@@ -21,8 +21,8 @@ void NetworkWatch::watch() {
     watched_ = local_networks(uses_.node.spec(), self_);
     Networks::Callbacks callbacks;
     callbacks.changed = [this](int network, bool up, std::string message) { changed(network, up, std::move(message)); };
-    callbacks.note = [this](Severity severity, std::string const& text) {
-        uses_.recorder.record_text(severity, EventKind::network_down, text);
+    callbacks.note = [this](Severity severity, auto const& what) {
+        uses_.recorder.record(severity, EventKind::network_down, what);
     };
     networks_ = std::make_unique<Networks>(uses_.loop, watched_.networks, std::move(callbacks), watched_.next_hops);
 }

@@ -274,9 +274,7 @@ void Worker::create_peer_parts(WorkerStart const& start) {
     sync.parse_aside = [this](std::string xml, ConfigReader::Completion done) {
         config_reader_.read_in_background(std::move(xml), peer_config_name, Standing::counts, std::move(done));
     };
-    sync.note = [this](Severity severity, std::string const& text) {
-        recorder_.record_text(severity, EventKind::sync_problem, text);
-    };
+    sync.note = [this](Severity severity, auto const& what) { recorder_.record(severity, EventKind::sync_problem, what); };
     sync.link_up = [this](int link) { return heartbeats_->links().up(link); };
     replica_ = std::make_unique<Replica>(loop_, node_.spec(), self_, start.node.incarnation, start.keys.key, std::move(sync));
 }

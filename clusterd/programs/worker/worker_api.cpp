@@ -48,7 +48,7 @@ Result<Done> WorkerApi::force() {
 }
 
 void WorkerApi::refused(std::string const& message) {
-    uses_.recorder.record_text(Severity::warning, EventKind::access_refused, message);
+    uses_.recorder.record(Severity::warning, EventKind::access_refused, message);
 }
 
 Result<Done> WorkerApi::fence(std::string const& node, bool confirmed, std::string const& user) {

@@ -32,7 +32,7 @@ REASON(worker_restarts_for_config, "difference",
 REASON(leftover_address_removed, "details", "{details}",
        "A floating IP address was present on this node when clusterd started. A node must not have one before it owns the group.",
        "No action is needed after a crash. Otherwise, remove the address from this node's network configuration.")
-REASON(interfaces_not_monitored, "details", "{details}",
+REASON(interface_monitor_failed, "details", "{details}",
        "clusterd follows the network interfaces through netlink. That failed, so it may not notice a change of an interface.",
        "Check the limit on open files and any sandbox settings of clusterd.service, then restart clusterd.")
 
