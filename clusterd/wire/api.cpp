@@ -54,7 +54,7 @@ Command read_command(Fields const& in) {
     Command c;
     std::string const verb = in.text("verb");
     auto const found = parse_verb(verb);
-    if (!found) throw Bad("verb: '" + verb + "' is none of online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate");
+    if (!found) throw Bad("verb: '" + verb + "' is not one of online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate");
     c.verb = *found;
     bool const may_have_none = c.verb == Verb::apply || c.verb == Verb::maintenance || c.verb == Verb::confirm;
     if (!may_have_none || in.has("target")) c.target = name_of(in, "target");
@@ -70,10 +70,10 @@ Command read_command(Fields const& in) {
     if (((in.has("on") && c.verb != Verb::outdate) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes them");
     if (in.has("on")) c.on = in.flag("on");
     if (in.has("for_ms")) c.for_ms = in.integer("for_ms");
-    if (c.for_ms < 0 || c.for_ms > longest_maintenance_ms || (c.for_ms > 0 && !c.on)) throw Bad("for_ms: 0, or up to a year, and only where it begins");
+    if (c.for_ms < 0 || c.for_ms > longest_maintenance_ms || (c.for_ms > 0 && !c.on)) throw Bad("for_ms: must be between 0 and one year, and must be 0 if `on` is false");
     if (in.has("confirm_ms")) c.confirm_ms = in.integer("confirm_ms");
-    if (c.confirm_ms < 0 || c.confirm_ms > longest_confirm_ms || (c.confirm_ms > 0 && c.verb != Verb::apply)) throw Bad("confirm_ms: 0, or up to a day; only `apply` takes it");
-    if (in.has("config") != (c.verb == Verb::apply)) throw Bad("config: `apply` takes the XML text, nothing else does");
+    if (c.confirm_ms < 0 || c.confirm_ms > longest_confirm_ms || (c.confirm_ms > 0 && c.verb != Verb::apply)) throw Bad("confirm_ms: must be between 0 and one day, and only `apply` takes it");
+    if (in.has("config") != (c.verb == Verb::apply)) throw Bad("config: `apply` requires the XML text, and no other command takes it");
     if (c.verb != Verb::apply) return c;
     c.config = unread_config(in.text("config"));
     if (in.has("base")) {
@@ -84,8 +84,14 @@ Command read_command(Fields const& in) {
     return c;
 }
 
+// A code travels as its name, so that a version that does not know it can still store it and pass it on.
+json::object with_code(json::object object, std::string_view code) {
+    if (!code.empty()) object["code"] = code;
+    return object;
+}
+
 json::object event_object(EventRecord const& e) {
-    return {{"id", e.id},
+    json::object event{{"id", e.id},
             {"time", rfc3339(e.time_ms)},
             {"node", e.node},
             {"severity", e.severity},
@@ -94,6 +100,7 @@ json::object event_object(EventRecord const& e) {
             {"message", e.message},
             {"kind", e.kind},
             {"evidence", text_or_null(e.evidence)}};
+    return with_code(std::move(event), e.code);
 }
 
 std::int64_t read_time(Fields const& in, std::string_view name) {
@@ -185,13 +192,13 @@ std::string accepted_json(std::string_view id) {
 }
 
 Result<std::string> parse_accepted(std::string_view text) {
-    return read<std::string>(text, "the answer", [](Fields const& in) { return in.text("id"); });
+    return read<std::string>(text, "the response", [](Fields const& in) { return in.text("id"); });
 }
 
 std::string progress_json(CommandProgress const& p) {
     json::array updates;
     for (auto const& u : p.updates)
-        updates.push_back(json::object{{"n", u.n}, {"outcome", spell(u.outcome)}, {"message", u.message}});
+        updates.push_back(with_code({{"n", u.n}, {"outcome", spell(u.outcome)}, {"message", u.message}}, u.code));
     return write(json::object{{"id", p.id}, {"outcome", spell(p.outcome)}, {"updates", std::move(updates)}});
 }
 
@@ -200,13 +207,15 @@ Result<CommandProgress> parse_progress(std::string_view text) {
         CommandProgress p;
         p.id = in.text("id");
         p.outcome = read_outcome(in);
-        in.each("updates", [&](Fields const& u) { p.updates.push_back({u.count("n"), read_outcome(u), u.text("message")}); });
+        in.each("updates", [&](Fields const& u) { p.updates.push_back({u.count("n"), read_outcome(u), u.text("message"), u.text_or_null("code")}); });
         return p;
     });
 }
 
-std::string outcome_json(std::string_view id, std::string_view outcome, std::string_view message) {
-    return write(json::object{{"id", id}, {"outcome", outcome}, {"message", message}});
+std::string outcome_json(std::string_view id, std::string_view outcome, std::string_view message, std::string_view reason_code) {
+    json::object out{{"id", id}, {"outcome", outcome}, {"message", message}};
+    if (!reason_code.empty()) out["reason_code"] = reason_code;  // In clusterctl's errors, "code" is the name of the exit code.
+    return write(out);
 }
 
 // ---- history ----------------------------------------------------------------------------------------------------------------
@@ -229,6 +238,7 @@ Result<std::vector<EventRecord>> parse_events(std::string_view text) {
                           e.text_or_null("resource"), e.text("message")};
             if (e.has("kind")) r.kind = e.text("kind");  // older lines have none
             if (e.has("evidence")) r.evidence = e.text_or_null("evidence");
+            r.code = e.text_or_null("code");
             events.push_back(std::move(r));
         });
         return events;
@@ -369,7 +379,7 @@ std::string fence_json(FenceOrder const& o) {
 }
 
 Result<FenceOrder> parse_fence(std::string_view text) {
-    return read<FenceOrder>(text, "the order", [](Fields const& in) {
+    return read<FenceOrder>(text, "the fence request", [](Fields const& in) {
         bool const on = in.has("on") && in.flag("on");
         return FenceOrder{in.text("node"), in.text_or_null("user"), !on && in.flag("confirmed"), on, in.text_or_null("reason")};
     });
@@ -378,7 +388,7 @@ Result<FenceOrder> parse_fence(std::string_view text) {
 std::string quorum_vote_json(QuorumVote const& v) { return write(json::object{{"cluster", uuid_text(v.cluster)}, {"disk", fmt::format("{:016x}", v.disk)}}); }
 
 Result<QuorumVote> parse_quorum_vote(std::string_view text) {
-    return read<QuorumVote>(text, "the answer", [](Fields const& in) {
+    return read<QuorumVote>(text, "the response", [](Fields const& in) {
         auto const cluster = uuid_from_text(in.text("cluster"));
         if (!cluster) throw Bad("cluster: " + cluster.error());
         return QuorumVote{*cluster, in.hexadecimal("disk")};
@@ -399,6 +409,17 @@ std::string message_json(std::string_view key, std::string_view message) {
 
 std::string json_text(std::string_view text) {
     return write(json::value(text));
+}
+
+std::string error_json(Error const& error) {
+    json::object body;
+    body["error"] = error.message;
+    return write(with_code(std::move(body), reason_name(error.code)));
+}
+
+std::string error_code_of(std::string_view text) {
+    auto const code = read<std::string>(text, "", [](Fields const& in) { return in.text_or_null("code"); });
+    return code ? *code : std::string();
 }
 
 std::string error_of(std::string_view text) {

@@ -37,6 +37,7 @@ struct CommandProgress {
         std::uint64_t n = 0;
         Outcome outcome = Outcome::running;
         std::string message;
+        std::string code = {};  // the name of its reason (core/model/reason.hpp); may be empty
         bool operator==(Update const&) const = default;
     };
     std::string id;
@@ -125,7 +126,10 @@ std::string message_json(std::string_view key, std::string_view message);  // {"
 std::string json_text(std::string_view text);  // quoted and escaped, for a document put together by hand
 // The `error` of an answer, or the text itself where it isn't ours.
 std::string error_of(std::string_view json);
-// {"id","outcome","message"}: what a waiting verb prints at the end with --json.
-std::string outcome_json(std::string_view id, std::string_view outcome, std::string_view message);
+// The body of a failed request: {"error","code"}. The code is left out if the error has none.
+std::string error_json(Error const& error);
+std::string error_code_of(std::string_view json);  // Empty if the body has no code.
+// {"id","outcome","message"}, and "reason_code" if there is one: what a waiting verb prints at the end with --json.
+std::string outcome_json(std::string_view id, std::string_view outcome, std::string_view message, std::string_view reason_code = {});
 
 }  // namespace clusterd

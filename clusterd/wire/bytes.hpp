@@ -79,7 +79,7 @@ public:
     }
     bool boolean() {
         std::uint8_t const v = u8();
-        if (v > 1) fail("a yes-or-no byte is neither 0 nor 1");
+        if (v > 1) fail("a boolean value is neither 0 nor 1");
         return v == 1;
     }
     // Values above `last` are refused.

@@ -14,7 +14,8 @@ struct CauseInfo {
     std::string_view code;  // Part of the interface: a code is never renamed.
     Severity severity = Severity::warning;
     std::string_view summary;  // Completes the headline "running, but ...".
-    std::string_view next;     // The general next step. It is empty only for causes whose findings always have their own.
+    std::string_view explanation;
+    std::string_view next;  // The general next step. It is empty only if the severity is `info`.
 };
 
 std::span<CauseInfo const> all_causes();  // In the order of the enumeration.

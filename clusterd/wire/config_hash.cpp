@@ -1,6 +1,8 @@
 // See config_hash.hpp.
 #include "clusterd/wire/config_hash.hpp"
 
+#include "clusterd/core/model/text.hpp"
+
 #include <sodium.h>
 
 namespace clusterd {
@@ -19,14 +21,7 @@ Hash hash_config(std::string_view xml) {
 }
 
 std::string to_hex(Hash const& hash) {
-    static constexpr char digits[] = "0123456789abcdef";
-    std::string text;
-    text.reserve(2 * hash.size());
-    for (std::uint8_t const b : hash) {
-        text.push_back(digits[b >> 4]);
-        text.push_back(digits[b & 15]);
-    }
-    return text;
+    return hex_text(hash);
 }
 
 Result<Hash> hash_from_hex(std::string_view text) {

@@ -149,7 +149,7 @@ Result<DecodedDecision> decode_decision_change(std::string_view bytes, Decision 
     std::uint32_t const size = r.u32();
     auto decoded = decode_decision(r.raw(size));
     if (!decoded) return decoded;
-    if (follows != before.id) return Error{"a change of decision " + std::to_string(follows.term) + "." + std::to_string(follows.index) + " can't be read: that one isn't known here"};
+    if (follows != before.id) return Error{"a change of decision " + std::to_string(follows.term) + "/" + std::to_string(follows.index) + " can't be read: this node does not have that decision"};
     auto& groups = decoded->decision.groups;
     for (auto const& [name, group] : before.groups) groups.try_emplace(name, group);
     for (std::size_t n = r.count(wire::max_groups, 4); n > 0 && r.ok(); --n) groups.erase(r.string(wire::max_name));
@@ -159,7 +159,7 @@ Result<DecodedDecision> decode_decision_change(std::string_view bytes, Decision 
 
 Result<DecodedDecision> decode_decision(std::string_view bytes) {
     wire::Reader r(bytes);
-    if (r.raw(magic.size()) != magic) return Error{"a decision can't be read: it doesn't begin as one"};
+    if (r.raw(magic.size()) != magic) return Error{"a decision can't be read: it has no valid header"};
     std::uint8_t const v = r.u8();
     if (r.ok() && (v < version || v > version_copies))
         return Error{"a decision can't be read: it is of version " + std::to_string(v) + ", this program knows versions up to " +
@@ -182,7 +182,7 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
         for (std::size_t n = r.count(wire::max_groups, 12); n > 0 && r.ok(); --n) {
             auto const group = d.groups.find(r.string(wire::max_name));
             std::int64_t const until = r.i64();
-            if (r.ok() && (group == d.groups.end() || until == 0)) r.fail("a group in maintenance that there isn't");
+            if (r.ok() && (group == d.groups.end() || until == 0)) r.fail("maintenance is recorded for a group that does not exist, or has no end time");
             else if (r.ok()) group->second.maintenance_until = until;
         }
     }
@@ -195,7 +195,7 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
         d.unconfirmed.for_ms = r.i64();
         d.unconfirmed.previous_xml = r.string(longest_unconfirmed_xml);
         if (r.ok() && (d.unconfirmed.until_wall_ms < 0 || d.unconfirmed.for_ms < 0 || (d.unconfirmed.until_wall_ms == 0) != d.unconfirmed.previous_xml.empty()))
-            r.fail("a configuration that waits for a word, and none that would come back, or the other way round");
+            r.fail("the rollback deadline and the configuration to roll back to must both be present or both be absent");
     }
     if (v >= version_copies) {
         for (std::size_t n = r.count(wire::max_resources, 17); n > 0 && r.ok(); --n) {

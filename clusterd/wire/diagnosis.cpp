@@ -100,7 +100,7 @@ std::string headline_without_permit(Findings const& found, StatusFinding const& 
     bool const peer_runs = found.peer.state == NodeState::up || found.peer.state == NodeState::paused ||
                            (peer_alive && slot && slot->state == Role::alone);
     if (!peer_runs) return "NO QUORUM: " + root.summary;
-    return fmt::format("SPLIT: {} goes on, this node may run nothing ({})", found.peer.name, root.summary);
+    return fmt::format("SPLIT: {} keeps running, this node may run nothing ({})", found.peer.name, root.summary);
 }
 
 // Everything that an operator ordered and may have forgotten.
@@ -116,7 +116,7 @@ std::string orders_text(Findings const& found) {
 std::string headline_of(Findings const& found, Impact impact) {
     auto const& groups = found.status.groups;
     if (impact == Impact::none) return "all well";
-    if (impact == Impact::changing) return "changes are under way";
+    if (impact == Impact::changing) return "changes are in progress";
     if (impact == Impact::starting) return "starting";
     if (found.all.empty()) return "NO QUORUM: this node may run nothing";
     StatusFinding const& root = found.all.front();
@@ -130,7 +130,7 @@ std::string headline_of(Findings const& found, Impact impact) {
             return root.summary;
         case Impact::no_failover:
             if (root.cause == Cause::split)
-                return fmt::format("SPLIT: this node goes on; {} is running, but all links are down", found.peer.name);
+                return fmt::format("SPLIT: this node keeps running; {} is running, but all links are down", found.peer.name);
             return fmt::format("running, but nothing can fail over ({})", root.summary);
         default:
             break;

@@ -12,8 +12,9 @@ namespace {
 // The end of a sentence that tells until when earlier failures count against a limit.
 std::string counting_until(Findings const& found, std::vector<std::int64_t> const& times) {
     if (times.empty()) return {};
-    if (times.size() == 1) return "; it counts until " + found.time(times.front());
-    return fmt::format("; the first counts until {}, the last until {}", found.time(times.front()), found.time(times.back()));
+    if (times.size() == 1) return "; this counts against the limit until " + found.time(times.front());
+    return fmt::format("; the first counts against the limit until {}, the last until {}", found.time(times.front()),
+                       found.time(times.back()));
 }
 
 class GroupExaminer {
@@ -71,21 +72,23 @@ private:
         }
         if (!group_.note.empty() && found_.has_room_for(Cause::group_held)) {
             StatusFinding& finding = found_.add(Cause::group_held, group_.note);
-            finding.summary = name + " stays where it is for now";
+            finding.summary = name + " stays on its node for now";
             finding.group = name;
         }
         if (group_.failover_limit <= 0 || group_.failovers_in_window <= 0) return;
         std::string const until = counting_until(found_, group_.failovers_until);
         if (group_.failover_backoff) {
             add(Cause::recent_failovers, name + " failed over",
-                fmt::format(" {} lately{}.", counted(static_cast<std::size_t>(group_.failovers_in_window), "time"), until));
+                fmt::format(" {} recently{}.", counted(static_cast<std::size_t>(group_.failovers_in_window), "time"), until));
         } else if (group_.failovers_in_window >= group_.failover_limit) {
             add(Cause::failover_limit,
-                fmt::format("{} has used its {}", name, counted(static_cast<std::size_t>(group_.failover_limit), "failover")),
-                " and stays where it is when it fails" + until + ".", "To allow failovers again: clusterctl reset " + name);
+                fmt::format("{} has reached its limit of {}", name,
+                            counted(static_cast<std::size_t>(group_.failover_limit), "failover")),
+                " and will not move if it fails again" + until + ".", "To allow failovers again: clusterctl reset " + name);
         } else {
             add(Cause::recent_failovers, name + " failed over",
-                fmt::format(" {} of {} times lately{}.", group_.failovers_in_window, group_.failover_limit, until));
+                fmt::format(" {} recently (the limit is {}){}.",
+                            counted(static_cast<std::size_t>(group_.failovers_in_window), "time"), group_.failover_limit, until));
         }
     }
 
@@ -119,7 +122,7 @@ private:
             auto const restarts = static_cast<std::size_t>(resource.report.restarts_in_window);
             std::string const until =
                 resource.restarts_until.size() == restarts ? counting_until(found_, resource.restarts_until) : "";
-            add(Cause::resource_restarted, fmt::format("{} was restarted {} lately", resource.name, counted(restarts, "time")),
+            add(Cause::resource_restarted, fmt::format("{} was restarted {} recently", resource.name, counted(restarts, "time")),
                 until + ".", fmt::format("See the service's own log. To clear the count: clusterctl reset {}", resource.name),
                 &resource);
         }
@@ -138,13 +141,14 @@ void examine_replicas(Findings& found) {
         std::string const& node = found.status.nodes[at(old.node)].name;
         NodeStatus const& newer = found.status.nodes[at(other(old.node))];
         bool const gone = newer.state == NodeState::down || newer.state == NodeState::unknown;
-        StatusFinding& finding = found.add(
-            Cause::outdated_replica,
-            fmt::format("The copy of {} on {} is from before {}. It lacks the later writes of {}, so its group cannot run on {}.",
-                        mirror, node, found.time(old.since_wall_ms), newer.name, node),
-            gone ? fmt::format("Bring {} back. If its data is permanently lost: clusterctl mirror accept-loss {}", newer.name,
-                               mirror)
-                 : "This ends when DRBD has resynchronised the copy. To check: clusterctl check-standby");
+        StatusFinding& finding =
+            found.add(Cause::outdated_replica,
+                      fmt::format("The replica of {} on {} has been outdated since {}. The later writes of {} are missing, so its "
+                                  "group cannot run on {}.",
+                                  mirror, node, found.time(old.since_wall_ms), newer.name, node),
+                      gone ? fmt::format("Bring {} back. If its data is permanently lost: clusterctl mirror accept-loss {}",
+                                         newer.name, mirror)
+                           : "This ends when DRBD has resynchronised the replica. To check: clusterctl check-standby");
         finding.node = node;
         if (gone) finding.severity = Severity::error;
     }
@@ -156,7 +160,7 @@ void examine_groups(Findings& found) {
     Status const& status = found.status;
     if (status.confirm_until != 0) {
         found.add(Cause::config_unconfirmed,
-                  fmt::format("The configuration (revision {}) is taken back at {}, unless it is confirmed.",
+                  fmt::format("The configuration (revision {}) will be rolled back at {} unless you confirm it.",
                               status.origin.revision, found.time(status.confirm_until)));
     }
     examine_replicas(found);

@@ -145,8 +145,8 @@ void examine_contact(Findings& found) {
         found.add(Cause::joining, fmt::format("Heartbeats arrive from {}, but the nodes have not joined yet.", peer), ask_peer);
     } else if (permitted && found.peer.state == NodeState::seeking && !found.has(Cause::peer_released_permit) &&
                !any_cause_up_to(found, Cause::sync_blocked)) {
-        StatusFinding& finding =
-            found.add(Cause::peer_seeking, peer + " is seeking: it has no permit and runs nothing yet.", ask_peer);
+        StatusFinding& finding = found.add(
+            Cause::peer_seeking, peer + " is trying to get quorum (seeking). It has no permit and runs nothing yet.", ask_peer);
         finding.summary = peer + " is seeking";
         finding.node = peer;
     }

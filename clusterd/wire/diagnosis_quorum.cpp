@@ -20,28 +20,21 @@ std::string init_command(Status const& status, bool overwrite) {
                        is_witness(path) ? " (add the options for the files that <quorum> names)" : "");
 }
 
-// The disk's own error, without the introduction that the finding already has.
-std::string disk_error_text(QuorumStatus const& quorum) {
-    std::string const introduction = "the quorum disk " + quorum.disk + ": ";
-    return quorum.message.substr(quorum.message.starts_with(introduction) ? introduction.size() : 0);
-}
-
 void report_empty_disk(Findings& found) {
     std::string const& peer = found.peer.name;
     std::string const what = fmt::format("The {} {} is not initialised", found.third_vote(), found.status.quorum.disk);
     if (found.facts.peer_reads_disk) {
-        found.add(Cause::quorum_blank, fmt::format("{} as this node sees it, but {} can read its own.", what, peer),
+        found.add(Cause::quorum_blank, fmt::format("{} on this node, but {} can read a valid one.", what, peer),
                   "On this node, the path probably leads to the wrong place. Correct that, and do not initialise it.");
     } else if (found.facts.has_state || found.facts.peer_has_state) {
-        found.add(
-            Cause::quorum_blank, what + ", although this cluster has used one before. The path is wrong, or it was erased.",
-            "Check the path on both nodes. If the old one is lost, run this while both nodes are up: clusterctl quorum replace");
+        found.add(Cause::quorum_blank, what + ", although this cluster has used one before. The path is wrong, or it was erased.",
+                  "Check the path on both nodes. If the disk is lost, run this while both nodes are up: clusterctl quorum replace");
     } else if (both_nodes_are_new(found)) {
-        found.add(
-            Cause::quorum_new, what + ", and both nodes are new.",
-            "Check that both nodes reach the same one by this path. Then run on one node: " + init_command(found.status, false));
+        found.add(Cause::quorum_new, what + ", and both nodes are new.",
+                  "Check that this path leads to the same storage on both nodes. Then run on one node: " +
+                      init_command(found.status, false));
     } else {
-        found.add(Cause::quorum_new, fmt::format("{}. It may be new, or {} may be using another one.", what, peer),
+        found.add(Cause::quorum_new, fmt::format("{}. It may be new, or {} may be using a different one.", what, peer),
                   fmt::format("Start clusterd on {0} and check the links. When {0} responds, status shows the next step.", peer));
     }
     found.all.back().summary = fmt::format("the {} is not initialised", found.third_vote());
@@ -67,11 +60,11 @@ std::string advice_for_failed_disk(Findings const& found) {
             return "Check the path in <quorum>, and that the disk is attached. If you correct the file, restart clusterd.";
         case DiskFault::bad_slot:
             if (!found.peer_heard()) return "Compare the key files of the two nodes, for example with sha256sum.";
-            return "The nodes have the same key, so it is damaged. While both nodes are up, run: clusterctl quorum replace "
+            return "The nodes have the same key, so the disk is damaged. While both nodes are up, run: clusterctl quorum replace "
                    "NEW-PATH";
         case DiskFault::no_vote:
             if (!found.facts.disk_has_history) return "Check that both nodes are up and can read it.";
-            return "Check the path. If the old one is lost, run this while both nodes are up: clusterctl quorum replace";
+            return "Check the path. If the disk is lost, run this while both nodes are up: clusterctl quorum replace";
         case DiskFault::other:
             break;
     }
@@ -81,10 +74,10 @@ std::string advice_for_failed_disk(Findings const& found) {
 void report_failed_disk(Findings& found) {
     bool const unreachable = found.facts.disk_fault == DiskFault::unreachable;
     std::string const risk =
-        found.status.role == Role::joined ? " Until it works, losing a node or all links stops everything." : "";
+        found.status.role == Role::joined ? " Until it works again, the loss of a node or of all links stops all groups." : "";
     found
         .add(unreachable ? Cause::quorum_unreachable : Cause::quorum_unusable,
-             fmt::format("The {} can't be used: {}.{}", found.third_vote(), disk_error_text(found.status.quorum), risk),
+             fmt::format("The {} can't be used ({}).{}", found.third_vote(), found.status.quorum.message, risk),
              advice_for_failed_disk(found))
         .summary = fmt::format("the {} {}", found.third_vote(), unreachable ? "is unreachable" : "can't be used");
 }
@@ -101,8 +94,8 @@ void examine_quorum(Findings& found) {
     if (failed) return report_failed_disk(found);
     if (quorum.state != QuorumState::slow) return;
     std::string const what = fmt::format("The {} is slow", found.third_vote());
-    found.add(Cause::quorum_slow, quorum.message.empty() ? what + "." : fmt::format("{}: {}.", what, disk_error_text(quorum)))
-        .summary = fmt::format("the {} is slow", found.third_vote());
+    found.add(Cause::quorum_slow, quorum.message.empty() ? what + "." : fmt::format("{} ({}).", what, quorum.message)).summary =
+        fmt::format("the {} is slow", found.third_vote());
 }
 
 }  // namespace clusterd::diagnosing

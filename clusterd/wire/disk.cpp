@@ -54,7 +54,7 @@ bool looks_like_disk_header(std::string_view block) { return block.substr(0, hea
 Result<DiskHeader> decode_disk_header(std::string_view block) {
     if (block.size() < disk_block) return Error{"the header has " + std::to_string(block.size()) + " bytes, not " + std::to_string(disk_block)};
     block = block.substr(0, disk_block);
-    if (!looks_like_disk_header(block)) return Error{"no header of a quorum disk is there"};
+    if (!looks_like_disk_header(block)) return Error{"it has no quorum disk header"};
     if (!wire::same(wire::blake2b(block.substr(0, header_checksum_at)), block.substr(header_checksum_at)))
         return Error{"the header is damaged (bad checksum)"};
     wire::Reader r(block.substr(0, header_checksum_at));
@@ -107,25 +107,25 @@ std::string area_sealed_again(std::string_view header, DiskBinding const& on, No
 Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area_size, DiskBinding const& on, NodeIndex node, Key const* key) {
     if (bytes.size() < area_header_bytes) return Error{"an area's header has " + std::to_string(bytes.size()) + " bytes, not " + std::to_string(area_header_bytes)};
     bytes = bytes.substr(0, area_header_bytes);
-    if (bytes.substr(0, area_magic.size()) != area_magic) return Error{"nothing was written there"};
+    if (bytes.substr(0, area_magic.size()) != area_magic) return Error{"the area has never been written"};
     if (key && !wire::same(wire::mac_of("area", on, node, bytes.substr(0, area_mac_at), *key), bytes.substr(area_mac_at)))
-        return Error{"it has a bad MAC: damaged, written with another key, or copied from another place"};
+        return Error{"it fails authentication (bad MAC): it is damaged, was written with another key, or was copied from another place"};
     wire::Reader r(bytes.substr(0, area_mac_at));
     r.raw(area_magic.size());
     if (std::uint32_t const v = r.u32(); v != version)
         r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     AreaHeader h;
     h.kind = r.enumeration(AreaKind::config);
-    if (r.ok() && h.kind != AreaKind::decision && h.kind != AreaKind::config) r.fail("an area of kind 0");
-    if (r.node() != node) r.fail("it is the other node's");
+    if (r.ok() && h.kind != AreaKind::decision && h.kind != AreaKind::config) r.fail("the area has the invalid kind 0");
+    if (r.node() != node) r.fail("it belongs to the other node");
     h.area = r.u8();
-    if (h.area > 1) r.fail("area " + std::to_string(h.area) + " where there are 0 and 1");
+    if (h.area > 1) r.fail("area " + std::to_string(h.area) + " is named, but only areas 0 and 1 exist");
     h.id = r.decision_id();
     h.config = r.bytes<32>();
     h.length = r.u64();
     h.checksum = r.bytes<32>();
     if (area_size < area_header_bytes || h.length > area_size - area_header_bytes)
-        r.fail(std::to_string(h.length) + " bytes can't be in an area of " + std::to_string(area_size));
+        r.fail(std::to_string(h.length) + " bytes do not fit in an area of " + std::to_string(area_size));
     if (!all_zero(r.raw(r.left()))) r.fail("its unused bytes aren't zero");
     if (auto const end = r.finish(name_of(h.kind, node).c_str()); !end) return Error{end.error()};
     return h;
@@ -134,7 +134,7 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
 std::size_t area_read_bytes(AreaHeader const& header) { return whole_blocks(area_header_bytes + header.length); }
 
 Result<std::string_view> decode_area_content(std::string_view bytes, AreaHeader const& header) {
-    if (bytes.size() < area_header_bytes || bytes.size() - area_header_bytes < header.length) return Error{"the area's content ends early"};
+    if (bytes.size() < area_header_bytes || bytes.size() - area_header_bytes < header.length) return Error{"the area's content is truncated"};
     std::string_view const content = bytes.substr(area_header_bytes, header.length);
     if (wire::blake2b(content) != header.checksum) return Error{"the area's content is damaged (bad checksum)"};
     return content;

@@ -144,7 +144,7 @@ Result<Heartbeat> open_heartbeat(std::string_view packet, Key const& key) {
         crypto_aead_xchacha20poly1305_ietf_decrypt(reinterpret_cast<unsigned char*>(body.data()), nullptr, nullptr,
                                                    octets(packet) + header_size + nonce_size, body_size + tag_size, octets(packet),
                                                    header_size, octets(packet) + header_size, key.bytes.data()) == 0;
-    if (!sealed) return Error{"a heartbeat that isn't sealed with this cluster's key; both nodes need the same key file"};
+    if (!sealed) return Error{"a heartbeat that is not authenticated with this cluster's key; both nodes need the same key file"};
     return decode_body({body.data(), body.size()}, *header);
 }
 

@@ -38,7 +38,7 @@ State state(Reader& r) {
     s.message = r.string(max_text);
     if (r.left() == 0) return s;
     s.obstacle = r.string(max_text);
-    if (s.obstacle.empty()) r.fail("an empty obstacle is not written");
+    if (s.obstacle.empty()) r.fail("the precondition field is present but empty");
     return s;
 }
 
@@ -52,7 +52,7 @@ std::map<std::string, std::string> attributes(Reader& r) {
     for (std::size_t i = 0; i < n && r.ok(); ++i) {
         std::string name = r.string(max_name);
         std::string value = r.string(max_frame);
-        if (!out.emplace(std::move(name), std::move(value)).second) r.fail("an attribute stands there twice");
+        if (!out.emplace(std::move(name), std::move(value)).second) r.fail("an attribute appears twice");
     }
     return out;
 }
@@ -175,7 +175,7 @@ void read(Reader& r, Configure& m) {
         h.every = duration(r);
         h.timeout = duration(r);
         h.attributes = attributes(r);
-        if (r.ok() && (h.every.count() <= 0 || h.timeout.count() <= 0)) r.fail("a check's pace or timeout isn't above zero");
+        if (r.ok() && (h.every.count() <= 0 || h.timeout.count() <= 0)) r.fail("a check's interval or timeout is not greater than zero");
         m.resource.health.push_back(std::move(h));
     }
 }
@@ -201,7 +201,7 @@ void read(Reader& r, Ping& m) {
 void read(Reader& r, Welcome& m) {
     m.session = r.u64();
     m.current = r.left() != 0;
-    if (m.current && !r.boolean()) r.fail("a host that is not current does not say so");
+    if (m.current && !r.boolean()) r.fail("the flag for a current agent host is present but false");
 }
 void read(Reader& r, Busy& m) {
     m.ticket = r.u64();
@@ -261,7 +261,7 @@ void read(Reader& r, Looked& m) {
         Setting& setting = m.found.settings.emplace_back();
         for (std::string* to : {&setting.kind, &setting.name, &setting.value}) *to = r.string(max_text);
     }
-    if (m.found.remarks.empty() && m.found.settings.empty()) r.fail("empty remarks and settings are not written");
+    if (m.found.remarks.empty() && m.found.settings.empty()) r.fail("the remarks and settings are present but empty");
 }
 void read(Reader& r, Stray& m) {
     m.resource = r.string(max_name);
@@ -288,7 +288,7 @@ template <std::size_t I = 0>
 Result<Message> decode_as(std::size_t type, Reader& r) {
     if constexpr (I == std::variant_size_v<Message>) {
         return Error{"a host frame can't be read: type " + std::to_string(type) +
-                     " is unknown (another version's worker or agent host?)"};
+                     " is unknown; the worker and the agent host may have different versions"};
     } else {
         if (type != I) return decode_as<I + 1>(type, r);
         std::variant_alternative_t<I, Message> m;
@@ -324,7 +324,7 @@ Result<Message> decode(std::string_view frame) {
     if (r.raw(2) != "CH") return Error{"a host frame can't be read: it doesn't begin with CH"};
     if (std::uint8_t const v = r.u8(); v != frame_version) {
         return Error{"a host frame can't be read: version " + std::to_string(v) +
-                     ", version 1 expected (worker and cluster-agent must be of one package)"};
+                     ", but version 1 is expected; the worker and cluster-agent must come from the same package"};
     }
     std::uint8_t const type = r.u8();
     if (std::uint32_t const n = r.u32(); n != r.left()) {

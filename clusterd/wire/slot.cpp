@@ -52,16 +52,16 @@ Result<Slot> decode_slot(std::string_view bytes, DiskBinding const& on, NodeInde
     if (!wire::same(wire::blake2b(bytes.substr(0, checksum_at)), bytes.substr(checksum_at, 32)))
         return Error{slot_of(node) + " is damaged (bad checksum)"};
     if (key && !wire::same(wire::mac_of("slot", on, node, bytes.substr(0, mac_at), *key), bytes.substr(mac_at)))
-        return Error{slot_of(node) + " has a bad MAC: it was written with another key, or copied from another place"};
+        return Error{slot_of(node) + " fails authentication (bad MAC): it was written with another key, or copied from another place"};
     wire::Reader r(bytes.substr(0, checksum_at));
-    if (r.raw(magic.size()) != magic) r.fail("it doesn't begin as a slot does");
+    if (r.raw(magic.size()) != magic) r.fail("it has no valid slot header");
     if (std::uint32_t const v = r.u32(); v != version)
         r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
-    if (r.node() != node) r.fail("it is the other node's");
+    if (r.node() != node) r.fail("it belongs to the other node");
     Slot slot;
     slot.state = r.enumeration(Role::alone);  // there is no `joined` on disk
     slot.area = r.u8();
-    if (slot.area > 1) r.fail("it names area " + std::to_string(slot.area) + ", there are 0 and 1");
+    if (slot.area > 1) r.fail("it names area " + std::to_string(slot.area) + ", but only areas 0 and 1 exist");
     slot.incarnation = r.u64();
     slot.beat = r.u64();
     slot.alone_term = r.u64();

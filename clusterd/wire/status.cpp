@@ -235,7 +235,7 @@ std::optional<NodeIndex> read_node_name(Status const& s, Fields const& in, std::
     for (auto const n : {NodeIndex::a, NodeIndex::b}) {
         if (s.nodes[at(n)].name == text) return n;
     }
-    throw Bad(in.path(name) + ": '" + text + "' is none of the two nodes");
+    throw Bad(in.path(name) + ": '" + text + "' is not one of the two nodes");
 }
 
 Duration read_ms(Fields const& in, std::string_view name) {
@@ -336,7 +336,7 @@ Status read_status(Fields const& in) {
         if (count >= 2) throw Bad("nodes: two are expected");
         s.nodes[count++] = read_node(n);
     });
-    if (count != 2 || s.nodes[0].name == s.nodes[1].name) throw Bad("nodes: two of different names are expected");
+    if (count != 2 || s.nodes[0].name == s.nodes[1].name) throw Bad("nodes: two nodes with different names are expected");
     s.cluster = in.text("cluster");
     auto const self = read_node_name(s, in, "node");
     if (!self) throw Bad("node: is missing");

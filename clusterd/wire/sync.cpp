@@ -101,7 +101,7 @@ void read(Reader& r, sync::FollowerState& m, DecodedSync& out) {
 void read(Reader& r, sync::StoreDecision& m, DecodedSync& out) {
     m.term = r.u64();
     out.decision = read_optional(r);
-    if (!out.decision) r.fail("an order to store a decision without the decision");
+    if (!out.decision) r.fail("a request to store a decision contains no decision");
 }
 void read(Reader& r, sync::DecisionStored& m, DecodedSync&) {
     m.term = r.u64();
@@ -144,6 +144,7 @@ void read(Reader& r, sync::CommandAnswer& m, DecodedSync&) {
     m.accepted = r.boolean();
     m.under = r.decision_id();
     m.message = r.string(max_message);
+    if (r.left() > 0) m.code = reason_named(r.string(max_name)).value_or(ReasonCode{});  // A newer peer has codes that are unknown here.
 }
 void read(Reader& r, sync::History& m, DecodedSync&) {
     FailoverRecord& f = m.record;
@@ -175,18 +176,20 @@ bool read_kind(std::uint8_t kind, Reader& r, DecodedSync& out) {
 
 }  // namespace
 
-std::string encode_sync(SyncMessage const& message) {
+std::string encode_sync(SyncMessage const& message, bool peer_reads_codes) {
     Writer w;
     w.raw(magic);
     w.u8(version);
     w.u8(static_cast<std::uint8_t>(message.index()));
     std::visit([&w](auto const& m) { write(w, m); }, message);
+    auto const* const answer = std::get_if<sync::CommandAnswer>(&message);
+    if (answer && peer_reads_codes && answer->code != ReasonCode{}) w.string(reason_name(answer->code));
     return w.take();
 }
 
 Result<DecodedSync> decode_sync(std::string_view bytes) {
     Reader r(bytes);
-    if (r.raw(magic.size()) != magic) return Error{"a sync message can't be read: it doesn't begin as one"};
+    if (r.raw(magic.size()) != magic) return Error{"a sync message can't be read: it has no valid header"};
     if (std::uint8_t const v = r.u8(); r.ok() && v != version)
         return Error{"a sync message can't be read: it is of version " + std::to_string(v) + ", this program knows version " +
                      std::to_string(version) + "; install the same clusterd on both nodes"};

@@ -12,7 +12,8 @@
 
 namespace clusterd {
 
-std::string encode_sync(SyncMessage const& message);
+// 794f5ee refuses a message with trailing bytes, so the code of a CommandAnswer is written only for a peer that has announced that it reads it.
+std::string encode_sync(SyncMessage const& message, bool peer_reads_codes = false);
 
 struct DecodedSync {
     SyncMessage message;                      // its decision, where it has one, is still null

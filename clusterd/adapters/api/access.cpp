@@ -83,7 +83,7 @@ Caller narrowed(Caller caller, std::string_view as) {
     Access const wanted = word == "operate" ? Access::operate : word == "look" ? Access::look : Access::none;
     caller.access = std::min(caller.access, wanted);
     caller.vouches = false;
-    if (space != std::string_view::npos) caller.name = std::string(as.substr(space + 1, 150)) + ", by way of " + caller.name;
+    if (space != std::string_view::npos) caller.name = std::string(as.substr(space + 1, 150)) + ", via " + caller.name;
     return caller;
 }
 
@@ -115,10 +115,10 @@ Access needed_for(Verb verb) {
 }
 
 std::string refusal(std::string_view what, Access needed, Caller const& caller) {
-    std::string const start = std::string(what) + " is refused to " + caller.name + ": ";
-    if (needed == Access::all) return start + "it takes root; try sudo";
+    std::string const start = std::string(what) + " is not permitted for " + caller.name + ": ";
+    if (needed == Access::all) return start + "it requires root; try sudo";
     std::string const group = needed == Access::operate ? operate_group : look_group;
-    return start + "you need to be in group " + group + " (sudo adduser NAME " + group + ", then log in anew), or root";
+    return start + "you need to be in group " + group + " (sudo adduser NAME " + group + ", then log in again), or root";
 }
 
 std::optional<std::string> RefusalLog::refused(Caller const& caller, std::string_view what, Instant now) {
@@ -134,7 +134,7 @@ std::optional<std::string> RefusalLog::refused(Caller const& caller, std::string
     }
     known.left -= 1;
     std::string text = caller.name + " was refused: " + std::string(what.substr(0, 200));
-    if (known.untold > 0) text += " (and " + std::to_string(known.untold) + " calls before it that weren't recorded)";
+    if (known.untold > 0) text += " (and " + std::to_string(known.untold) + " earlier requests that were not recorded)";
     known.untold = 0;
     return text;
 }

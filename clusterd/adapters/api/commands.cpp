@@ -36,7 +36,7 @@ void CommandLog::update(effect::CommandUpdate const& update, Instant now) {
     Entry& e = found->second;
     auto& list = e.progress.updates;
     e.progress.outcome = update.outcome;
-    list.push_back({++e.last_n, update.outcome, update.message.substr(0, longest_message)});
+    list.push_back({++e.last_n, update.outcome, update.message.substr(0, longest_message), reason_name(update.code)});
     if (list.size() > most_updates_) list.erase(list.begin());
     if (update.outcome != Outcome::running) e.finished = now;
 }

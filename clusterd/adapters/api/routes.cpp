@@ -16,11 +16,15 @@ constexpr std::string_view any_id = "{id}";
 Answer wrong(unsigned status, std::string_view message) {
     return {status, message_json("error", message)};
 }
+Answer wrong(unsigned status, Error const& error) {
+    return {status, error_json(error)};
+}
+
 Answer revisions_unread() {
-    return wrong(503, "the configurations of before aren't read yet: this node's worker has just started; ask again in a moment");
+    return wrong(503, "the configuration history is not loaded yet, because this node's worker has just started. Try again in a moment");
 }
 Answer unknown_command(std::string const& id) {
-    return wrong(404, "command '" + id + "' is not known here: it ended long ago, or this node's worker was started after it");
+    return wrong(404, "command '" + id + "' is not known on this node: it finished long ago, or the worker has restarted since it was submitted");
 }
 
 std::string spelt(Method method) {
@@ -110,11 +114,11 @@ std::optional<Answer> Routes::answer(Request const& r, Caller const& caller, Ins
         if (answer && answer->json && caller.access == Access::look) answer->body = redaction_.json(answer->body);
         return answer;
     }
-    if (!others.empty()) return wrong(405, "this path takes " + others);
+    if (!others.empty()) return wrong(405, "this path accepts only " + others);
     std::string known;
     for (Route const& route : all())
         if (known.find(route.path) == std::string::npos) known += (known.empty() ? "" : ", ") + std::string(route.path);
-    return wrong(404, "there is no '" + r.path + "'; known: " + known);
+    return wrong(404, "there is no path '" + r.path + "'. The known paths are: " + known);
 }
 
 std::optional<Answer> Routes::status(Call const&) { return Answer{200, status_json(backend_.status())}; }
@@ -133,7 +137,7 @@ std::string Routes::configuration_for(Caller const& caller, std::string xml) {
 
 std::optional<Answer> Routes::config(Call const& call) {
     std::string xml = backend_.config_xml();
-    if (xml.empty()) return wrong(404, "this node knows no configuration yet: it waits for its peer or the quorum disk");
+    if (xml.empty()) return wrong(404, "this node has no configuration yet. It is waiting for its peer or the quorum disk");
     return Answer{200, configuration_for(call.caller, std::move(xml)), false};
 }
 
@@ -150,7 +154,7 @@ std::optional<Answer> Routes::give_command(Call const& call) {
     parsed->id = fresh_id();
     parsed->user = who(parsed->user, caller);
     // Before submit: its first update may come from within.
-    if (!commands_.open(parsed->id, call.now)) return wrong(503, "too many commands are under way; wait for some to end");
+    if (!commands_.open(parsed->id, call.now)) return wrong(503, "too many commands are in progress. Wait until some have finished");
     std::string const id = parsed->id;
     backend_.submit(std::move(*parsed));
     return Answer{202, accepted_json(id)};
@@ -186,29 +190,29 @@ std::optional<Answer> Routes::failover(Call const& call) {
 
 std::optional<Answer> Routes::look_at_readiness(Call const&) {
     backend_.look_at_readiness();
-    return Answer{202, message_json("message", "both nodes look again")};
+    return Answer{202, message_json("message", "both nodes are repeating their readiness checks")};
 }
 
 std::optional<Answer> Routes::revision(Call const& call) {
     if (!backend_.revisions_read()) return revisions_unread();
     std::uint64_t const number = std::strtoull(call.id.c_str(), nullptr, 10);
     if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt) return Answer{200, configuration_for(call.caller, std::move(*xml)), false};
-    return wrong(404, "revision '" + call.id + "' is not kept on this node: it is too old, or this node was away while it counted; `clusterctl show config --history` lists what is");
+    return wrong(404, "revision '" + call.id + "' is not stored on this node: it is too old, or this node was down while it was active. `clusterctl show config --history` lists the stored revisions");
 }
 
 std::optional<Answer> Routes::plan(Call const& call) {
     auto const asked = parse_command(call.request.body);
     if (!asked) return wrong(400, asked.error());
     if (asked->verb == Verb::apply || asked->verb == Verb::maintenance || asked->verb == Verb::reset || asked->verb == Verb::outdate)
-        return wrong(400, "verb: move, pause, resume, online, offline and fail can be planned");
+        return wrong(400, "verb: only move, pause, resume, online, offline and fail can be planned");
     if (auto const answer = backend_.plan(*asked)) return Answer{200, plan_json(*answer)};
-    if (call.at_last) return wrong(503, "it isn't found out yet: ask again in a moment");
+    if (call.at_last) return wrong(503, "the plan is not ready yet. Try again in a moment");
     return std::nullopt;
 }
 
 std::optional<Answer> Routes::metrics(Call const& call) {
     if (auto const text = backend_.metrics()) return Answer{200, *text, false};
-    if (call.at_last) return wrong(503, "the metrics aren't written yet: clusterd is too busy; ask again");
+    if (call.at_last) return wrong(503, "the metrics are not ready yet, because clusterd is busy. Try again in a moment");
     return std::nullopt;
 }
 
@@ -220,8 +224,8 @@ std::optional<Answer> Routes::look_at_quorum_disk(Call const& call) {
 }
 
 std::optional<Answer> Routes::change_key(Call const&) {
-    if (auto const begun = backend_.change_key(); !begun) return wrong(409, begun.error());
-    return Answer{202, message_json("message", "a new key is on its way to both nodes; GET /v1/key tells how it goes")};
+    if (auto const begun = backend_.change_key(); !begun) return wrong(409, begun.failure());
+    return Answer{202, message_json("message", "the key rotation has started; GET /v1/key shows its progress")};
 }
 
 std::optional<Answer> Routes::fence(Call const& call) {
@@ -229,9 +233,9 @@ std::optional<Answer> Routes::fence(Call const& call) {
     if (!order) return wrong(400, order.error());
     std::string const user = who(order->user, call.caller) + (order->reason.empty() ? "" : " (" + order->reason + ")");
     auto const done = order->on ? backend_.switch_on(order->node, user) : backend_.fence(order->node, order->confirmed, user);
-    if (!done) return wrong(409, done.error());
-    if (order->on) return Answer{200, message_json("message", order->node + " is being switched on")};
-    return Answer{200, message_json("message", order->confirmed ? order->node + " counts as off" : order->node + " is being switched off")};
+    if (!done) return wrong(409, done.failure());
+    if (order->on) return Answer{200, message_json("message", order->node + " is being powered on")};
+    return Answer{200, message_json("message", order->confirmed ? order->node + " is now treated as powered off" : order->node + " is being fenced")};
 }
 
 std::optional<Answer> Routes::force(Call const& call) {
@@ -241,8 +245,8 @@ std::optional<Answer> Routes::force(Call const& call) {
     std::string const& self = status.nodes[at(status.self)].name;
     if (*typed != self) return wrong(409, "refused: the name of this node, '" + self + "', must be typed exactly");
     auto const done = backend_.force();
-    if (!done) return wrong(409, done.error());
-    return Answer{200, message_json("message", "forced: this node goes on by itself")};
+    if (!done) return wrong(409, done.failure());
+    return Answer{200, message_json("message", "quorum is forced: this node now runs without its peer and the quorum disk")};
 }
 
 }  // namespace clusterd::api

@@ -11,7 +11,7 @@
 //   GET    /v1/addresses                              {addresses}: the nodes' own addresses
 //   GET    /v1/readiness                              {own,peer}: what keeps each node from taking over;   POST: both look again
 //   POST   /v1/plan?wait_ms= {verb,target,to,drain}   what would come of it: move, pause, resume, online, offline, fail RESOURCE or NODE
-//   GET    /v1/commands/ID?after=N&wait_ms=           {id,outcome,updates[{n,outcome,message}]}; waits for the first new one
+//   GET    /v1/commands/ID?after=N&wait_ms=           {id,outcome,updates[{n,outcome,message,code}]}; waits for the first new one
 //   DELETE /v1/commands/ID                            nobody waits for it any more
 //   POST   /v1/fence {node, user, confirmed}          switch that lost node off; confirmed: a person has made sure that it is
 //   GET    /metrics                                   for Prometheus (text)
@@ -21,7 +21,7 @@
 //   GET    /v1/key                                    {key,changing,waits_for}: the key's name;   POST /v1/key/rotate: a new one
 // What each takes (looking, operating, root) stands in the table of routes.cpp; a refused one is recorded.
 // For a caller with read-only access, secrets are removed from configurations and from every JSON response (redaction.hpp).
-// Errors are {error}: 400 not understood, 403 not allowed, 404 unknown, 405 method, 409 refused, 413 too large, 503 too many.
+// Errors are {error}, with {code} if the reason has one: 400 not understood, 403 not allowed, 404 unknown, 405 method, 409 refused, 413 too large, 503 too many.
 #pragma once
 
 #include "clusterd/adapters/api/access.hpp"

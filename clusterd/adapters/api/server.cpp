@@ -47,8 +47,8 @@ void remove_stale(std::string const& path) {
     struct stat found {};
     if (lstat(path.c_str(), &found) != 0) return;
     if (!S_ISSOCK(found.st_mode))
-        throw cannot(path, "something that is no socket is there; remove it or give another --run-dir", 0);
-    if (unlink(path.c_str()) != 0 && errno != ENOENT) throw cannot(path, "can't remove the old one", errno);
+        throw cannot(path, "the path exists but is not a socket. Remove it, or specify another --run-dir", 0);
+    if (unlink(path.c_str()) != 0 && errno != ENOENT) throw cannot(path, "cannot remove the old socket", errno);
 }
 
 // Made 0600 between bind and listen: until it listens nobody can connect, so no umask (which is every thread's) is touched.
@@ -60,7 +60,7 @@ int listening_socket(std::string const& path) {
     std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
     remove_stale(path);
     int const fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd < 0) throw cannot(path, "can't be made", errno);
+    if (fd < 0) throw cannot(path, "cannot be created", errno);
     if (bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0 || chmod(path.c_str(), 0600) != 0 ||
         listen(fd, 64) != 0) {
         int const number = errno;
@@ -258,7 +258,7 @@ void Session::got(error_code failed) {
             return refuse(431, "the header is too large");
         if (failed.category() != http::make_error_code(http::error::bad_method).category()) return close();  // timed out, or gone
         if (failed == http::error::partial_message) return close();
-        return refuse(400, "this is no HTTP request: " + failed.message());
+        return refuse(400, "this is not a valid HTTP request: " + failed.message());
     }
     auto& message = parser_->get();
     auto const as = message.find("Clusterd-As");
@@ -297,7 +297,7 @@ void Session::ask(bool at_last) {
         answer = owner_.budget->spend([&] { return owner_.routes->answer(request_, asking_, owner_.now(), !parked_, at_last); });
     } catch (std::exception const& e) {
         // The backend answers from memory; should it throw all the same, the one who asked is told and the loop goes on.
-        answer = api::Answer{500, message_json("error", std::string("the daemon failed to answer: ") + e.what())};
+        answer = api::Answer{500, message_json("error", std::string("the daemon could not handle the request: ") + e.what())};
     }
     if (!answer) return;
     if (answer->status == 403) ++owner_.counters->forbidden;

@@ -2,6 +2,7 @@
 // `journalctl -x`. CLUSTERD_WRITE_PAGES=1 writes both anew.
 #include "clusterd/wire/event_kinds.hpp"
 #include "tests/paths.hpp"
+#include "tests/unit/wire/generated_page.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -20,9 +21,10 @@ namespace fs = std::filesystem;
 std::string page() {
     std::string out =
         "# Events\n\n"
-        "Everything that happens is an event: `clusterctl events` lists them, `clusterctl why NAME` tells what they led to, and `clusterctl explain ID` says what one means.\n"
-        "In the journal each has its kind's `MESSAGE_ID` and the fields `CLUSTER_EVENT`, `CLUSTER_KIND`, `CLUSTER_NODE`, `CLUSTER_GROUP`, `CLUSTER_RESOURCE`, `CLUSTER_EVIDENCE`;\n"
-        "`journalctl -x` shows the explanations, too. A kind keeps its name and id. This page is written from the program's table by a test (`tests/unit/wire/event_kinds_test.cpp`).\n";
+        "`clusterctl events` lists the cluster's events. `clusterctl why NAME` shows those that explain a group, resource or node, and `clusterctl explain ID` explains one event.\n"
+        "Each event has one of the kinds below. Most events also have a more specific [reason code](messages.md).\n\n"
+        "In the journal, each event has its kind's `MESSAGE_ID` and the fields `CLUSTER_EVENT`, `CLUSTER_KIND`, `CLUSTER_NODE`, `CLUSTER_GROUP`, `CLUSTER_RESOURCE` and `CLUSTER_EVIDENCE`.\n"
+        "`journalctl -x` also shows the explanations. The name and the ID of a kind never change. This page is generated from `clusterd/wire/event_kinds.cpp`.\n";
     for (auto const& k : event_kinds()) {
         out += "\n## " + std::string(k.name) + "\n\n" + std::string(k.title) + ".\n\n* **Why**: " + std::string(k.cause) + "\n* **To do**: " + std::string(k.next) +
                "\n* **Journal**: `MESSAGE_ID=" + message_id(k.kind) + "`\n";
@@ -31,21 +33,12 @@ std::string page() {
 }
 
 std::string catalog() {
-    std::string out = "# What clusterd's events mean, for `journalctl -x`. Written from wire/event_kinds.cpp by a test, as docs/events.md is.\n";
+    std::string out = "# Explanations of clusterd's events for `journalctl -x`. This file is generated from clusterd/wire/event_kinds.cpp.\n";
     for (auto const& k : event_kinds()) {
         out += "\n-- " + message_id(k.kind) + "\nSubject: " + std::string(k.title) + "\nDefined-By: clusterd\n\n" + std::string(k.cause) + "\n\nTo do: " + std::string(k.next) +
-               "\n\nWhat was known: @CLUSTER_EVIDENCE@\nMore: clusterctl explain @CLUSTER_EVENT@, clusterctl why @CLUSTER_GROUP@\n";
+               "\n\nFacts: @CLUSTER_EVIDENCE@\nMore information: clusterctl explain @CLUSTER_EVENT@, clusterctl why @CLUSTER_GROUP@\n";
     }
     return out;
-}
-
-void expect_file(char const* name, std::string const& text) {
-    fs::path const path = fs::path(source_dir()) / name;
-    if (std::getenv("CLUSTERD_WRITE_PAGES") != nullptr) std::ofstream(path) << text;
-    std::ifstream in(path);
-    std::stringstream seen;
-    seen << in.rdbuf();
-    EXPECT_EQ(seen.str(), text) << name << " isn't what the table says: run this test with CLUSTERD_WRITE_PAGES=1";
 }
 
 TEST(EventKinds, EachIsNamedOnceAndExplained) {
@@ -80,8 +73,8 @@ TEST(EventKinds, NoEnumeratorIsForgotten) {
     EXPECT_EQ(found, event_kinds().size());
 }
 
-TEST(EventKinds, ThePageSaysWhatTheTableSays) { expect_file("docs/events.md", page()); }
-TEST(EventKinds, TheJournalsCatalogSaysWhatTheTableSays) { expect_file("packaging/clusterd.catalog", catalog()); }
+TEST(EventKinds, ThePageSaysWhatTheTableSays) { test::expect_generated_file("docs/events.md", page()); }
+TEST(EventKinds, TheJournalsCatalogSaysWhatTheTableSays) { test::expect_generated_file("packaging/clusterd.catalog", catalog()); }
 
 }  // namespace
 }  // namespace clusterd

@@ -109,7 +109,7 @@ TEST(HostMessage, WrongVersionTypeAndValuesAreRefusedByName) {
     EXPECT_NE(decode(frame).error().find("77"), std::string::npos);
     ResourceSpec r = web();
     r.health[0].every = Duration{0};
-    EXPECT_NE(decode(*encode(Configure{r})).error().find("above zero"), std::string::npos);
+    EXPECT_NE(decode(*encode(Configure{r})).error().find("greater than zero"), std::string::npos);
 }
 
 TEST(HostMessage, LongMessagesAreCutAndLongAttributesRefused) {

@@ -170,7 +170,7 @@ TEST(StatusJson, WrongFieldsAreRefusedAndNamed) {
             if (!read) {
                 ++refused;
                 // A wrong name of a node is noticed where something refers to it.
-                EXPECT_THAT(read.error(), ::testing::AnyOf(HasSubstr(key), HasSubstr("none of the two nodes")));
+                EXPECT_THAT(read.error(), ::testing::AnyOf(HasSubstr(key), HasSubstr("not one of the two nodes")));
             }
         }
         object[key] = good;
