@@ -2,6 +2,7 @@
 // table that configurations are checked against, clusterd(8) from what `clusterd --help` says. So none of them can be behind the code.
 //
 //   man-pages DIRECTORY CLUSTERD EXAMPLE     where to; the program; a configuration to show
+#include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/tool.hpp"
 #include "config/types.hpp"
 #include "config/values.hpp"
@@ -64,13 +65,7 @@ std::vector<CLI::Option const*> options_of(CLI::App const& app) {
     return app.get_options([](CLI::Option const* o) { return o->nonpositional() && !o->get_group().empty() && !o->check_lname("help"); });
 }
 
-void add_verb(Page& page, CLI::App const& verb, std::string const& before) {
-    std::string const name = before + verb.get_name();
-    auto const below = verb.get_subcommands([](CLI::App const*) { return true; });
-    if (!below.empty()) {
-        for (CLI::App const* each : below) add_verb(page, *each, name + " ");
-        return;
-    }
+void describe_verb(Page& page, CLI::App const& verb, std::string const& name) {
     std::string tag = "`" + name + "`";
     auto const arguments = verb.get_options([](CLI::Option const* o) { return o->get_positional(); });
     for (CLI::Option const* each : arguments) tag += " " + argument_of(*each);
@@ -84,6 +79,14 @@ void add_verb(Page& page, CLI::App const& verb, std::string const& before) {
     page.back();
 }
 
+// A command with subcommands is described only if it can also be run without one, as `fence NODE` can.
+void add_verb(Page& page, CLI::App const& verb, std::string const& before) {
+    std::string const name = before + verb.get_name();
+    auto const below = verb.get_subcommands([](CLI::App const*) { return true; });
+    if (below.empty() || verb.get_require_subcommand_min() == 0) describe_verb(page, verb, name);
+    for (CLI::App const* each : below) add_verb(page, *each, name + " ");
+}
+
 std::string clusterctl_page() {
     unsetenv("CLUSTERD_SOCKET");  // who builds has no part in the page
     CLI::App app;
@@ -91,23 +94,22 @@ std::string clusterctl_page() {
     tool::Chosen chosen;
     tool::describe(app, options, chosen);
     Page page("clusterctl", "8", CLUSTERD_VERSION, "operate a two-node failover cluster");
-    page.part("SYNOPSIS").bold("`clusterctl` [OPTION...] VERB [ARGUMENT...]");
+    page.part("SYNOPSIS").bold("`clusterctl` [OPTION...] COMMAND [ARGUMENT...]");
     page.part("DESCRIPTION").text(app.get_description());
-    page.text("It talks to `clusterd`(8) on this machine, and works on either node. Verbs that change something wait for the outcome and tell progress. `check`, "
-              "`show config FILE`, `report`, `quorum init`, `quorum show`, `key new`, `agent try`, `explain KIND` and `show types|type|agents|defaults` need no daemon.");
-    page.part("VERBS").text("GROUP, RESOURCE and NODE are names of the configuration. A DURATION is written like 500ms, 30s, 5m or 1.5h; a plain number means seconds.");
+    page.text("It connects to `clusterd`(8) on this machine, and works on either node. Commands that change something wait for the result and print their progress. `check`, `show config FILE`, `report`, `quorum init`, `quorum show`, `key new`, `agent try`, `explain KIND|CODE` and `show types|type|agents|defaults` need no daemon.");
+    page.part("COMMANDS").text("GROUP, RESOURCE and NODE are names from the configuration. A DURATION is written like 500ms, 30s, 5m or 1.5h; a plain number means seconds.");
     for (CLI::App const* each : app.get_subcommands([](CLI::App const*) { return true; })) add_verb(page, *each, "");
-    page.part("OPTIONS").text("They go with every verb, before or behind it.");
+    page.part("OPTIONS").text("These options apply to every command, and may come before or after it.");
     for (CLI::Option const* each : options_of(app)) page.item(spelled(*each), with_default(*each));
-    page.item("`-h`, `--help`", "Of a verb: its own options");
+    page.item("`-h`, `--help`", "Show help, including the options of the command if one is given");
     page.part("EXIT STATUS");
-    page.item("0", "done").item("1", "failed").item("2", "wrong usage").item("3", "no daemon answers").item("4", "timed out; the command goes on").item("5", "refused, and why");
+    page.item("0", "The command succeeded.").item("1", "The command failed.").item("2", "The command line is not valid.").item("3", "The daemon cannot be reached.").item("4", "The wait timed out. The command is still running in the daemon.").item("5", "The command was refused. The message gives the reason.");
     page.text("With `--json`, a failure also prints one object on standard output, with the members `error`, `code`, `exit_code` and `problems`.");
     page.part("ENVIRONMENT").item("`CLUSTERD_CONFIG`", "the file that `check` and `report` read instead of /etc/clusterd/cluster.xml");
-    page.item("`CLUSTERD_SOCKET`", "the daemon's socket, where `--socket` doesn't say it").item("`VISUAL`, `EDITOR`", "what `edit` opens the configuration with");
-    page.part("EXAMPLES").item("`clusterctl move web`", "The group web to the other node").item("`clusterctl pause alpha --drain`", "Before work on alpha: its groups move away, and it gets none");
+    page.item("`CLUSTERD_SOCKET`", "the path of the daemon's socket, if `--socket` is not given").item("`VISUAL`, `EDITOR`", "the editor that `edit` runs");
+    page.part("EXAMPLES").item("`clusterctl move web`", "Move the group web to the other node").item("`clusterctl pause alpha --drain`", "Prepare alpha for maintenance work: move its groups away, and move no group to it");
     page.item("`clusterctl restart web-server`", "Stop and start one resource and its dependents");
-    page.item("`clusterctl why web`", "Why it is where it is");
+    page.item("`clusterctl why web`", "Explain the state of the group web, and why it runs on its current node");
     page.part("SEE ALSO").text("`clusterd`(8), `cluster.xml`(5), /usr/share/doc/clusterd/guide.md");
     return page.source();
 }
@@ -130,7 +132,7 @@ void add_types(Page& page, std::vector<TypeInfo> const& types, char const* form)
         add_attributes(page, type.attributes);
         for (ElementInfo const& child : elements()) {
             if (child.parents != fmt::format("<{}>", type.name)) continue;
-            page.text(fmt::format("In it may stand `<{}>`: {}", child.name, child.description));
+            page.text(fmt::format("It may contain `<{}>`: {}", child.name, child.description));
             page.deeper();
             add_attributes(page, child.attributes);
             page.back();
@@ -143,28 +145,27 @@ bool of_a_type(ElementInfo const& info) {  // shown with its type
 }
 
 std::string configuration_page(std::string const& example) {
-    Page page("cluster.xml", "5", CLUSTERD_VERSION, "what a two-node failover cluster runs, and where");
+    Page page("cluster.xml", "5", CLUSTERD_VERSION, "configuration of a two-node failover cluster");
     page.part("SYNOPSIS").text("/etc/clusterd/cluster.xml");
     page.part("DESCRIPTION");
-    page.text("One XML file, the same on both nodes. It seeds the first start; from then on the committed configuration counts: `clusterctl show config` prints it, `clusterctl apply` "
-              "changes it. `clusterctl check FILE` tells every error of a file with its line, without a daemon.");
+    page.text("The configuration is one XML file, the same on both nodes. It is read at the cluster's first start. From then on, the cluster stores the active configuration itself: `clusterctl show config` prints it, and `clusterctl apply` changes it. `clusterctl check FILE` reports every error in a file with its line number, and needs no daemon.");
     page.item("Durations", "are a whole number and a unit (us, ms, s, min, h, d), such as 300ms or 15min.");
-    page.item("Names", "are unique over nodes, groups and resources.");
-    page.item("`depends`", "takes names of resources of the same group, `and`, `or` and parentheses. A blank means and, which binds tighter than or.");
-    page.item("Commands", "are split into words as a shell does it, with quotes. No shell runs them.");
-    page.item("Secrets", "never stand in the file: attributes that end in `-file` name a file on each node, root's and of mode 0600.");
+    page.item("Names", "must be unique across all nodes, groups and resources.");
+    page.item("`depends`", "takes names of resources of the same group, `and`, `or` and parentheses. A space means `and`, which has higher precedence than `or`.");
+    page.item("Commands", "are split into arguments at spaces, with quoting as in a shell. They are not run by a shell.");
+    page.item("Secrets", "do not belong in this file. An attribute that ends in `-file` names a file on each node, which must be owned by root and have mode 0600.");
     page.part("EXAMPLE").verbatim(example);
     page.part("ELEMENTS");
     for (ElementInfo const& info : elements()) {
         if (of_a_type(info)) continue;
         bool const every = info.name == "resource";
-        page.section(every ? "What every resource takes" : fmt::format("<{}>", info.name));
+        page.section(every ? "Attributes of every resource" : fmt::format("<{}>", info.name));
         page.text(every ? std::string(info.description) : fmt::format("In {}: {}.", info.parents, info.description));
         add_attributes(page, info.attributes);
     }
     page.part("RESOURCE TYPES").text("Each is an element of `<group>`.");
     add_types(page, resource_types(), "<{}>");
-    page.part("HEALTH AGENTS").text("Each is a `type` of `<health>`. `clusterctl agent try AGENT NAME=VALUE...` runs one once.");
+    page.part("HEALTH AGENTS").text("Each is a `type` of `<health>`. `clusterctl agent try AGENT NAME=VALUE...` runs a check manually.");
     add_types(page, agents(), "<health type=\"{}\">");
     page.part("TIMING PROFILES");
     for (Timing const& t : timing_profiles()) {
@@ -178,14 +179,11 @@ std::string configuration_page(std::string const& example) {
 
 // ---- clusterd(8) ------------------------------------------------------------------------------------------------------------
 
-std::string output_of(std::string const& command) {
-    std::FILE* const pipe = popen(command.c_str(), "r");
-    if (pipe == nullptr) throw std::runtime_error("can't run " + command);
-    std::string out;
-    char buffer[4096];
-    for (std::size_t n = 0; (n = std::fread(buffer, 1, sizeof buffer, pipe)) > 0;) out.append(buffer, n);
-    if (pclose(pipe) != 0 || out.empty()) throw std::runtime_error(command + " failed");
-    return out;
+std::string help_of(std::string const& program) {
+    auto const run = os::run_child({.argv = {program, "--help"}}, {.timeout = std::chrono::minutes(1), .errors = os::ErrorOutput::separate});
+    if (!run) throw std::runtime_error("cannot run " + program + ": " + run.error());
+    if (!run->success() || run->output.empty()) throw std::runtime_error(program + " --help failed: " + run->errors);
+    return run->output;
 }
 
 // "  --node NAME          which <node> ..." -> an entry.
@@ -195,7 +193,7 @@ void add_daemon_options(Page& page, std::string const& help) {
     for (std::string each; std::getline(in, each);) {
         if (!each.starts_with("  --")) continue;
         std::size_t const gap = std::min(each.find("  ", 2), each.size()), blank = std::min(each.find(' ', 2), gap);
-        std::string about = gap == each.size() ? "What they say" : each.substr(each.find_first_not_of(' ', gap));
+        std::string about = gap == each.size() ? "Print the help or the version" : each.substr(each.find_first_not_of(' ', gap));
         if (std::size_t const wide = about.find("  "); wide != std::string::npos) about = about.substr(0, wide) + about.substr(about.find_first_not_of(' ', wide) - 1);
         page.item(fmt::format("`{}`{}", each.substr(2, blank - 2), each.substr(blank, gap - blank)), about);
         ++found;
@@ -207,17 +205,15 @@ std::string daemon_page(std::string const& program) {
     Page page("clusterd", "8", CLUSTERD_VERSION, "one node of a two-node failover cluster");
     page.part("SYNOPSIS").bold("`clusterd --node` NAME [OPTION...]");
     page.part("DESCRIPTION");
-    page.text("Runs what `cluster.xml`(5) says on one of two machines, and brings it back on the other when the first one fails. The two nodes and a small shared disk decide by "
-              "majority. A node runs something only while it holds a permit that ends by itself, so nothing runs on both.");
-    page.text("It stays in the foreground; `clusterd.service` starts it. The unit takes the host name, up to the first dot, as the node's name, unless /etc/default/clusterd "
-              "says `NODE=`. `clusterctl`(8) operates it.");
+    page.text("clusterd runs the services in `cluster.xml`(5) on one of two machines, and starts them on the other machine if the first one fails. The two nodes and a small shared quorum disk decide by majority vote. A node runs resources only while it holds a permit, which is a lease that expires automatically. This prevents split brain.");
+    page.text("clusterd stays in the foreground, and `clusterd.service` starts it. The unit uses the host name, up to the first dot, as the node's name, unless /etc/default/clusterd sets `NODE=`. Use `clusterctl`(8) to operate the cluster.");
     page.part("OPTIONS");
-    add_daemon_options(page, output_of("'" + program + "' --help"));
-    page.part("SIGNALS").item("`TERM`", "Leaves the cluster: groups move to the other node, or go offline. A second one stops at once.");
-    page.item("`HUP`", "Executes itself anew in place. Nothing of a resource stops: this is how an upgrade takes effect.");
-    page.part("EXIT STATUS").item("0", "left cleanly").item("1", "the start was refused, or it was stopped by force").item("2", "wrong usage");
-    page.part("FILES").item("/etc/clusterd/cluster.xml", "the configuration of the first start").item("/etc/clusterd/key", "the key that both nodes share, mode 0600; `clusterctl key new` makes one");
-    page.item("/var/lib/clusterd", "what a node must remember").item("/run/clusterd/clusterd.sock", "what clusterctl talks to").item("/etc/default/clusterd", "`NODE=`, for the unit");
+    add_daemon_options(page, help_of(program));
+    page.part("SIGNALS").item("`TERM`", "The node leaves the cluster: its groups move to the other node, or go offline. A second TERM stops everything immediately.");
+    page.item("`HUP`", "clusterd re-executes itself without stopping any resource. This activates an upgrade.");
+    page.part("EXIT STATUS").item("0", "The node left the cluster cleanly.").item("1", "clusterd could not start, or was forced to stop.").item("2", "The command line is not valid.");
+    page.part("FILES").item("/etc/clusterd/cluster.xml", "the configuration for the first start").item("/etc/clusterd/key", "the key that both nodes share, mode 0600; `clusterctl key new` creates it");
+    page.item("/var/lib/clusterd", "the state directory: decisions, configurations and the event history").item("/run/clusterd/clusterd.sock", "the API socket, which clusterctl connects to").item("/etc/default/clusterd", "sets the node's name for the systemd unit, with `NODE=`");
     page.part("SEE ALSO").text("`clusterctl`(8), `cluster.xml`(5), /usr/share/doc/clusterd/tutorial.md");
     return page.source();
 }

@@ -24,7 +24,7 @@ int run_agent(std::vector<std::string> const& words, bool json) {
     std::vector<std::string> arguments{program, json ? "--try-json" : "--try"};
     arguments.insert(arguments.end(), words.begin(), words.end());
     if (access(program.c_str(), X_OK) != 0)
-        throw Stop{exit_failed, program + " can't be run: " + std::strerror(errno) + "; is clusterd installed completely?"};
+        throw Stop{exit_failed, program + " can't be run: " + std::strerror(errno) + ". Check that the clusterd package is completely installed"};
     // Its output passes through here, because it may quote a server's reply. The check has its own timeout, of at most an hour.
     ProgramResult result = run_program(std::move(arguments), std::chrono::hours(2));
     std::fputs(escape_controls(result.out, json ? Escaping::json : Escaping::lines).c_str(), stdout);
@@ -39,11 +39,11 @@ int run_agent(std::vector<std::string> const& words, bool json) {
 }  // namespace
 
 void add_agent(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const agent = app.add_subcommand("agent", "Health agents, by hand");
+    auto const agent = app.add_subcommand("agent", "Run a health check manually");
     agent.require_subcommand();
-    auto const once = agent.add_subcommand("try", "Run one check once on this node, as cluster.xml would; exit 0: ok or degraded, 1: failed or unknown");
+    auto const once = agent.add_subcommand("try", "Run one health check once on this node. Exit code 0 means ok or degraded, and 1 means failed or unknown");
     auto const words = std::make_shared<std::vector<std::string>>();
-    once.add_option("AGENT", *words, "The agent and its attributes: http url=http://10.0.0.100/ timeout=300ms (clusterctl show agents)")
+    once.add_option("AGENT", *words, "The health agent and its attributes, such as: http url=http://10.0.0.100/ timeout=300ms. `clusterctl show agents` lists the agents")
         .required()
         .type_name("AGENT NAME=VALUE...")
         .expected(1, 64);

@@ -8,6 +8,8 @@
 #include "clusterd/programs/clusterctl/give.hpp"
 #include "clusterd/programs/clusterctl/new_quorum_disk.hpp"
 #include "clusterd/programs/clusterctl/own_addresses.hpp"
+#include "clusterd/platform/os/child_process.hpp"
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/status.hpp"
@@ -18,7 +20,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <sys/wait.h>
 #include <unistd.h>
 #include <cerrno>
 #include <csignal>
@@ -39,8 +40,8 @@ Counts what_counts(Options const& options) {
     Daemon daemon(options.socket);
     Counts counts;
     counts.xml = daemon.get("/v1/config");
-    auto result = parse_config(counts.xml, "the configuration that counts", Standing::counts);
-    if (!result.spec) throw Stop{exit_failed, "the configuration that counts can't be read by this clusterctl: is it of another version than the daemon?"};
+    auto result = parse_config(counts.xml, "the active configuration", Standing::counts);
+    if (!result.spec) throw Stop{exit_failed, "this clusterctl cannot read the active configuration. Check that clusterctl and clusterd have the same version"};
     counts.spec = std::move(*result.spec);
     counts.telling = std::move(result.telling);
     return counts;
@@ -66,7 +67,7 @@ CheckedFile kept_revision(Options const& options, std::uint64_t number) {
     CheckedFile file;
     file.xml = daemon.get(fmt::format("/v1/config/revisions/{}", number));
     auto result = parse_config(file.xml, fmt::format("revision {}", number));
-    if (!result.spec) throw Stop{exit_failed, fmt::format("revision {} can't be read by this clusterctl any more: print it with 'clusterctl show config --revision {}', mend it and apply the file", number, number)};
+    if (!result.spec) throw Stop{exit_failed, fmt::format("this version of clusterctl cannot read revision {}. Save it to a file with 'clusterctl show config --revision {}', correct the file, and apply it", number, number)};
     file.spec = std::move(*result.spec);
     file.telling = std::move(result.telling);
     return file;
@@ -77,7 +78,7 @@ void expect_revision(Options const& options, std::uint64_t number) {
     auto const status = parse_status(daemon.get("/v1/status"));
     if (!status) throw Stop{exit_failed, status.error()};
     if (status->origin.revision != number)
-        throw Stop{exit_refused, fmt::format("refused: revision {} counts now, not {}; see 'clusterctl show config --history'", status->origin.revision, number)};
+        throw Stop{exit_refused, fmt::format("refused: the active revision is {}, not {}. See 'clusterctl show config --history'", status->origin.revision, number)};
 }
 
 // It counts, and is taken back unless somebody says that it is to stay.
@@ -89,7 +90,7 @@ bool on_trial(Options const& options) {
 }
 
 int nothing_to_do(Options const& options) {
-    std::printf("%s\n", options.json ? outcome_json("", "done", "this configuration counts already").c_str() : "this configuration counts already; nothing to do");
+    std::printf("%s\n", options.json ? outcome_json("", "done", "this configuration is already active").c_str() : "this configuration is already active; nothing to do");
     return exit_done;
 }
 
@@ -99,9 +100,9 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     Hash const base = hash_config(counts.xml);
     if (hash_config(file.xml) == base && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
-        throw Stop{exit_refused, fmt::format("refused: it can't be changed while the cluster runs: {}", fmt::join(change.fixed, ", "))};
+        throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
     else if (change.other_quorum) check_new_quorum_disk(options, file.spec);
-    if (!options.json) std::printf("What %s changes in cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
+    if (!options.json) std::printf("Changes that %s makes to cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
     warn_about_own_addresses(options, file.spec);
     if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed()) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
     Command command;
@@ -117,17 +118,10 @@ class Draft {
 public:
     explicit Draft(std::string const& text) {
         char name[] = "/tmp/cluster-XXXXXX.xml";
-        int const fd = mkstemps(name, 4);
-        if (fd < 0) throw Stop{exit_failed, fmt::format("/tmp: no file for the editor: {}", std::strerror(errno))};
+        UniqueFd const fd(mkstemps(name, 4));
+        if (!fd) throw Stop{exit_failed, fmt::format("cannot create a temporary file for the editor in /tmp: {}", std::strerror(errno))};
         path_ = name;
-        std::size_t done = 0;
-        while (done < text.size()) {
-            ssize_t const n = write(fd, text.data() + done, text.size() - done);
-            if (n <= 0) break;
-            done += static_cast<std::size_t>(n);
-        }
-        close(fd);
-        if (done < text.size()) throw Stop{exit_failed, path_ + " can't be written"};
+        if (auto const written = os::write_all(fd.get(), text); !written) throw Stop{exit_failed, fmt::format("cannot write {}: {}", path_, written.error())};
     }
     ~Draft() {
         if (!kept_) unlink(path_.c_str());
@@ -150,19 +144,11 @@ void run_editor(std::string const& path) {
     // A Ctrl-C in it is its own affair, or that of what runs in it.
     auto* const interrupt = std::signal(SIGINT, SIG_IGN);
     auto* const quit = std::signal(SIGQUIT, SIG_IGN);
-    pid_t const child = fork();
-    if (child == 0) {
-        std::signal(SIGINT, SIG_DFL);
-        std::signal(SIGQUIT, SIG_DFL);
-        std::string const line = std::string(editor) + " \"$1\"";
-        execl("/bin/sh", "sh", "-c", line.c_str(), "sh", path.c_str(), static_cast<char*>(nullptr));
-        _exit(127);
-    }
-    int status = 0;
-    bool const ended = child > 0 && waitpid(child, &status, 0) == child;
+    auto child = os::ChildProcess::start({.argv = {"sh", "-c", std::string(editor) + " \"$1\"", "sh", path}, .program = "/bin/sh"});
+    bool const edited = child && child->reap().success();
     std::signal(SIGINT, interrupt);
     std::signal(SIGQUIT, quit);
-    if (!ended || !WIFEXITED(status) || WEXITSTATUS(status) != 0)
+    if (!edited)
         throw Stop{exit_failed, fmt::format("the editor ('{}', from VISUAL or EDITOR) failed; nothing was changed", editor)};
 }
 
@@ -176,7 +162,7 @@ int edit(Options const& options, How const& how) {
         return apply_checked(options, std::move(file), "the edited configuration", how);
     } catch (Stop& stop) {
         draft.keep();
-        stop.message += "\nWhat you wrote is kept: clusterctl apply " + draft.path();
+        stop.message += "\nYour edits were saved. To apply them, run: clusterctl apply " + draft.path();
         throw;
     }
 }
@@ -192,7 +178,7 @@ int plan_apply(Options const& options, std::string const& path) {
         std::fputs("clusterctl: warning: secrets are hidden from read-only users, so a changed secret is not shown\n", stderr);
     }
     std::printf("%s\n", options.json ? change_json(counts, file).c_str()
-                                     : fmt::format("What {} would change in cluster {}:\n\n{}", path, counts.spec.cluster, change_text(counts, file, stdout_paint())).c_str());
+                                     : fmt::format("Changes that {} would make to cluster {}:\n\n{}", path, counts.spec.cluster, change_text(counts, file, stdout_paint())).c_str());
     warn_about_own_addresses(options, file.spec);
     return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
 }
@@ -217,27 +203,27 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     };
     auto const asked = std::make_shared<Asked>();
     auto const common = [asked](Syntax const& verb) {
-        verb.add_flag("--yes", asked->yes, "Don't ask. Where no person can answer, nobody is asked anyway");
-        verb.add_option("--confirm", asked->confirm, "What counted before comes back after so long, unless `clusterctl confirm` is said: for changes that may lock you out").type_name("DURATION");
+        verb.add_flag("--yes", asked->yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
+        verb.add_option("--confirm", asked->confirm, "Roll back to the previous configuration after DURATION unless you run `clusterctl confirm`. Use this for changes that may lock you out").type_name("DURATION");
     };
-    auto const apply = app.add_subcommand("apply", "Let another configuration count: shows what it changes, asks, and changes only that");
+    auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only what differs");
     apply.add_option("FILE", asked->path, "The XML file; - is standard input");
-    apply.add_option("--revision", asked->revision, "Without FILE: one that counted before (show config --history). With it: apply it only if this one counts now").type_name("N");
+    apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active").type_name("N");
     common(apply);
     apply.callback([&options, &chosen, asked] {
         chosen = [&options, asked] {
-            if (asked->path.empty() && !asked->revision) throw Stop{exit_usage, "a FILE or --revision N is expected"};
+            if (asked->path.empty() && !asked->revision) throw Stop{exit_usage, "specify a FILE or --revision N"};
             std::string const shown_as = asked->path.empty() ? fmt::format("revision {}", *asked->revision) : asked->path;
             How const how = asked->how();
             return apply_checked(options, asked->path.empty() ? kept_revision(options, *asked->revision) : checked_file(asked->path), shown_as, how);
         };
     });
 
-    auto const edit_verb = app.add_subcommand("edit", "Edit the configuration that counts (VISUAL, EDITOR), then as `apply`");
+    auto const edit_verb = app.add_subcommand("edit", "Open the active configuration in your editor (VISUAL or EDITOR), then apply the result");
     common(edit_verb);
     edit_verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return edit(options, asked->how()); }; });
 
-    auto const confirm = app.add_subcommand("confirm", "What was applied with --confirm is to stay");
+    auto const confirm = app.add_subcommand("confirm", "Keep the configuration that was applied with --confirm, and cancel its automatic rollback");
     confirm.callback([&options, &chosen] {
         chosen = [&options] {
             Command command;

@@ -97,9 +97,9 @@ struct Row {
 };
 
 void add_telling(std::vector<Row>& rows, Telling const& was, Telling const& is) {
-    auto const where = [](MetricsSpec const& m) { return m.port == 0 ? std::string("on the socket alone") : fmt::format("{} port {}", m.address, m.port); };
+    auto const where = [](MetricsSpec const& m) { return m.port == 0 ? std::string("local socket only") : fmt::format("{} port {}", m.address, m.port); };
     if (was.metrics != is.metrics) rows.push_back({'~', "metrics", fmt::format("{} -> {}", where(was.metrics), where(is.metrics))});
-    if (was.alerts != is.alerts) rows.push_back({'~', "alert", "who is told of events"});
+    if (was.alerts != is.alerts) rows.push_back({'~', "alert", "the alert settings change"});
 }
 
 std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const& is) {
@@ -121,15 +121,15 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
             if (old.group->name != now.group->name) what = fmt::format("group {} -> {}{}{}", old.group->name, now.group->name, what.empty() ? "" : "; ", what);
             rows.push_back({names == &change.replaced ? '*' : '~', name, std::move(what)});
         }
-    if (change.other_networks) rows.push_back({'~', "network", "the public networks"});
-    if (change.other_quorum) rows.push_back({'~', "quorum disk", was.quorum_disk == is.quorum_disk ? "how it is reached" : was.quorum_disk.value_or("none") + " -> " + is.quorum_disk.value_or("none")});
+    if (change.other_networks) rows.push_back({'~', "network", "the public networks change"});
+    if (change.other_quorum) rows.push_back({'~', "quorum disk", was.quorum_disk == is.quorum_disk ? "its access settings change" : was.quorum_disk.value_or("none") + " -> " + is.quorum_disk.value_or("none")});
     if (change.other_fences) {
         auto const names = [](Spec const& s) {
             std::string all;
             for (auto const& f : s.fences) all += (all.empty() ? "" : ", ") + f.device.name;
             return all.empty() ? "none" : all;
         };
-        rows.push_back({'~', "fence devices", names(was) == names(is) ? "how they are used" : fmt::format("{} -> {}", names(was), names(is))});
+        rows.push_back({'~', "fence devices", names(was) == names(is) ? "their settings change" : fmt::format("{} -> {}", names(was), names(is))});
     }
     if (change.other_watchdog)
         rows.push_back({'~', "watchdog", fmt::format("{} -> {}", was.watchdog.device.empty() ? "none" : was.watchdog.device + " " + format_duration(was.watchdog.timeout),
@@ -154,8 +154,8 @@ std::set<std::string> interrupted_by(ConfigChange const& change, Spec const& was
 std::string change_text(Configuration const& before, Configuration const& after, Paint const& paint) {
     Spec const &was = before.spec, &is = after.spec;
     ConfigChange const change = compare(was, is);
-    if (!change.fixed.empty()) return fmt::format("It can't be changed while the cluster runs: {}.\n", fmt::join(change.fixed, ", "));
-    if (change.nothing() && before.telling == after.telling) return "Nothing differs but spelling, comments or the version's number.\n";
+    if (!change.fixed.empty()) return fmt::format("These settings cannot be changed while the cluster is running: {}.\n", fmt::join(change.fixed, ", "));
+    if (change.nothing() && before.telling == after.telling) return "The configurations differ only in formatting, comments or the version number.\n";
     auto rows = rows_of(change, was, is);
     add_telling(rows, before.telling, after.telling);
     std::size_t widest = 4;
@@ -169,12 +169,12 @@ std::string change_text(Configuration const& before, Configuration const& after,
     out += "\n";
     auto const meanwhile = interrupted_by(change, was);
     if (!change.replaced.empty() || !meanwhile.empty()) {
-        std::string line = "Goes offline and comes back: " + (change.replaced.empty() ? std::string() : listed(change.replaced));
-        if (!meanwhile.empty()) line += (change.replaced.empty() ? "" : "; ") + std::string("and what needs what goes: ") + listed(meanwhile);
+        std::string line = "Will be stopped and started again: " + (change.replaced.empty() ? std::string() : listed(change.replaced));
+        if (!meanwhile.empty()) line += (change.replaced.empty() ? "" : ", and ") + std::string("these dependent resources: ") + listed(meanwhile);
         out += wrapped(line, paint.width, 2) + "\n";
     }
-    if (!change.dropped.empty()) out += wrapped("Goes offline for good: " + listed(change.dropped), paint.width, 2) + "\n";
-    out += change.makes_way().empty() ? "Nothing goes offline.\n" : "All else goes on.\n";
+    if (!change.dropped.empty()) out += wrapped("Will be stopped and removed: " + listed(change.dropped), paint.width, 2) + "\n";
+    out += change.makes_way().empty() ? "No resource will be stopped.\n" : "All other resources keep running.\n";
     return out;
 }
 

@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/input_file.hpp"
 #include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/advice.hpp"
 #include "config/ocf_metadata.hpp"
@@ -12,9 +13,7 @@
 #include <fmt/format.h>
 #include <tinyxml2.h>
 
-#include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cerrno>
@@ -37,28 +36,30 @@ void check_units(Spec const& spec, std::vector<Problem>& problems) {
             for (auto const& entry : std::filesystem::directory_iterator(system, none)) {
                 auto const kind = entry.path().extension();
                 if ((kind != ".wants" && kind != ".requires") || !std::filesystem::is_symlink(entry.path() / unit->second, none)) continue;
-                problems.push_back({r.line, true, fmt::format("<service name=\"{}\">: {} is also started at boot, without the cluster; run on both nodes: systemctl disable {}", r.name, unit->second, unit->second)});
+                problems.push_back({r.line, true, fmt::format("<service name=\"{}\">: {} is also started at boot, outside the cluster's control. Run this on both nodes: systemctl disable {}", r.name, unit->second, unit->second)});
                 break;
             }
         }
 }
 
+// The agent gets its own process group, so that a timeout also kills the programs that it started.
+os::ChildOptions agent_process(std::vector<std::string> command, std::vector<std::string> variables) {
+    variables.emplace_back("OCF_ROOT=/usr/lib/ocf");
+    return {.argv = std::move(command), .environment = os::environment_with(std::move(variables)), .own_process_group = true, .parent_death_signal = SIGTERM};
+}
+
 // What `AGENT meta-data` prints; empty where it can't be run. Any agent is done with that in a moment.
-std::string metadata_of(std::string const& agent, char const* action = "meta-data") {
-    std::string const command = "OCF_ROOT=/usr/lib/ocf timeout 10 '" + agent + "' " + action + " 2>/dev/null";  // the name has no quotes: config/ looked
-    std::string text;
-    FILE* const out = popen(command.c_str(), "re");
-    if (!out) return text;
-    char buffer[4096];
-    for (std::size_t n = 0; text.size() <= max_ocf_metadata && (n = std::fread(buffer, 1, sizeof buffer, out)) > 0;) text.append(buffer, n);
-    return pclose(out) == 0 ? text : std::string();
+std::string metadata_of(std::vector<std::string> command) {
+    auto const run = os::run_child(agent_process(std::move(command), {}),
+                                   {.timeout = std::chrono::seconds(10), .max_output = max_ocf_metadata + 1, .errors = os::ErrorOutput::discarded});
+    return run && run->success() ? run->output : std::string();
 }
 
 // What the agent itself says of its parameters on this machine: empty where all is well, or where it can't say. Only as root, as it would
 // run, and where nothing of it lies below a filesystem of its group, which needn't be mounted here.
 std::string not_valid_here(std::string const& agent, ResourceSpec const& r, GroupSpec const& group) {
     if (geteuid() != 0) return {};
-    std::vector<std::pair<std::string, std::string>> parameters;
+    std::vector<std::string> variables{"OCF_RESOURCE_INSTANCE=" + r.name, "HA_RSCTMP=/run/resource-agents"};
     for (auto const& [name, value] : r.attributes) {
         if (name.starts_with("param-file:")) return {};
         if (!name.starts_with("param:")) continue;
@@ -66,36 +67,17 @@ std::string not_valid_here(std::string const& agent, ResourceSpec const& r, Grou
             auto const mount = other.attributes.find("mount");
             if (other.type == "filesystem" && mount != other.attributes.end() && value.starts_with(mount->second)) return {};
         }
-        parameters.emplace_back("OCF_RESKEY_" + name.substr(6), value);
+        variables.push_back("OCF_RESKEY_" + name.substr(6) + "=" + value);
     }
-    int out[2];
-    if (pipe2(out, O_CLOEXEC) != 0) return {};
-    pid_t const child = fork();
-    if (child == 0) {
-        int const nothing = open("/dev/null", O_RDWR);
-        dup2(nothing, 0);
-        dup2(out[1], 1);
-        dup2(out[1], 2);
-        for (auto const& [name, value] : parameters) setenv(name.c_str(), value.c_str(), 1);
-        setenv("OCF_ROOT", "/usr/lib/ocf", 1);
-        setenv("OCF_RESOURCE_INSTANCE", r.name.c_str(), 1);
-        setenv("HA_RSCTMP", "/run/resource-agents", 1);
-        execlp("timeout", "timeout", "20", agent.c_str(), "validate-all", static_cast<char*>(nullptr));
-        _exit(127);
-    }
-    close(out[1]);
-    std::string text;
-    char buffer[4096];
-    for (ssize_t n; child > 0 && text.size() < 65536 && (n = read(out[0], buffer, sizeof buffer)) > 0;) text.append(buffer, static_cast<std::size_t>(n));
-    close(out[0]);
-    int status = 0;
-    if (child < 0 || waitpid(child, &status, 0) != child || !WIFEXITED(status)) return {};
-    int const code = WEXITSTATUS(status);
+    auto const run = os::run_child(agent_process({agent, "validate-all"}, std::move(variables)), {.timeout = std::chrono::seconds(20)});
+    if (!run || run->end != os::RunEnd::exited) return {};
+    std::string const& text = run->output;
+    int const code = run->status.code;
     if (code != 2 && code != 4 && code != 5 && code != 6) return {};  // wrong arguments, permissions, not installed, not configured
     constexpr std::string_view reason = "ocf-exit-reason:";
     std::size_t const at = text.rfind(reason);
     std::string said = at == std::string::npos ? "" : text.substr(at + reason.size(), text.find('\n', at) - at - reason.size());
-    return fmt::format("its validate-all says on this machine: {}", said.empty() ? fmt::format("exit code {}", code) : said);
+    return fmt::format("the agent's validate-all action failed on this machine: {}", said.empty() ? fmt::format("exit code {}", code) : said);
 }
 
 // Parameters are the agent's own: it says which it has. Where it isn't installed on this machine nothing can be said about them.
@@ -111,7 +93,7 @@ void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
                 problems.push_back({r.line, true, what + path + " isn't installed on this machine: its parameters are not checked"});
                 continue;
             }
-            auto const metadata = parse_ocf_metadata(metadata_of(path));
+            auto const metadata = parse_ocf_metadata(metadata_of({path, "meta-data"}));
             if (!metadata) {
                 problems.push_back({r.line, true, what + metadata.error()});
                 continue;
@@ -134,7 +116,7 @@ void check_fences(Spec const& spec, std::vector<Problem>& problems) {
             problems.push_back({f.device.line, true, what + path + " isn't installed on this machine (package fence-agents): its parameters are not checked"});
             continue;
         }
-        auto const metadata = parse_ocf_metadata(metadata_of(path, "-o metadata"));
+        auto const metadata = parse_ocf_metadata(metadata_of({path, "-o", "metadata"}));
         if (!metadata) continue;  // an agent of the user's own, perhaps
         for (auto const& wrong : check_fence_against(*metadata, f)) problems.push_back({f.device.line, true, what + wrong});
     }
@@ -147,7 +129,7 @@ void check_witness(Spec const& spec, std::string const& xml, std::vector<Problem
     document.Parse(xml.data(), xml.size());
     int const line = document.RootElement()->FirstChildElement("quorum")->GetLineNum();
     for (auto const& file : {w.header_file, w.ca_file, w.certificate_file, w.certificate_key_file, w.s3_key_file})
-        if (!file.empty() && access(file.c_str(), F_OK) != 0 && errno == ENOENT) problems.push_back({line, true, "<quorum>: " + file + " isn't there on this machine; each node needs its own"});
+        if (!file.empty() && access(file.c_str(), F_OK) != 0 && errno == ENOENT) problems.push_back({line, true, "<quorum>: " + file + " does not exist on this machine; each node needs its own copy"});
 }
 
 std::string many(std::size_t n, std::string const& one) { return fmt::format("{} {}{}", n, one, n == 1 ? "" : "s"); }
@@ -208,7 +190,7 @@ CheckedFile checked_file(std::string const& given_path, MachineChecks machine) {
 }
 
 void add_check(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("check", "Check a configuration; needs no daemon and no root");
+    auto const verb = app.add_subcommand("check", "Check a configuration file for errors; needs no daemon and no root");
     auto const path = std::make_shared<std::string>();
     *path = default_config_path();
     verb.add_option("FILE", *path, "The XML file (default: /etc/clusterd/cluster.xml); - is standard input");

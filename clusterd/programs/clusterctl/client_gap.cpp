@@ -30,7 +30,7 @@ struct ClientGap::Impl {
         hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
         hints.ai_socktype = SOCK_STREAM;
         addrinfo* found = nullptr;
-        if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) throw std::runtime_error(host + " is no address");
+        if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) throw std::runtime_error(host + " is not an IP address");
         length = found->ai_addrlen;
         std::copy_n(reinterpret_cast<char const*>(found->ai_addr), length, reinterpret_cast<char*>(&to));
         freeaddrinfo(found);

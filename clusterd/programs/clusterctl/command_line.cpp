@@ -25,7 +25,7 @@ Result<Duration> parse_timeout(std::string const& text) {
     std::int64_t seconds = 0;
     auto const [end, failed] = std::from_chars(text.data(), text.data() + text.size(), seconds);
     if (failed == std::errc{} && end == text.data() + text.size()) {
-        if (seconds < 0 || seconds > 86'400 * 365) return Error{"is out of range: seconds from 0 to a year are expected"};
+        if (seconds < 0 || seconds > 86'400 * 365) return Error{"is out of range: it must be between 0 seconds and one year"};
         return Duration{std::chrono::seconds(seconds)};
     }
     return parse_duration(standard_duration(text).value_or(text));
@@ -37,22 +37,22 @@ namespace {
 
 void add_globals(CLI::App& app, Options& options) {
     if (char const* const socket = std::getenv("CLUSTERD_SOCKET"); socket != nullptr && *socket != 0) options.socket = socket;
-    app.add_option("--socket", options.socket, "The daemon's socket (or $CLUSTERD_SOCKET)")
+    app.add_option("--socket", options.socket, "The path of the daemon's socket (or set $CLUSTERD_SOCKET)")
         ->capture_default_str()
         ->type_name("PATH");
-    app.add_flag("--json", options.json, "JSON on stdout, for programs");
-    app.add_option("--timeout", options.timeout_text, "Wait at most so long for the outcome: 30s, 500ms, 5min")
+    app.add_flag("--json", options.json, "Print JSON instead of text");
+    app.add_option("--timeout", options.timeout_text, "How long to wait for the result, such as 500ms, 30s or 5min")
         ->capture_default_str()
         ->type_name("DURATION");
-    app.add_flag("--no-wait", options.no_wait, "Give the command and don't wait for its outcome");
-    app.add_option("--reason", options.reason, "Why the command is given: kept with it in the events")->type_name("TEXT");
+    app.add_flag("--no-wait", options.no_wait, "Submit the command without waiting for its result");
+    app.add_option("--reason", options.reason, "A comment that is recorded with the command in the event history")->type_name("TEXT");
     app.set_version_flag("--version", version_line());
 }
 
 void add_remote(CLI::App& app, Options& options) {
-    app.add_option("--remote", options.remote, "Another machine's node, over TLS: https://alpha:7781 (clusterd-remote runs there)")->type_name("URL")->envname("CLUSTERD_REMOTE");
+    app.add_option("--remote", options.remote, "Connect over TLS to a node that runs clusterd-remote, such as https://alpha:7781")->type_name("URL")->envname("CLUSTERD_REMOTE");
     app.add_option("--certificate", options.files.certificate, "For --remote: your certificate and its key, in one PEM file")->type_name("FILE")->envname("CLUSTERD_CERTIFICATE");
-    app.add_option("--ca", options.files.authority, "For --remote: the authority of the node's certificate")->type_name("FILE")->envname("CLUSTERD_CA");
+    app.add_option("--ca", options.files.authority, "For --remote: the CA certificate that signed the node's certificate")->type_name("FILE")->envname("CLUSTERD_CA");
 }
 
 CommandOutline outline_of(CLI::App const& app) {
@@ -151,7 +151,7 @@ int run_chosen(CLI::App const& app, Options& options, Chosen const& chosen) {
 
 void describe(CLI::App& app, Options& options, Chosen& chosen) {
     app.name("clusterctl");
-    app.description("Operates a clusterd pair: shows what runs where, moves it, and says why it is not well.");
+    app.description("Operates a two-node clusterd cluster: shows its status, starts, stops and moves groups, and explains problems.");
     app.fallthrough();  // inherited by every verb: global options may stand behind it, too
     app.require_subcommand(1);
     app.footer("Exit codes: 0 done, 1 failed, 2 usage, 3 no daemon, 4 timed out, 5 refused.");
@@ -162,6 +162,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_commands(verbs, options, chosen);
     add_history(verbs, options, chosen);
     add_why(verbs, options, chosen);
+    add_explain(verbs, options, chosen);
     add_apply(verbs, options, chosen);
     add_plan(verbs, options, chosen);
     add_check(verbs, options, chosen);

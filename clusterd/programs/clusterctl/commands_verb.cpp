@@ -31,11 +31,12 @@ struct Ending {
     std::string outcome;  // done | failed | refused | timed-out | lost
     std::string message;
     int code = exit_failed;
+    std::string reason_code = {};
 };
 
-Ending ending_of(Outcome outcome, std::string message) {
+Ending ending_of(Outcome outcome, CommandProgress::Update last) {
     int const code = outcome == Outcome::done ? exit_done : outcome == Outcome::refused ? exit_refused : exit_failed;
-    return {std::string(spell(outcome)), std::move(message), code};
+    return {std::string(spell(outcome)), std::move(last.message), code, std::move(last.code)};
 }
 
 // The worker may be restarted under us (the guard does it within a second): a moment without an answer is not yet the end.
@@ -58,19 +59,19 @@ Ending wait_for(Daemon& daemon, Options const& options, std::string const& id) {
     while (true) {
         Duration const left = deadline - Clock::now();
         if (left.count() <= 0) {
-            return {"timed-out", fmt::format("not finished within {}; it goes on, see clusterctl status", options.timeout_text),
+            return {"timed-out", fmt::format("the command did not finish within {}, but it is still running. Check with 'clusterctl status'", options.timeout_text),
                     exit_timed_out};
         }
         auto const wait = std::clamp<std::int64_t>(to_ms(left), 1, 20'000);
         Reply const reply = ask_patiently(daemon, fmt::format("/v1/commands/{}?after={}&wait_ms={}", id, seen, wait),
                                           std::chrono::milliseconds(wait), deadline);
-        if (!reply.ok()) return {"lost", error_of(reply.body) + "; clusterctl status shows how it ended", exit_failed};
+        if (!reply.ok()) return {"lost", error_of(reply.body) + ". Check the result with 'clusterctl status'", exit_failed};
         auto const progress = parse_progress(reply.body);
         if (!progress) throw Stop{exit_failed, progress.error()};
-        std::string last;
+        CommandProgress::Update last;
         for (auto const& u : progress->updates) {
             seen = std::max(seen, u.n);
-            last = u.message;
+            last = u;
             bool const news = u.outcome == Outcome::running && !u.message.empty();
             if (news && !options.json && !options.silent) {
                 std::printf("%s\n", printable(u.message).c_str());
@@ -100,19 +101,19 @@ std::string submit(Daemon& daemon, Options const& options, Command command) {
     return *id;
 }
 
-std::string await_outcome(Daemon& daemon, Options const& options, std::string const& id) {
+CommandResult await_outcome(Daemon& daemon, Options const& options, std::string const& id) {
     Ending end;
     try {
         end = wait_for(daemon, options, id);
     } catch (Stop const& stop) {
         if (stop.code != exit_interrupted) throw;
         abandon(daemon, id);
-        throw Stop{exit_interrupted, "no longer waiting; the command goes on, see clusterctl status"};
+        throw Stop{exit_interrupted, "stopped waiting, but the command is still running. Check with 'clusterctl status'"};
     }
     if (end.code == exit_timed_out) abandon(daemon, id);
-    if (end.code == exit_done) return end.message;
-    std::string const message = end.message.starts_with(end.outcome) ? end.message : end.outcome + ": " + end.message;
-    throw Stop{.code = end.code, .message = printable(message), .result = outcome_json(id, end.outcome, end.message)};
+    if (end.code == exit_done) return {end.message, end.reason_code};
+    std::string const message = end.outcome + ": " + end.message;
+    throw Stop{.code = end.code, .message = printable(message), .result = outcome_json(id, end.outcome, end.message, end.reason_code)};
 }
 
 int give_or_stop(Options const& options, Command command) {
@@ -120,13 +121,13 @@ int give_or_stop(Options const& options, Command command) {
     std::string const id = submit(daemon, options, std::move(command));
     if (options.no_wait) {
         std::printf("%s\n",
-                    options.json ? outcome_json(id, "running", "").c_str() : fmt::format("given, as command {}", id).c_str());
+                    options.json ? outcome_json(id, "running", "").c_str() : fmt::format("submitted as command {}", id).c_str());
         return exit_done;
     }
     catch_interrupts();
-    std::string const message = await_outcome(daemon, options, id);
+    auto const [message, reason_code] = await_outcome(daemon, options, id);
     if (options.silent) return exit_done;
-    std::printf("%s\n", (options.json ? outcome_json(id, "done", message) : message.empty() ? "done" : printable(message)).c_str());
+    std::printf("%s\n", (options.json ? outcome_json(id, "done", message, reason_code) : message.empty() ? "done" : printable(message)).c_str());
     return exit_done;
 }
 
@@ -140,7 +141,7 @@ int give(Options const& options, Command command) {
 }
 
 void add_move_destination(Syntax const& verb, std::string& node) {
-    auto const argument = verb.add_option("NODE", node, "The node to move it to (default: the other one)");
+    auto const argument = verb.add_option("NODE", node, "The node to move the group to (default: the other node)");
     verb.add_option("--to", node, "The same as NODE").type_name("NODE").excludes(argument);
 }
 
@@ -151,12 +152,12 @@ void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) 
     auto const command = std::make_shared<Command>();
     auto const length = std::make_shared<std::string>();
     command->verb = Verb::maintenance;
-    auto const verb = app.add_subcommand("maintenance", "Leave a group's failures alone while you work on it, or a node's groups, or all");
+    auto const verb = app.add_subcommand("maintenance", "Turn maintenance mode on or off for one group, for a node's groups, or for all groups");
     verb.require_subcommand();
     for (bool const on : {true, false}) {
-        auto const sub = verb.add_subcommand(on ? "on" : "off", on ? "From now on what fails is shown, and nothing is restarted or moved for it" : "As ever: what failed meanwhile is started again");
-        sub.add_option("GROUP|NODE", command->target, "Without one: every group");
-        if (on) sub.add_option("--for", *length, "Ends by itself after that: 30min, 2h (default: until `maintenance off`)").type_name("DURATION");
+        auto const sub = verb.add_subcommand(on ? "on" : "off", on ? "Start maintenance mode: failures are reported, but they cause no restart and no failover" : "End maintenance mode, and start the resources that failed during it");
+        sub.add_option("GROUP|NODE", command->target, "The group, or the node whose groups are meant (default: all groups)");
+        if (on) sub.add_option("--for", *length, "End maintenance mode automatically after this time, such as 30min or 2h (default: only with `maintenance off`)").type_name("DURATION");
         sub.callback([&options, &chosen, command, length, on] {
             chosen = [&options, command, length, on] {
                 command->on = on;
@@ -185,22 +186,22 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const fresh = [] { return std::make_shared<Command>(); };
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP",
-             "Bring online, with what it depends on; lasts until `offline`");
+             "Start a group, or a resource and the resources it depends on. It stays online until you run `offline`");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP",
-             "Take offline, with what depends on it; lasts until `online`");
+             "Stop a group, or a resource and the resources that depend on it. It stays offline until you run `online`");
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP", "The same as `online`", "start");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP", "The same as `offline`", "stop");
     add_restart(app, options, chosen);
     auto const move = fresh();
     add_move_destination(add_verb(app, options, chosen, Verb::move, move, "GROUP", "Move a group to the other node"), move->to);
-    add_verb(app, options, chosen, Verb::fail, fresh(), "RESOURCE", "Let a resource fail, as a test; counts as a real failure");
-    add_verb(app, options, chosen, Verb::reset, fresh(), "RESOURCE|GROUP", "Forget its failures and try again");
+    add_verb(app, options, chosen, Verb::fail, fresh(), "RESOURCE", "Make a resource fail, to test recovery. This is handled and counted as a real failure");
+    add_verb(app, options, chosen, Verb::reset, fresh(), "RESOURCE|GROUP", "Clear the failure counts of a resource or group, and start its failed resources again");
     auto const pause = fresh();
-    add_verb(app, options, chosen, Verb::pause, pause, "NODE", "Let a node own nothing new")
-        .add_flag("--drain", pause->drain, "Move its groups away first");
+    add_verb(app, options, chosen, Verb::pause, pause, "NODE", "Pause a node, so that no group is moved to it")
+        .add_flag("--drain", pause->drain, "Also move the node's groups to the other node");
     auto const resume = fresh();
-    add_verb(app, options, chosen, Verb::resume, resume, "NODE", "End a pause")
-        .add_flag("--failback", resume->failback, "Move back what `pause --drain` moved away");
+    add_verb(app, options, chosen, Verb::resume, resume, "NODE", "Resume a paused node, so that it can receive groups again")
+        .add_flag("--failback", resume->failback, "Move back the groups that `pause --drain` moved away");
     add_maintenance(app, options, chosen);
 }
 

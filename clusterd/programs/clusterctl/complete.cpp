@@ -3,7 +3,7 @@
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
-#include "clusterd/wire/event_kinds.hpp"
+#include "clusterd/wire/glossary.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/types.hpp"
 
@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <set>
 #include <optional>
 
 namespace clusterd::tool {
@@ -105,7 +106,9 @@ void add_values(Candidates& found, std::string const& placeholder, Options const
         if (what == "TYPE") add_types(found, resource_types());
         if (what == "TYPE" || what == "AGENT") add_types(found, agents());
         if (what == "KIND") {
-            for (auto const& kind : event_kinds()) found.push_back({std::string(kind.name), std::string(kind.title)});
+            std::set<std::string> offered;
+            for (auto const& entry : glossary())
+                if (offered.insert(entry.name).second) found.push_back({entry.name, entry.title});
         }
         if (what == "GROUP" || what == "RESOURCE" || what == "NODE" || what == "ID") add_live(found, what, options);
     }
@@ -143,7 +146,7 @@ void add_arguments(Candidates& found, Place const& place, Options const& options
     TypeInfo const* const agent = name == "AGENT" && !place.words.empty() ? find_agent(place.words.front()) : nullptr;
     if (agent == nullptr) return add_values(found, name, options);
     for (Attribute const& row : agent->attributes) found.push_back({std::string(row.name) + "=", std::string(row.description)});
-    found.push_back({"timeout=", "a check that takes longer has failed"});
+    found.push_back({"timeout=", "the check fails if it takes longer than this"});
 }
 
 }  // namespace

@@ -32,9 +32,14 @@ Duration longest_answer = std::chrono::seconds(10);
 }  // namespace
 
 Stop no_answer(std::string const& where) {
-    return {exit_timed_out, fmt::format("the daemon at {} takes the connection but doesn't answer; is it stopped or overloaded? systemctl status clusterd", where)};
+    return {exit_timed_out, fmt::format("the daemon at {} accepts the connection but does not respond. It may be frozen or overloaded. Check with 'systemctl status clusterd'", where)};
 }
-Stop answer_too_large() { return {exit_failed, "the daemon's answer is larger than 16 MiB"}; }
+Stop answer_too_large() { return {exit_failed, "the daemon's response is larger than the limit of 16 MiB"}; }
+
+Stop failure_of(Reply const& reply) {
+    bool const refused = reply.status == 403 || reply.status == 409;
+    return {.code = refused ? exit_refused : exit_failed, .message = error_of(reply.body), .reason_code = error_code_of(reply.body)};
+}
 
 void identify_by(ClientFiles files) {
     client_files = std::move(files);
@@ -61,19 +66,19 @@ Daemon::~Daemon() = default;
 
 Reply Daemon::request(std::string const& method, std::string const& path, std::string const& body, Duration patience) {
     Reply reply = impl_->remote ? impl_->remote->request(method, path, body, patience) : impl_->local->request(method, path, body, patience);
-    if (reply.status == 403) throw Stop{exit_refused, error_of(reply.body)};
+    if (reply.status == 403) throw failure_of(reply);
     return reply;
 }
 
 std::string Daemon::get(std::string const& path, Duration patience) {
     Reply reply = request("GET", path, "", patience);
-    if (!reply.ok()) throw Stop{reply.status == 409 ? exit_refused : exit_failed, error_of(reply.body)};
+    if (!reply.ok()) throw failure_of(reply);
     return std::move(reply.body);
 }
 
 std::string Daemon::post(std::string const& path, std::string const& body) {
     Reply reply = request("POST", path, body, answer_within());
-    if (!reply.ok()) throw Stop{reply.status == 409 ? exit_refused : exit_failed, error_of(reply.body)};
+    if (!reply.ok()) throw failure_of(reply);
     return std::move(reply.body);
 }
 

@@ -20,6 +20,7 @@ struct Reply {
 constexpr std::size_t largest_answer = 16U << 20U;  // bytes
 Stop no_answer(std::string const& where);  // connected, and nothing comes
 Stop answer_too_large();
+Stop failure_of(Reply const& reply);  // of a reply that is not ok(): the daemon's message and code
 
 // Set by SIGINT and SIGTERM after catch_interrupts(): a request under way ends at once with Stop{exit_interrupted}.
 extern std::atomic<bool> interrupted;

@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/give.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/client_address.hpp"
@@ -48,7 +49,7 @@ GroupStatus const& group_of(Status const& s, std::string const& name) {
 }
 
 std::optional<ClientAddress> where_clients_ask(Daemon& daemon, std::string const& group) {
-    auto const parsed = parse_config(daemon.get("/v1/config"), "the configuration that counts", Standing::counts);
+    auto const parsed = parse_config(daemon.get("/v1/config"), "the active configuration", Standing::counts);
     if (!parsed.spec) return std::nullopt;
     auto const it = std::find_if(parsed.spec->groups.begin(), parsed.spec->groups.end(), [&](GroupSpec const& g) { return g.name == group; });
     return it == parsed.spec->groups.end() ? std::nullopt : client_address(*it);
@@ -56,15 +57,14 @@ std::optional<ClientAddress> where_clients_ask(Daemon& daemon, std::string const
 
 // The process at the other end of the daemon's socket.
 pid_t worker_of(std::string const& socket_path) {
-    int const fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    UniqueFd const fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
     sockaddr_un at{};
     at.sun_family = AF_UNIX;
     socket_path.copy(at.sun_path, sizeof at.sun_path - 1);
     ucred peer{};
     socklen_t size = sizeof peer;
-    bool const ok = fd >= 0 && connect(fd, reinterpret_cast<sockaddr const*>(&at), sizeof at) == 0 && getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
-    if (fd >= 0) close(fd);
-    if (!ok || peer.pid <= 1) throw Stop{exit_failed, fmt::format("whose socket {} is can't be found out: {}", socket_path, std::strerror(errno))};
+    bool const ok = fd && connect(fd.get(), reinterpret_cast<sockaddr const*>(&at), sizeof at) == 0 && getsockopt(fd.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
+    if (!ok || peer.pid <= 1) throw Stop{exit_failed, fmt::format("cannot determine which process listens on {}: {}", socket_path, std::strerror(errno))};
     return peer.pid;
 }
 
@@ -73,7 +73,7 @@ class Frozen {
 public:
     explicit Frozen(pid_t pid) : pid_(pid) {
         std::signal(SIGTSTP, SIG_IGN);  // Ctrl-Z would leave it so
-        if (kill(pid, SIGSTOP) != 0) throw Stop{exit_failed, fmt::format("the worker (pid {}) can't be stopped: {}; are you root?", pid, std::strerror(errno))};
+        if (kill(pid, SIGSTOP) != 0) throw Stop{exit_failed, fmt::format("cannot freeze the worker process (pid {}): {}. Run this command as root", pid, std::strerror(errno))};
     }
     ~Frozen() {
         kill(pid_, SIGCONT);
@@ -101,7 +101,7 @@ void wait_online(Daemon& daemon, Options const& options, std::string const& grou
         }
         std::this_thread::sleep_for(look_pace);
     }
-    if (interrupted) throw Stop{exit_interrupted, fmt::format("the drill ends here; where {} is, clusterctl status tells", group)};
+    if (interrupted) throw Stop{exit_interrupted, fmt::format("the drill was interrupted. Run 'clusterctl status' to see where {} is now", group)};
     throw Stop{exit_timed_out, fmt::format("group {} did not come online on {} within {}: {}; see clusterctl why {}", group, node, options.timeout_text, seen, group)};
 }
 
@@ -140,7 +140,7 @@ Leg go(Options const& options, Daemon& daemon, std::string const& group, std::st
         try {
             give_or_stop(quiet, command);
         } catch (Stop const& stop) {
-            throw Stop{stop.code, stop.message + "\nThe drill ends here."};
+            throw Stop{stop.code, stop.message + "\nThe drill was aborted."};
         }
     }
     wait_online(daemon, options, group, to);
@@ -159,9 +159,9 @@ std::string leg_text(Leg const& leg, Paint const& paint) {
         phases += fmt::format("{}{} {} ms", phases.empty() ? "" : ", ", p.name, p.ms);
     }
     std::string out = fmt::format("{} -> {}: ", leg.from, leg.to);
-    out += leg.client_ms < 0 ? "no check of its says where a client would ask" : fmt::format("a client had no answer for {}", for_people(leg.client_ms));
+    out += leg.client_ms < 0 ? "client downtime was not measured, because no health check of the group names an address and port" : fmt::format("a client got no response for {}", for_people(leg.client_ms));
     std::string text = paint(Tone::strong, out) + "\n";
-    if (!leg.record.id.empty()) text += "  " + wrapped(fmt::format("by its time line {} ({}): {}", for_people(total), leg.record.id, phases), paint.width, 2) + "\n";
+    if (!leg.record.id.empty()) text += "  " + wrapped(fmt::format("the timeline shows {} ({}): {}", for_people(total), leg.record.id, phases), paint.width, 2) + "\n";
     return text;
 }
 
@@ -174,20 +174,20 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     Daemon daemon(options.socket);
     Status const s = status_of(daemon);
     GroupStatus const& group = group_of(s, name);
-    if (group.state != GroupState::online || !group.owner) throw Stop{exit_refused, fmt::format("group {} is {}: a drill needs it online", name, spell(group.state))};
-    if (group.maintenance_until != 0) throw Stop{exit_refused, fmt::format("group {} is in maintenance: clusterctl maintenance off {}", name, name)};
+    if (group.state != GroupState::online || !group.owner) throw Stop{exit_refused, fmt::format("group {} is {}, but it must be online for a drill", name, spell(group.state))};
+    if (group.maintenance_until != 0) throw Stop{exit_refused, fmt::format("group {} is in maintenance. End that first: clusterctl maintenance off {}", name, name)};
     std::string const from = s.nodes[at(*group.owner)].name, to = s.nodes[at(other(*group.owner))].name;
-    if (s.nodes[at(other(*group.owner))].state != NodeState::up) throw Stop{exit_refused, fmt::format("{} is {}: it can't take the group over", to, spell(s.nodes[at(other(*group.owner))].state))};
-    if (hard && *group.owner != s.self) throw Stop{exit_refused, fmt::format("--hard freezes clusterd on the owner: run it on {}", from)};
+    if (s.nodes[at(other(*group.owner))].state != NodeState::up) throw Stop{exit_refused, fmt::format("{} is {}, so it cannot take over the group", to, spell(s.nodes[at(other(*group.owner))].state))};
+    if (hard && *group.owner != s.self) throw Stop{exit_refused, fmt::format("--hard freezes clusterd on the node that owns the group, so run this command on {}", from)};
     std::string others;  // what else a hard one takes along
     for (auto const& g : s.groups)
         if (hard && g.name != name && g.owner == group.owner) others += (others.empty() ? "" : ", ") + g.name;
     auto const where = where_clients_ask(daemon, name);
     if (!yes && isatty(STDIN_FILENO) == 1) {
-        std::fprintf(stderr, "Group %s goes from %s to %s and back, for real%s%s. Go on? [y/N] ", name.c_str(), from.c_str(), to.c_str(), hard ? ", the first time because clusterd on this node is frozen" : "",
-                    others.empty() ? "" : ("; also " + others + " goes, and stays there").c_str());
+        std::fprintf(stderr, "This drill interrupts the service: it moves group %s from %s to %s and back.%s%s Continue? [y/N] ", name.c_str(), from.c_str(), to.c_str(), hard ? " To cause the first move, clusterd on this node is frozen." : "",
+                    others.empty() ? "" : (" These groups also fail over, and they are not moved back: " + others + ".").c_str());
         std::string line;
-        if (!std::getline(std::cin, line) || (line != "y" && line != "Y" && line != "yes")) throw Stop{exit_failed, "no drill; nothing was done"};
+        if (!std::getline(std::cin, line) || (line != "y" && line != "Y" && line != "yes")) throw Stop{exit_failed, "the drill was cancelled; nothing was done"};
     }
     auto const timing = parse_timing(daemon.get("/v1/timing"));
     if (!timing) throw Stop{exit_failed, timing.error()};
@@ -197,7 +197,7 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
         client.emplace(where->address, where->port);
         auto const since = Clock::now();
         while (!client->answered_since(since) && Clock::now() - since < std::chrono::seconds(5)) std::this_thread::sleep_for(look_pace);
-        if (!client->answered_since(since)) throw Stop{exit_refused, fmt::format("nobody answers at {} port {} now: that comes first", where->address, where->port)};
+        if (!client->answered_since(since)) throw Stop{exit_refused, fmt::format("the service does not respond at {} port {}. Fix that before you run a drill", where->address, where->port)};
     }
     std::vector<Leg> legs;
     legs.push_back(go(options, daemon, name, from, to, hard ? timing->timing.permit : Duration{0}, client ? &*client : nullptr));
@@ -205,7 +205,7 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     if (!paint.terminal) paint.width = 1000;
     if (!options.json) std::fputs(leg_text(legs.back(), paint).c_str(), stdout);
     std::fflush(stdout);
-    if (interrupted) throw Stop{exit_interrupted, fmt::format("the drill ends here: {} stays on {}", name, to)};
+    if (interrupted) throw Stop{exit_interrupted, fmt::format("the drill was interrupted, so {} stays on {}", name, to)};
     // A node that was frozen has to be whole again before it takes anything.
     for (auto const begun = Clock::now(); hard && Clock::now() - begun < until_online; std::this_thread::sleep_for(look_pace)) {
         Status const now = status_of(daemon);
@@ -225,10 +225,10 @@ void add_drill(Syntax const& app, Options const& options, Chosen& chosen) {
         bool hard = false, yes = false;
     };
     auto const asked = std::make_shared<Asked>();
-    auto const verb = app.add_subcommand("drill", "A failover for real, with what a client sees of it, and back");
-    verb.add_option("GROUP", asked->group, "The group").required();
-    verb.add_flag("--hard", asked->hard, "On its owner: clusterd is frozen here until the permit has ended, as when a node hangs (all its groups go; only this one comes back)");
-    verb.add_flag("--yes", asked->yes, "Don't ask");
+    auto const verb = app.add_subcommand("drill", "Test a real failover: move a group to the other node and back, and measure the downtime that a client sees");
+    verb.add_option("GROUP", asked->group, "The group to test").required();
+    verb.add_flag("--hard", asked->hard, "Simulate a hung node: freeze clusterd on this node, which must own the group, until its permit expires. All its groups fail over, and only GROUP is moved back");
+    verb.add_flag("--yes", asked->yes, "Do not ask for confirmation");
     verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return drill(options, asked->group, asked->hard, asked->yes); }; });
 }
 

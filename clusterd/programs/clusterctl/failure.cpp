@@ -37,8 +37,9 @@ std::string leading_members(std::string const& object) {
 
 int report_failure(Stop const& stop, bool json) {
     if (json) {
+        std::string const reason = stop.reason_code.empty() ? "" : R"("reason_code":)" + json_text(stop.reason_code) + ",";
         std::string const object =
-            fmt::format(R"({{{}"error":{},"code":"{}","exit_code":{},"problems":{}}})", leading_members(stop.result),
+            fmt::format(R"({{{}"error":{},"code":"{}","exit_code":{},"problems":{}}})", leading_members(stop.result) + reason,
                         json_text(stop.message), name_of_exit_code(stop.code), stop.code, stop.problems);
         std::printf("%s\n", object.c_str());
     }

@@ -11,9 +11,13 @@ int give(Options const& options, Command command);
 // The same, except that every failure is thrown as Stop.
 int give_or_stop(Options const& options, Command command);
 
-// The two halves of give_or_stop(). The first returns the command's id; the second prints progress and returns the last message.
+struct CommandResult {
+    std::string message, reason_code;
+};
+
+// The two halves of give_or_stop(). The first returns the command's id; the second prints progress and returns the last update.
 std::string submit(Daemon& daemon, Options const& options, Command command);
-std::string await_outcome(Daemon& daemon, Options const& options, std::string const& id);
+CommandResult await_outcome(Daemon& daemon, Options const& options, std::string const& id);
 
 // Both `move GROUP NODE` and `move GROUP --to NODE`.
 void add_move_destination(Syntax const& verb, std::string& node);

@@ -192,27 +192,27 @@ int one_failover(Daemon& daemon, Options const& options, Paint const& paint, std
     if (!all) throw Stop{exit_failed, all.error()};
     std::string const head = fmt::format("{}: {}, {} in {}", f->id, f->group, from_to(*f), for_people(total_ms(*f)));
     std::printf("%s\n", paint(Tone::strong, printable(head)).c_str());
-    std::printf("%s, because %s\n\n", local_date_time(f->start_wall_ms).c_str(),
+    std::printf("Started at %s. Cause: %s\n\n", local_date_time(f->start_wall_ms).c_str(),
                 printable(f->cause.empty() ? "(not recorded)" : f->cause).c_str());
     std::fputs(f->phases.empty() ? "  no phases are recorded\n" : time_line(*f, *all, paint).c_str(), stdout);
-    if (f->client_ms >= 0) std::printf("\nClients had no answer for %s.\n", for_people(f->client_ms).c_str());
+    if (f->client_ms >= 0) std::printf("\nClients got no response for %s.\n", for_people(f->client_ms).c_str());
     return exit_done;
 }
 
 }  // namespace
 
 void add_history(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const ev = app.add_subcommand("events", "What happened, newest last");
+    auto const ev = app.add_subcommand("events", "List the cluster's events, oldest first");
     auto const follow = std::make_shared<bool>(false);
     auto const limit = std::make_shared<unsigned>(50);
-    ev.add_flag("--follow,-f", *follow, "Go on with what happens, until Ctrl-C");
-    ev.add_option("--limit,-n", *limit, "How many of the newest").range(1U, most_events).capture_default_str();
+    ev.add_flag("--follow,-f", *follow, "Keep printing new events until Ctrl-C");
+    ev.add_option("--limit,-n", *limit, "The number of recent events to show").range(1U, most_events).capture_default_str();
     ev.callback(
         [&options, &chosen, follow, limit] { chosen = [&options, follow, limit] { return events(options, *follow, *limit); }; });
 
-    auto const fo = app.add_subcommand("failovers", "Failovers and moves, newest last; with an ID: its time line");
+    auto const fo = app.add_subcommand("failovers", "List past failovers and moves, oldest first, or show the timeline of one of them");
     auto const id = std::make_shared<std::string>();
-    fo.add_option("ID", *id, "One of the list");
+    fo.add_option("ID", *id, "The ID of a failover or move in the list");
     fo.callback([&options, &chosen, id] {
         chosen = [&options, id] {
             Daemon daemon(options.socket);

@@ -1,6 +1,7 @@
 // See input_file.hpp.
 #include "clusterd/programs/clusterctl/input_file.hpp"
 
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/programs/clusterctl/failure.hpp"
 
 #include <fmt/format.h>
@@ -56,19 +57,16 @@ std::string input_name(std::string const& path) {
 
 std::string read_input(std::string const& path) {
     bool const standard_input = path == "-";
-    struct Descriptor {
-        int fd;
-        ~Descriptor() { close(fd); }
-    } const file{standard_input ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
+    UniqueFd const file{standard_input ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
     struct stat found{};
-    if (file.fd < 0 || fstat(file.fd, &found) != 0) throw unreadable_input(path, errno);
+    if (!file || fstat(file.get(), &found) != 0) throw unreadable_input(path, errno);
     if (S_ISREG(found.st_mode) && static_cast<std::size_t>(found.st_size) > config_max_bytes)
         throw oversized_input(path, std::to_string(found.st_size));
-    if (standard_input) return read_within_limit(file.fd, path);
+    if (standard_input) return read_within_limit(file.get(), path);
     if (!S_ISREG(found.st_mode) && !S_ISFIFO(found.st_mode))
         throw Stop{exit_failed, fmt::format("{}: is not a file; a cluster.xml is expected", path)};
-    fcntl(file.fd, F_SETFL, 0);  // O_NONBLOCK was only needed to open a FIFO that has no writer
-    return read_within_limit(file.fd, path);
+    fcntl(file.get(), F_SETFL, 0);  // O_NONBLOCK was only needed to open a FIFO that has no writer
+    return read_within_limit(file.get(), path);
 }
 
 }  // namespace clusterd::tool

@@ -38,42 +38,42 @@ int rotate(Options const& options) {
         std::printf("%s\n", options.json ? key_info_json(now).c_str() : message.c_str());
         std::fflush(stdout);
     };
-    if (options.no_wait) return tell(*before, "a new key is on its way to both nodes; clusterctl status tells if it has to wait"), exit_done;
+    if (options.no_wait) return tell(*before, "The key rotation has started. If it has to wait, 'clusterctl status' shows why."), exit_done;
     catch_interrupts();
     auto const deadline = Clock::now() + options.timeout;
     std::string waits_for;
     while (Clock::now() < deadline) {
         auto const now = state_of_key(daemon);
         if (now && !now->changing && now->key != before->key)
-            return tell(*now, fmt::format("Both nodes have a new key (its name is {}; it was {}). Nothing was restarted.", now->key, before->key)), exit_done;
-        if (now && !now->changing) throw Stop{exit_failed, "the new key could not be stored; clusterctl events says why. The old one counts"};
-        if (now && now->waits_for != waits_for && !now->waits_for.empty() && !options.json) std::printf("waits: %s\n", printable(now->waits_for).c_str());
+            return tell(*now, fmt::format("Both nodes have a new key (its ID is {}; the previous ID was {}). Nothing was restarted.", now->key, before->key)), exit_done;
+        if (now && !now->changing) throw Stop{exit_failed, "the new key could not be stored, so the old key stays in use. 'clusterctl events' shows the cause"};
+        if (now && now->waits_for != waits_for && !now->waits_for.empty() && !options.json) std::printf("waiting: %s\n", printable(now->waits_for).c_str());
         if (now) waits_for = now->waits_for;
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
-    throw Stop{exit_timed_out, fmt::format("not finished within {}; both keys are accepted meanwhile, and it goes on by itself: see clusterctl status", options.timeout_text)};
+    throw Stop{exit_timed_out, fmt::format("the key rotation did not finish within {}. It continues automatically, and both keys are accepted until it ends. See 'clusterctl status'", options.timeout_text)};
 }
 
 }  // namespace
 
 void add_key(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const key = app.add_subcommand("key", "The key that both nodes share");
+    auto const key = app.add_subcommand("key", "Create or replace the secret key that both nodes share");
     key.require_subcommand();
-    auto const fresh = key.add_subcommand("new", "Write a new random key; never overwrites one");
+    auto const fresh = key.add_subcommand("new", "Write a new random key to a file. An existing file is never overwritten");
     auto const path = std::make_shared<std::string>("/etc/clusterd/key");
-    fresh.add_option("FILE", *path, "Where to").capture_default_str();
+    fresh.add_option("FILE", *path, "The key file to create").capture_default_str();
     fresh.callback([&options, &chosen, path] {
         chosen = [&options, path] {
             bool const there = std::filesystem::exists(std::filesystem::symlink_status(*path));
             auto const written = write_key(*path);
             if (!written) throw Stop{there ? exit_refused : exit_failed, written.error()};
             if (options.json) return std::printf("{\"path\":%s}\n", json_text(*path).c_str()), static_cast<int>(exit_done);
-            std::printf("%s is written, readable for its owner only. Copy it to the other node over a safe channel (scp -p).\n",
+            std::printf("Wrote %s, which only its owner can read. Copy it to the other node over a secure channel (scp -p).\n",
                         path->c_str());
             return static_cast<int>(exit_done);
         };
     });
-    auto const change = key.add_subcommand("rotate", "Give both nodes a new key, while everything runs");
+    auto const change = key.add_subcommand("rotate", "Replace the key on both nodes without stopping any resource");
     change.callback([&options, &chosen] { chosen = [&options] { return rotate(options); }; });
 }
 

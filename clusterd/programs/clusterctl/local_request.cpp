@@ -1,5 +1,6 @@
 // See local_request.hpp.
 #include "clusterd/programs/clusterctl/local_request.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <boost/asio/error.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -28,10 +29,10 @@ Stop unreachable(std::string const& socket, int error) {
     if (interrupted) return {exit_interrupted, "interrupted"};  // who tries again where there is no daemon mustn't try for ever
     if (error == EACCES || error == EPERM) {
         return {exit_refused,
-                fmt::format("permission denied on {}: you need to be in group clusterd to look, in clusterd-admin to operate (sudo adduser NAME GROUP, then log in anew), or root", socket)};
+                fmt::format("permission denied on {}: you need to be in group clusterd for read-only access, in group clusterd-admin to operate the cluster, or root. Run 'sudo adduser NAME GROUP', then log in again", socket)};
     }
-    if (error == ENAMETOOLONG) return {exit_no_daemon, fmt::format("{}: a socket's path has at most 107 characters", socket)};
-    return {exit_no_daemon, fmt::format("no daemon answers at {} ({}); is clusterd running? systemctl status clusterd", socket,
+    if (error == ENAMETOOLONG) return {exit_no_daemon, fmt::format("{}: the path of a socket must not be longer than 107 characters", socket)};
+    return {exit_no_daemon, fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd", socket,
                                         error == 0 ? "it closed the connection" : std::strerror(error))};
 }
 
@@ -42,9 +43,8 @@ class LocalDaemon::Connection {
 public:
     Connection(std::string const& path, Clock::time_point deadline)
         : path_(path), deadline_(deadline), fd_(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)) {
-        if (fd_ < 0) throw unreachable(path, errno);
+        if (!fd_) throw unreachable(path, errno);
     }
-    ~Connection() { close(fd_); }
     Connection(Connection const&) = delete;
     Connection& operator=(Connection const&) = delete;
 
@@ -53,7 +53,7 @@ public:
         address.sun_family = AF_UNIX;
         if (path_.size() >= sizeof address.sun_path) throw unreachable(path_, ENAMETOOLONG);
         std::memcpy(address.sun_path, path_.c_str(), path_.size() + 1);
-        while (connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
+        while (connect(fd_.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) {
             if (errno != EAGAIN && errno != EINTR) throw unreachable(path_, errno);
             wait(-1, 0, 20);  // as many as can wait to be taken already do: no event tells when one more may
         }
@@ -63,17 +63,17 @@ public:
     // The daemon may have ended, or closed it, since the last answer.
     bool stands() const {
         char byte = 0;
-        return recv(fd_, &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
+        return recv(fd_.get(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
     }
 
     // Ends early where the daemon refuses without having read all of it: its answer says why.
     void say(std::string_view text) {
         while (!text.empty()) {
-            ssize_t const n = send(fd_, text.data(), text.size(), MSG_NOSIGNAL);
+            ssize_t const n = send(fd_.get(), text.data(), text.size(), MSG_NOSIGNAL);
             if (n >= 0)
                 text.remove_prefix(static_cast<std::size_t>(n));
             else if (errno == EAGAIN || errno == EINTR)
-                wait(fd_, POLLOUT);
+                wait(fd_.get(), POLLOUT);
             else
                 return;
         }
@@ -84,11 +84,11 @@ public:
         failed = {};
         boost::asio::mutable_buffer const to = *boost::asio::buffer_sequence_begin(buffers);
         for (;;) {
-            ssize_t const n = recv(fd_, to.data(), to.size(), 0);
+            ssize_t const n = recv(fd_.get(), to.data(), to.size(), 0);
             if (n > 0) return static_cast<std::size_t>(n);
             if (n == 0) return failed = boost::asio::error::eof, 0;
             if (errno != EAGAIN && errno != EINTR) return failed = error_code(errno, boost::system::system_category()), 0;
-            wait(fd_, POLLIN);
+            wait(fd_.get(), POLLIN);
         }
     }
     template <class Buffers>
@@ -110,7 +110,7 @@ private:
 
     std::string const& path_;
     Clock::time_point deadline_;
-    int const fd_;
+    UniqueFd const fd_;
 };
 
 LocalDaemon::LocalDaemon(std::string socket) : socket_(std::move(socket)) {}

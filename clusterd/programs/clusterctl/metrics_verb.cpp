@@ -7,7 +7,7 @@
 namespace clusterd::tool {
 
 void add_metrics(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("metrics", "What this node counts and measures, as Prometheus reads it");
+    auto const verb = app.add_subcommand("metrics", "Print this node's metrics in the Prometheus text format");
     verb.callback([&options, &chosen] {
         chosen = [&options] {
             Daemon daemon(options.socket);

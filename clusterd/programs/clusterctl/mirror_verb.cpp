@@ -37,7 +37,7 @@ int fence_peer(Options options) {
     constexpr int peer_is_outdated = 4, no_word = 1;  // drbd.conf(5)
     constexpr auto patience = std::chrono::minutes(1);
     char const* const mirror = std::getenv("DRBD_RESOURCE");
-    if (mirror == nullptr) throw Stop{exit_usage, "DRBD_RESOURCE isn't set: only DRBD runs this, as its handler fence-peer"};
+    if (mirror == nullptr) throw Stop{exit_usage, "DRBD_RESOURCE is not set. This command is only for DRBD, which runs it as its fence-peer handler"};
     options.timeout = std::chrono::seconds(10);
     options.silent = true;
     for (auto until = std::chrono::steady_clock::now() + patience; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
@@ -63,19 +63,18 @@ int mark(Options const& options, std::string const& mirror) {
 int accept_loss(Options const& options, std::string const& mirror) {
     Status const s = status_of(options);
     auto const old = s.old_copies.find(mirror);
-    if (old == s.old_copies.end()) throw Stop{exit_refused, fmt::format("no copy of {} is old: there is nothing to lose", mirror)};
+    if (old == s.old_copies.end()) throw Stop{exit_refused, fmt::format("no replica of {} is outdated, so there is no data loss to accept", mirror)};
     std::string const &node = s.nodes[at(old->second.node)].name, &newer = s.nodes[at(other(old->second.node))].name;
     if (NodeState const there = s.nodes[at(other(old->second.node))].state; there != NodeState::down && there != NodeState::unknown)
-        throw Stop{exit_refused, fmt::format("{} is there, and has what {} lacks: nothing needs to be lost. Once DRBD reaches both, the copy is brought up to date", newer, node)};
+        throw Stop{exit_refused, fmt::format("{} is running and has the data that is missing on {}, so no data needs to be lost. DRBD updates the outdated replica when the nodes reconnect", newer, node)};
     std::fprintf(stderr,
-                 "The copy of %s on %s is from before %s. All that %s has written since is lost when %s goes on with it: the two\n"
-                 "can't be put together again. If %s can be brought back, do that instead. Type %s to go on: ",
+                 "The replica of %s on %s has been outdated since %s.\nEverything that %s has written since then is permanently lost if %s uses this replica. The two cannot be merged later.\nIf you can bring %s back, do that instead. To accept the data loss, type %s: ",
                  mirror.c_str(), node.c_str(), local_time(old->second.since_wall_ms, wall_now_ms()).c_str(), newer.c_str(), node.c_str(), newer.c_str(), mirror.c_str());
     std::string typed;
     std::getline(std::cin, typed);
     if (typed != mirror) {
         std::fputs("\n", stderr);
-        throw Stop{exit_refused, fmt::format("refused: '{}' was expected; nothing was done", mirror)};
+        throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", mirror)};
     }
     return outdate(options, mirror, old->second.mark, false);
 }
@@ -83,20 +82,20 @@ int accept_loss(Options const& options, std::string const& mirror) {
 }  // namespace
 
 void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("mirror", "Disks that DRBD mirrors: which copy is old");
+    auto const verb = app.add_subcommand("mirror", "Manage outdated replicas of disks that DRBD mirrors");
     verb.require_subcommand();
     auto const name = std::make_shared<std::string>(), which = std::make_shared<std::string>();
     auto const add = [&](char const* word, char const* help, int (*run)(Options const&, std::string const&)) {
         auto const sub = verb.add_subcommand(word, help);
-        sub.add_option("NAME", *name, "DRBD's name for it, as r0").required();
+        sub.add_option("NAME", *name, "The name of the DRBD resource, such as r0").required();
         sub.callback([&options, &chosen, name, run] { chosen = [&options, name, run] { return run(options, *name); }; });
     };
-    add("accept-loss", "Go on with an old copy, because the newer one is lost for good; asks for a typed confirmation", &accept_loss);
-    verb.add_subcommand("fence-peer", "For DRBD, as its handler of that name: the other node's copy is old from now on").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
-    add("mark", "For clusterd: by which mark the other node's copy counts as old", &mark);
-    auto const caught_up = verb.add_subcommand("caught-up", "For clusterd: that copy is up to date again");
-    caught_up.add_option("NAME", *name, "DRBD's name for it").required();
-    caught_up.add_option("MARK", *which, "What `mark` said before that was looked at").required();
+    add("accept-loss", "Accept data loss: use an outdated replica because the newer one is permanently lost. You must type a confirmation", &accept_loss);
+    verb.add_subcommand("fence-peer", "Internal, run by DRBD as its fence-peer handler: mark the other node's replica as outdated").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
+    add("mark", "Internal, run by clusterd: print the ID of the mark that makes the other node's replica outdated", &mark);
+    auto const caught_up = verb.add_subcommand("caught-up", "Internal, run by clusterd: record that the outdated replica is up to date again");
+    caught_up.add_option("NAME", *name, "The name of the DRBD resource").required();
+    caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();
     caught_up.callback([&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });
 }
 

@@ -3,7 +3,7 @@
 
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/input_file.hpp"
-#include "clusterd/wire/event_kinds.hpp"
+#include "clusterd/wire/glossary.hpp"
 #include "config/nearest.hpp"
 #include "config/parse.hpp"
 
@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <set>
 
 namespace clusterd::tool {
 namespace {
@@ -101,16 +102,16 @@ std::string advice_for_name(TypedName const& typed, std::vector<ConfiguredName> 
     return fmt::format("The possible names are: {}.", fmt::join(candidates, ", "));
 }
 
-// Every event id contains a digit and no kind does, so a mistyped kind is recognised without the daemon.
-std::optional<Stop> unknown_event_kind(std::string const& typed) {
-    if (find_kind(typed) || typed.find_first_of("0123456789") != std::string::npos) return std::nullopt;
-    std::vector<std::string_view> kinds;
-    for (auto const& kind : event_kinds()) kinds.push_back(kind.name);
-    std::string_view const near = nearest_or_begun(typed, kinds);
-    std::string const advice = near.empty() ? ". 'clusterctl explain' lists the kinds, and 'clusterctl why NAME' explains a group, "
-                                              "resource or node."
-                                            : fmt::format("; did you mean 'clusterctl explain {}'?", near);
-    return Stop{exit_failed, fmt::format("there is no kind of event '{}'{}", typed, advice)};
+// Every event ID contains a digit, so a mistyped kind or code is recognised without the daemon.
+std::optional<Stop> unknown_kind_or_code(std::string const& typed) {
+    if (!glossary_entries_named(typed).empty() || typed.find_first_of("0123456789") != std::string::npos) return std::nullopt;
+    std::set<std::string> names;
+    for (GlossaryEntry const& entry : glossary()) names.insert(entry.name);
+    std::string_view const near = nearest_or_begun(typed, {names.begin(), names.end()});
+    std::string const advice =
+        near.empty() ? ". 'clusterctl explain --all' lists them, and 'clusterctl why NAME' explains a group, resource or node."
+                     : fmt::format("; did you mean 'clusterctl explain {}'?", near);
+    return Stop{exit_failed, fmt::format("there is no event kind or code '{}'{}", typed, advice)};
 }
 
 }  // namespace
@@ -120,7 +121,7 @@ Stop with_name_advice(Stop stop, std::vector<TypedName> const& names, Options co
     std::optional<std::vector<ConfiguredName>> known;
     for (TypedName const& typed : names) {
         auto const takes = [&typed](char const* kind) { return typed.placeholder.find(kind) != std::string::npos; };
-        if (takes("KIND")) return unknown_event_kind(typed.value).value_or(stop);
+        if (takes("KIND")) return unknown_kind_or_code(typed.value).value_or(stop);
         if (!takes("GROUP") && !takes("RESOURCE") && !takes("NODE")) continue;
         if (!known) known = configured_names(options, stop.code != exit_no_daemon);
         if (std::string const advice = advice_for_name(typed, *known); !advice.empty()) stop.message += "\n" + advice;

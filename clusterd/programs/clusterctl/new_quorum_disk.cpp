@@ -32,7 +32,7 @@ Status status_of(Daemon& daemon) {
 QuorumVote vote_of(Daemon& daemon) {
     auto const vote = parse_quorum_vote(daemon.get("/v1/quorum"));
     if (!vote) throw Stop{exit_failed, vote.error()};
-    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node doesn't know its cluster yet: it waits for its peer or the quorum disk"};
+    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node has not joined a cluster yet. It is waiting for its peer or the quorum disk; see 'clusterctl status'"};
     return *vote;
 }
 
@@ -59,8 +59,8 @@ void expect_both_to_read(Daemon& daemon, QuorumPlace const& place, StoreId disk)
     auto const nodes = parse_quorum_look(reply.body);
     if (!nodes) throw Stop{exit_failed, nodes.error()};
     for (auto const& seen : *nodes) {
-        std::string const why = seen.disk == 0 ? seen.error : seen.disk != disk ? "there it is another disk than here" : "";
-        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused, and {1} doesn't become the quorum disk: {0} doesn't read it: {2}", seen.node, place.path, why)};
+        std::string const why = seen.disk == 0 ? seen.error : seen.disk != disk ? "on that node, the path leads to a different disk" : "";
+        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused: {1} cannot become the quorum disk, because {0} cannot read it: {2}", seen.node, place.path, why)};
     }
 }
 
@@ -92,7 +92,7 @@ std::string with_quorum_disk(std::string const& xml, std::string const& path) {
         if (word == "disk" || word == "url") return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), is_witness(path) ? "url" : "disk", escaped(path), xml.substr(end + 1));
         name = end + 1;
     }
-    throw Stop{exit_refused, "the configuration that counts has no <quorum disk=\"...\">: how a cluster gets its first one is in docs/tasks.md, \"Change what is fixed\""};
+    throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add the first one, see \"Change what is fixed\" in docs/tasks.md"};
 }
 
 void check_new_quorum_disk(Options const& options, Spec const& wanted) {
@@ -101,15 +101,15 @@ void check_new_quorum_disk(Options const& options, Spec const& wanted) {
     std::string const& path = *wanted.quorum_disk;
     auto const there = quorum_show(path, nullptr, wanted.witness);
     std::string why = there ? std::string() : there.error();
-    if (there && there->header.uuid != vote.cluster) why = path + " wasn't made for this cluster";
+    if (there && there->header.uuid != vote.cluster) why = path + " was not initialised for this cluster";
     // One that was in use before has missed what was decided since.
     bool const used = there && std::any_of(there->decisions.begin(), there->decisions.end(), [](DecisionView const& d) { return d.state != DecisionView::State::none; });
-    if (used && there->header.disk != vote.disk) why = path + " isn't the quorum disk any more";
+    if (used && there->header.disk != vote.disk) why = path + " is a former quorum disk of this cluster, and its contents are outdated";
     if (why.empty()) {
         if (there->header.disk != vote.disk && status_of(daemon).permit == PermitSource::joined) expect_both_to_read(daemon, {path, wanted.witness}, there->header.disk);
         return;
     }
-    throw Stop{exit_refused, fmt::format("refused: {}. Leave <quorum> as 'clusterctl show config' has it; or, to use that disk from now on: clusterctl quorum replace {}", why, path)};
+    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> as 'clusterctl show config' prints it. To switch to that disk, run: clusterctl quorum replace {}", why, path)};
 }
 
 namespace {
@@ -126,25 +126,25 @@ bool take_back(Options const& options, std::string const& counts, std::string co
 int replace_quorum_disk(Options const& options, InitRequest request) {
     Daemon daemon(options.socket);
     Status const before = status_of(daemon);
-    if (before.permit != PermitSource::joined) throw Stop{exit_refused, "refused: another quorum disk needs both nodes, each with the other as a member; see clusterctl status"};
+    if (before.permit != PermitSource::joined) throw Stop{exit_refused, "refused: the quorum disk can be replaced only while both nodes are up and joined. See 'clusterctl status'"};
     std::string const xml = daemon.get("/v1/config");
     if (request.path.empty()) request.path = before.quorum.disk;
     std::string const next = with_quorum_disk(xml, request.path);
-    auto const named = parse_config(next, "the configuration with it");
-    if (!named.spec) throw Stop{exit_refused, fmt::format("refused: {}", named.problems.empty() ? "the configuration with it isn't valid" : clusterd::format(named.problems.front(), "the configuration with it"))};
+    auto const named = parse_config(next, "the configuration with the new quorum disk");
+    if (!named.spec) throw Stop{exit_refused, fmt::format("refused: {}", named.problems.empty() ? "the configuration is not valid with the new quorum disk" : clusterd::format(named.problems.front(), "the configuration with the new quorum disk"))};
     QuorumVote const vote = vote_of(daemon);
     request.cluster = before.cluster;
     request.uuid = vote.cluster;
     request.access = named.spec->witness;
     if (auto const there = quorum_show(request.path, nullptr, request.access); request.path != before.quorum.disk && there && there->header.disk == vote.disk && vote.disk != 0)
-        throw Stop{exit_refused, fmt::format("refused: {} is the quorum disk already, under another name than {}. To have it named so: clusterctl edit", request.path, before.quorum.disk)};
+        throw Stop{exit_refused, fmt::format("refused: {} is another path to the current quorum disk {}. To change only the path, use 'clusterctl edit'", request.path, before.quorum.disk)};
     signal(SIGHUP, SIG_IGN);  // half done, the cluster may have no third vote: a connection that is lost doesn't end it
     auto const made = quorum_init(request);
     if (!made) throw Stop{exit_failed, made.error()};
     if (!made->warning.empty()) std::fprintf(stderr, "clusterctl: warning: %s\n", made->warning.c_str());
     if (std::uint64_t const room = made->header.geometry.config_area - area_header_bytes; next.size() > room) {
         quorum_undo(request.path, *made);
-        throw Stop{exit_refused, fmt::format("refused: the configuration has {} bytes, and {} holds {}: it takes a device of 64 MiB or more", next.size(), request.path, room)};
+        throw Stop{exit_refused, fmt::format("refused: the configuration has {} bytes, but {} has space for only {}. Use a device of at least 64 MiB", next.size(), request.path, room)};
     }
     bool const elsewhere = request.path != before.quorum.disk;
     if (elsewhere) {
@@ -152,7 +152,7 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
             expect_both_to_read(daemon, {request.path, request.access}, made->header.disk);
         } catch (Stop const& stop) {
             quorum_undo(request.path, *made);
-            throw Stop{stop.code, stop.message + (made->overwritten.empty() ? "" : fmt::format(". What {} carried, {}, is overwritten", request.path, made->overwritten))};
+            throw Stop{stop.code, stop.message + (made->overwritten.empty() ? "" : fmt::format(". The previous contents of {} ({}) were overwritten", request.path, made->overwritten))};
         }
         if (int const code = name_in_configuration(options, xml, next); code != exit_done) {
             if (code == exit_refused) quorum_undo(request.path, *made);  // else it may be decided yet, and is the third vote then
@@ -163,7 +163,7 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     try {
         if (comes_to_count(daemon, made->header.disk)) {
             if (options.json) std::printf("{\"disk\":%s,\"before\":%s}\n", json_text(request.path).c_str(), json_text(before.quorum.disk).c_str());
-            else std::printf("%s is the quorum disk now%s.\n", request.path.c_str(), elsewhere ? fmt::format("; {} isn't needed any more", before.quorum.disk).c_str() : "");
+            else std::printf("%s is now the quorum disk%s.\n", request.path.c_str(), elsewhere ? fmt::format("; {} is no longer needed", before.quorum.disk).c_str() : "");
             return exit_done;
         }
         why = status_of(daemon).quorum.message;
@@ -173,8 +173,8 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     interrupted = false;  // it may be why, and what was begun is ended all the same
     // The one before can only go on where the vote is still its own.
     bool const again = elsewhere && vote_of(daemon).disk == vote.disk && take_back(options, next, xml, *made, request.path);
-    throw Stop{exit_failed, fmt::format("its vote didn't come to count within {} s: {}. Do both nodes reach {}? {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes doesn't read it" : why, request.path,
-                                        again ? before.quorum.disk + " is the quorum disk again" : "No disk has a vote now: see 'clusterctl status' on both nodes")};
+    throw Stop{exit_failed, fmt::format("the new quorum disk did not become active within {} s: {}. Check that both nodes can reach {}. {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes cannot read it" : why, request.path,
+                                        again ? before.quorum.disk + " is the quorum disk again" : "The cluster now has no working quorum disk. Run 'clusterctl status' on both nodes")};
 }
 
 }  // namespace clusterd::tool

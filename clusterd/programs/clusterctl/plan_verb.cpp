@@ -17,12 +17,12 @@ int plan(Options const& options, Command const& command, std::string const& ques
     Duration const wait = std::min<Duration>(options.timeout, std::chrono::seconds(30));
     Reply const reply = daemon.request("POST", fmt::format("/v1/plan?wait_ms={}", to_ms(wait)), command_json(command), wait + answer_within());
     if (reply.status == 503) throw Stop{exit_timed_out, error_of(reply.body)};
-    if (!reply.ok()) throw Stop{reply.status == 409 ? exit_refused : exit_failed, error_of(reply.body)};
+    if (!reply.ok()) throw failure_of(reply);
     std::string const& json = reply.body;
     auto const answer = parse_plan(json);
-    if (!answer) throw Stop{exit_failed, answer.error() + "; are clusterctl and clusterd of the same version?"};
+    if (!answer) throw Stop{exit_failed, answer.error() + ". Check that clusterctl and clusterd have the same version"};
     if (!answer->typical.refused.empty())
-        throw Stop{.code = exit_refused, .message = "it would be refused, or can't be said: " + answer->typical.refused, .result = json};
+        throw Stop{.code = exit_refused, .message = "the command would be refused, or its result cannot be predicted: " + answer->typical.refused, .result = json};
     std::fputs((options.json ? json + "\n" : plan_text(*answer, question, stdout_paint())).c_str(), stdout);
     return exit_done;
 }
@@ -30,7 +30,7 @@ int plan(Options const& options, Command const& command, std::string const& ques
 }  // namespace
 
 void add_plan(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("plan", "What would happen, in which order and how long it would take, without doing it");
+    auto const verb = app.add_subcommand("plan", "Predict the steps and the downtime that a failure or a command would cause, without changing anything");
     verb.require_subcommand();
     auto const command = std::make_shared<Command>();
     auto const add = [&](Verb what, char const* target, char const* help, char const* happened) {
@@ -44,12 +44,12 @@ void add_plan(Syntax const& app, Options const& options, Chosen& chosen) {
         });
         return sub;
     };
-    add(Verb::fail, "NODE|RESOURCE", "A node were lost, or a resource failed", "{} failed{}");
-    add_move_destination(add(Verb::move, "GROUP", "A group were moved", "{} were moved{}"), command->to);
-    add(Verb::pause, "NODE", "A node were paused", "{} were paused{}").add_flag("--drain", command->drain, "Its groups moved away first");
+    add(Verb::fail, "NODE|RESOURCE", "Predict what happens if a node or a resource fails", "{} failed{}");
+    add_move_destination(add(Verb::move, "GROUP", "Predict what happens if a group is moved", "{} were moved{}"), command->to);
+    add(Verb::pause, "NODE", "Predict what happens if a node is paused", "{} were paused{}").add_flag("--drain", command->drain, "Include moving the node's groups to the other node");
 
     auto const path = std::make_shared<std::string>();
-    auto const planned = verb.add_subcommand("apply", "Another configuration were applied");
+    auto const planned = verb.add_subcommand("apply", "Show what a new configuration would change");
     planned.add_option("FILE", *path, "The XML file").required();
     planned.callback([&options, &chosen, path] { chosen = [&options, path] { return plan_apply(options, *path); }; });
 }

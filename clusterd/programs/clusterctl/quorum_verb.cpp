@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/output.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/adapters/quorum/admin.hpp"
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key.hpp"
 #include "clusterd/wire/status.hpp"
@@ -17,27 +18,21 @@
 namespace clusterd::tool {
 namespace {
 
-std::string hex(Uuid const& uuid) {
-    std::string out;
-    for (auto const byte : uuid) out += fmt::format("{:02x}", byte);
-    return out;
-}
-
 int init(Options const& options, InitRequest const& request) {
     auto const made = quorum_init(request);
     if (!made) throw Stop{was_refused(made.error()) ? exit_refused : exit_failed, made.error()};
     if (!made->warning.empty()) std::fprintf(stderr, "clusterctl: warning: %s\n", made->warning.c_str());
     if (options.json) {
         std::printf("{\"path\":%s,\"cluster\":%s,\"uuid\":\"%s\",\"bytes\":%llu,\"created\":%s,\"overwritten\":%s}\n",
-                    json_text(request.path).c_str(), json_text(request.cluster).c_str(), hex(made->header.uuid).c_str(),
+                    json_text(request.path).c_str(), json_text(request.cluster).c_str(), hex_text(made->header.uuid).c_str(),
                     static_cast<unsigned long long>(made->bytes), made->created ? "true" : "false",
                     json_text(made->overwritten).c_str());
         return exit_done;
     }
     if (!made->overwritten.empty()) std::printf("overwritten: %s\n", printable(made->overwritten).c_str());
     std::printf("%s is the %s of cluster %s (%s)%s.\n", request.path.c_str(), is_witness(request.path) ? "witness" : "quorum disk", request.cluster.c_str(),
-                hex(made->header.uuid).c_str(), made->created ? ", a new file" : "");
-    std::puts("Both nodes find it by themselves within seconds; clusterctl status shows it.");
+                hex_text(made->header.uuid).c_str(), made->created ? ", a new file" : "");
+    std::puts("Both nodes detect it automatically within seconds. Check with 'clusterctl status'.");
     return exit_done;
 }
 
@@ -84,7 +79,7 @@ int show(Options const& options, std::string const& path, std::string const& key
     std::printf(R"({"path":%s,"bytes":%llu,"cluster":%s,"uuid":"%s","slots":[%s,%s],"decisions":[%s,%s]})"
                 "\n",
                 json_text(view->path).c_str(), static_cast<unsigned long long>(view->bytes),
-                json_text(view->header.cluster).c_str(), hex(view->header.uuid).c_str(), slot_json(view->slots[0]).c_str(),
+                json_text(view->header.cluster).c_str(), hex_text(view->header.uuid).c_str(), slot_json(view->slots[0]).c_str(),
                 slot_json(view->slots[1]).c_str(), decision_json(view->decisions[0]).c_str(),
                 decision_json(view->decisions[1]).c_str());
     return exit_done;
@@ -99,58 +94,57 @@ int force(Options const& options) {
     std::string const& peer = status->nodes[at(other(status->self))].name;
     std::fputs(daemon.get("/v1/quorum/force").c_str(), stderr);
     std::fprintf(stderr,
-                 "\nThis makes %s go on by itself. If %s still runs anything, both will run it, and data can be destroyed.\n"
-                 "Only go on when %s is certainly off. Type this node's name (%s) to go on: ",
+                 "\nThis makes %s run the groups without quorum. If %s is still running them, both nodes will (split brain), which can destroy data.\nContinue only if you are certain that %s is powered off. To continue, type this node's name (%s): ",
                  self.c_str(), peer.c_str(), peer.c_str(), self.c_str());
     std::string typed;
     std::getline(std::cin, typed);
     if (typed != self) {
         std::fputs("\n", stderr);
-        throw Stop{exit_refused, fmt::format("refused: '{}' was expected; nothing was done", self)};
+        throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", self)};
     }
     std::string const answer = daemon.post("/v1/quorum/force", force_json(typed));
     std::printf("%s\n", options.json ? answer.c_str()
-                                     : fmt::format("Forced: {} goes on by itself; clusterctl status shows it.", self).c_str());
+                                     : fmt::format("Quorum is forced: {} now runs without its peer and the quorum disk. Check with 'clusterctl status'.", self).c_str());
     return exit_done;
 }
 
 // The same names as in <quorum>.
 void add_access(Syntax const& verb, WitnessSpec& access) {
-    verb.add_option("--header-file", access.header_file, "Of a witness: further headers of each request, for secrets").type_name("FILE");
-    verb.add_option("--ca-file", access.ca_file, "Of a witness: certificates to trust instead of the system's").type_name("FILE");
-    auto const own = verb.add_option("--certificate-file", access.certificate_file, "Of a witness: this node's own certificate").type_name("FILE");
-    verb.add_option("--certificate-key-file", access.certificate_key_file, "Its private key").type_name("FILE").needs(own);
-    auto const key = verb.add_option("--s3-key-file", access.s3_key_file, "Of an S3 bucket: a line ACCESS-KEY:SECRET-KEY").type_name("FILE");
+    verb.add_option("--header-file", access.header_file, "For a witness: a file with additional HTTP headers, such as credentials").type_name("FILE");
+    verb.add_option("--ca-file", access.ca_file, "For a witness: the CA certificates to trust instead of the system's").type_name("FILE");
+    auto const own = verb.add_option("--certificate-file", access.certificate_file, "For a witness: this node's client certificate").type_name("FILE");
+    verb.add_option("--certificate-key-file", access.certificate_key_file, "The private key of the client certificate").type_name("FILE").needs(own);
+    auto const key = verb.add_option("--s3-key-file", access.s3_key_file, "For a witness in an S3 bucket: a file with one line, ACCESS-KEY:SECRET-KEY").type_name("FILE");
     verb.add_option("--s3-region", access.s3_region, "The bucket's region (default: us-east-1)").type_name("NAME").needs(key);
 }
 
 }  // namespace
 
 void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const quorum = app.add_subcommand("quorum", "The quorum disk");
+    auto const quorum = app.add_subcommand("quorum", "Initialise, replace or inspect the quorum disk, or force quorum");
     quorum.require_subcommand();
 
     auto const make =
-        quorum.add_subcommand("init", "Make a device, a file or a web server's directory the quorum disk of a new cluster; run it on one node, once");
+        quorum.add_subcommand("init", "Initialise a device, a file or a witness URL as the quorum disk of a new cluster. Run this once, on one node");
     auto const request = std::make_shared<InitRequest>();
-    make.add_option("PATH", request->path, "Device or file, or the URL of a witness").required();
+    make.add_option("PATH", request->path, "A block device, a file, or the URL of a witness").required();
     make.add_option("--cluster", request->cluster, "The cluster's name, as in cluster.xml").required().type_name("NAME");
-    make.add_option("--force", request->force, "The same path again: overwrite what it carries").type_name("PATH");
+    make.add_option("--force", request->force, "Overwrite existing data. Repeat the path as the value, to confirm").type_name("PATH");
     add_access(make, request->access);
     make.callback([&options, &chosen, request] { chosen = [&options, request] { return init(options, *request); }; });
 
-    auto const exchange = quorum.add_subcommand("replace", "Make another device, file or witness the quorum disk of this cluster, while all goes on");
+    auto const exchange = quorum.add_subcommand("replace", "Replace the quorum disk with another device, file or witness, without stopping any resource");
     auto const other = std::make_shared<InitRequest>();
-    exchange.add_option("PATH", other->path, "The new one; left out: the present path, where another disk now is");
-    exchange.add_option("--force", other->force, "The same path again: overwrite what it carries").type_name("PATH");
+    exchange.add_option("PATH", other->path, "The new quorum disk (default: the current path, if a new disk has been installed there)");
+    exchange.add_option("--force", other->force, "Overwrite existing data. Repeat the path as the value, to confirm").type_name("PATH");
     exchange.callback([&options, &chosen, other] { chosen = [&options, other] { return replace_quorum_disk(options, *other); }; });
 
-    auto const look = quorum.add_subcommand("show", "What stands on a quorum disk");
+    auto const look = quorum.add_subcommand("show", "Print the contents of a quorum disk");
     auto const path = std::make_shared<std::string>();
     auto const key = std::make_shared<std::string>("/etc/clusterd/key");
-    look.add_option("PATH", *path, "Device or file, or the URL of a witness").required();
+    look.add_option("PATH", *path, "A block device, a file, or the URL of a witness").required();
     auto const key_option =
-        look.add_option("--key", *key, "The cluster's key, to check what stands there").capture_default_str().type_name("FILE");
+        look.add_option("--key", *key, "The cluster's key file, used to verify the contents").capture_default_str().type_name("FILE");
     auto const access = std::make_shared<WitnessSpec>();
     add_access(look, *access);
     look.callback([&options, &chosen, path, key, key_option, access] {
@@ -158,7 +152,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
         chosen = [&options, path, key, given, access] { return show(options, *path, *key, given, *access); };
     });
 
-    auto const go_on = quorum.add_subcommand("force", "Let this node go on without peer and disk; asks for a typed confirmation");
+    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the peer and the quorum disk. This causes split brain if the peer is running. You must type a confirmation");
     go_on.callback([&options, &chosen] { chosen = [&options] { return force(options); }; });
 }
 

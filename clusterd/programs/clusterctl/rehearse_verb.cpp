@@ -89,13 +89,13 @@ std::string steps_text(sim::Schedule const& schedule, Spec const& spec) {
     std::string text;
     for (std::size_t i = 0; i < schedule.size(); ++i) {
         auto const after = schedule[i].after / sim::ms;
-        text += fmt::format("  {}. {}{}\n", i + 1, sim::describe(schedule[i], spec), i == 0 ? "" : after == 0 ? ", in the same moment" : ", " + for_people(after) + " later");
+        text += fmt::format("  {}. {}{}\n", i + 1, sim::describe(schedule[i], spec), i == 0 ? "" : after == 0 ? ", at the same time" : ", " + for_people(after) + " later");
     }
     return text;
 }
 
 std::string finding_text(sim::Finding const& f, Spec const& spec, Paint const& paint) {
-    std::string const when = f.schedule.empty() ? "even with nothing wrong" : f.schedule.size() == 1 ? "after one fault" : fmt::format("after {} faults", f.schedule.size());
+    std::string const when = f.schedule.empty() ? "even without any fault" : f.schedule.size() == 1 ? "after one fault" : fmt::format("after {} faults", f.schedule.size());
     std::string text = paint(Tone::bad, fmt::format("{} stays offline {}, though {} could run it:", f.group, when, spec.nodes[at(f.healthy)].name)) + "\n" + steps_text(f.schedule, spec);
     return text + "  > " + wrapped(f.because, paint.width - 4, 4) + "\n";
 }
@@ -128,12 +128,12 @@ int rehearse(Options const& options, Asked const& asked) {
         auto const now = std::chrono::steady_clock::now();
         if (!tell || now - shown < std::chrono::milliseconds(200)) return;
         shown = now;
-        std::printf("\r%zu of %zu schedules of faults ", done, of);
+        std::printf("\r%zu of %zu fault scenarios ", done, of);
         std::fflush(stdout);
     });
     if (tell) std::fputs("\r\033[K", stdout);
     if (!r.broken.empty()) {
-        throw Stop{exit_failed, fmt::format("clusterd itself broke a rule of its own: {}\n{}This is a fault of clusterd, not of {}: please report it with the file and --seed {}", r.broken,
+        throw Stop{exit_failed, fmt::format("the simulation found a violation of clusterd's own safety rules: {}\n{}This is a bug in clusterd, not an error in {}. Please report it, and include the file and --seed {}", r.broken,
                                             steps_text(r.broken_by, spec), asked.path, asked.seed)};
     }
     if (options.json) {
@@ -141,24 +141,23 @@ int rehearse(Options const& options, Asked const& asked) {
     } else {
         for (auto const& [group, f] : r.findings) std::fputs((finding_text(f, spec, paint) + "\n").c_str(), stdout);
         auto const took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began).count();
-        std::string const looked = fmt::format("{} schedule{} of faults, {:.1f} simulated hours in {}", r.schedules, r.schedules == 1 ? "" : "s", r.hours, for_people(took));
+        std::string const looked = fmt::format("{} fault scenario{}, {:.1f} simulated hours in {}", r.schedules, r.schedules == 1 ? "" : "s", r.hours, for_people(took));
         if (!r.findings.empty()) std::printf("%s\n", looked.c_str());
-        else std::printf("%s: %s\n", looked.c_str(), paint(Tone::good, "every group was online again within " + for_people(sim::patience(spec) / sim::ms) + " wherever a healthy node was left").c_str());
+        else std::printf("%s: %s\n", looked.c_str(), paint(Tone::good, "every group was online again within " + for_people(sim::patience(spec) / sim::ms) + " whenever a healthy node remained").c_str());
     }
-    if (interrupted) throw Stop{exit_interrupted, fmt::format("interrupted: {} of {} schedules were tried", r.schedules, asked.faults)};
+    if (interrupted) throw Stop{exit_interrupted, fmt::format("interrupted: {} of {} fault scenarios were tested", r.schedules, asked.faults)};
     return r.findings.empty() ? exit_done : exit_failed;
 }
 
 }  // namespace
 
 void add_rehearse(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("rehearse", "Try a configuration under thousands of simulated faults; needs no daemon and no root");
-    verb.footer("Nodes, links, disk, networks and resources fail alone, two at a time, and more. What is told: the fewest faults that leave a group offline\n"
-                 "though a healthy node could run it. Exit code 1 if there are any.");
+    auto const verb = app.add_subcommand("rehearse", "Test a configuration against thousands of simulated faults; needs no daemon and no root");
+    verb.footer("The simulation makes nodes, links, the quorum disk, networks and resources fail, alone and in combination. It reports the shortest\nsequence of faults that leaves a group offline although a healthy node could run it. The exit code is 1 if there is such a sequence.");
     auto const asked = std::make_shared<Asked>();
     verb.add_option("FILE", asked->path, "The XML file").required();
-    verb.add_option("--faults", asked->faults, "How many schedules of faults").capture_default_str().range(1, 10'000'000).type_name("N");
-    verb.add_option("--seed", asked->seed, "Other schedules: the same seed tries the same ones again").capture_default_str().type_name("N");
+    verb.add_option("--faults", asked->faults, "The number of fault scenarios to test").capture_default_str().range(1, 10'000'000).type_name("N");
+    verb.add_option("--seed", asked->seed, "The random seed. The same seed repeats the same scenarios").capture_default_str().type_name("N");
     verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return rehearse(options, *asked); }; });
 }
 

@@ -15,8 +15,8 @@ Stop unreachable(std::string const& url, CURLcode code, char const* details) {
     std::string const why = *details != 0 ? details : curl().easy_strerror(code);
     bool const certificate = code == CURLE_SSL_CERTPROBLEM || code == CURLE_PEER_FAILED_VERIFICATION || code == CURLE_SSL_CACERT_BADFILE || why.find("alert") != std::string::npos;
     return {exit_no_daemon, fmt::format("{}: {}; {}", url, why,
-                                        certificate ? "are --certificate and --ca those that the node's clusterd-remote knows?"
-                                                    : "does clusterd-remote run there? systemctl status clusterd-remote")};
+                                        certificate ? "check that --certificate and --ca match the certificates of clusterd-remote on that node"
+                                                    : "check that clusterd-remote is running on that node: systemctl status clusterd-remote")};
 }
 
 std::size_t collect(char* data, std::size_t one, std::size_t count, void* to) {

@@ -2,10 +2,11 @@
 // and a peer of any release understands both.
 //
 // `offline` lasts until `online`. Once the first has been given, the second must therefore follow however this process ends.
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/programs/clusterctl/give.hpp"
 #include "clusterd/programs/clusterctl/restart_plan.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
-#include "clusterd/core/model/names.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/status.hpp"
 #include "config/parse.hpp"
@@ -31,7 +32,7 @@ RestartPlan current_restart_plan(Options const& options, std::string const& name
     auto const status = parse_status(daemon.get("/v1/status"));
     auto const spec = parse_config(daemon.get("/v1/config"), "", Standing::counts).spec;
     if (!status || !spec)
-        throw Stop{exit_failed, "cannot read the daemon's response; are clusterctl and clusterd of the same version?"};
+        throw Stop{exit_failed, "cannot read the daemon's response. Check that clusterctl and clusterd have the same version"};
     GroupSpec const* const group = find_by_name(*spec, name).group;
     auto const shown = group == nullptr ? status->groups.end() : std::ranges::find(status->groups, group->name, &GroupStatus::name);
     if (shown == status->groups.end())
@@ -71,20 +72,20 @@ std::vector<std::string> submit_starts(Daemon& daemon, Options const& options, R
 class StartInsurance {
 public:
     StartInsurance(Options const& options, RestartPlan const& plan) {
-        int ends[2];
-        if (pipe2(ends, O_CLOEXEC) != 0 || (child_ = fork()) < 0)
+        int ends[2] = {-1, -1};
+        bool const has_pipe = pipe2(ends, O_CLOEXEC) == 0;
+        UniqueFd const parent_alive(ends[0]);
+        alive_.reset(ends[1]);
+        child_ = has_pipe ? fork() : -1;  // The child executes no other program, so os::ChildProcess cannot start it.
+        if (child_ < 0)
             throw Stop{exit_failed, fmt::format("cannot start a process: {}; nothing was restarted", std::strerror(errno))};
-        if (child_ == 0) {
-            close(ends[1]);
-            start_when_orphaned(ends[0], options, plan);
-        }
-        close(ends[0]);
-        alive_ = ends[1];
+        if (child_ != 0) return;
+        alive_.reset();
+        start_when_orphaned(parent_alive.get(), options, plan);
     }
     ~StartInsurance() {
         kill(child_, SIGKILL);
         waitpid(child_, nullptr, 0);
-        close(alive_);
     }
     StartInsurance(StartInsurance const&) = delete;
     StartInsurance& operator=(StartInsurance const&) = delete;
@@ -104,7 +105,7 @@ private:
     }
 
     pid_t child_ = -1;
-    int alive_ = -1;
+    UniqueFd alive_;
 };
 
 class Restart {
@@ -147,7 +148,7 @@ private:
         bool const waiting_ended = failure->code == exit_interrupted || failure->code == exit_timed_out;
         if (waiting_ended) failure->message = failure->code == exit_interrupted ? "interrupted" : "timed out";
         failure->message = fmt::format(
-            "the restart did not finish: {}\n{} has been told to start again, possibly before it had stopped. "
+            "the restart did not finish: {}\n{} was requested to start again, possibly before it had stopped. "
             "Check with 'clusterctl status {}'.",
             failure->message, name_, name_);
         throw Stop(*failure);
@@ -155,7 +156,7 @@ private:
 
     std::string await_start(std::string const& id) {
         try {
-            return await_outcome(daemon_, options_, id);
+            return await_outcome(daemon_, options_, id).message;
         } catch (Stop const& stop) {
             if (plan_.stop_first && stop.code != exit_interrupted && stop.code != exit_timed_out) throw left_offline(stop);
             throw;
@@ -193,8 +194,9 @@ private:
 
 void add_restart(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const name = std::make_shared<std::string>();
-    auto const verb =
-        app.add_subcommand("restart", "Stop and start again on the same node, with its dependents; not counted as a failure");
+    auto const verb = app.add_subcommand(
+        "restart",
+        "Stop a resource and its dependents, or a group, and start them again on the same node. This is not counted as a failure");
     verb.add_option("RESOURCE|GROUP", *name, "Its name in the configuration").required();
     verb.callback([&options, &chosen, name] { chosen = [&options, name] { return Restart(options, *name).run(); }; });
 }

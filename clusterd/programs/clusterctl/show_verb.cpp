@@ -73,29 +73,29 @@ std::string timing_text(TimingInfo const& info, Paint const& paint) {
     Table values;
     values.add({{"profile"}, {t.profile}, {}});
     values.add(
-        {{"heartbeat", Tone::plain}, {format_duration(t.heartbeat)}, {"H: a heartbeat on every link so often", Tone::faint}});
-    values.add({{"suspect"}, {format_duration(t.suspect)}, {"no grant for so long: the peer is suspected", Tone::faint}});
-    values.add({{"permit"}, {format_duration(t.permit)}, {"P: how long a permit lasts", Tone::faint}});
-    values.add({{"kill"}, {format_duration(t.kill)}, {"K: the emergency stop begins so long before its end", Tone::faint}});
+        {{"heartbeat", Tone::plain}, {format_duration(t.heartbeat)}, {"H: the interval between heartbeats on each link", Tone::faint}});
+    values.add({{"suspect"}, {format_duration(t.suspect)}, {"the peer is suspected after this time without a renewal", Tone::faint}});
+    values.add({{"permit"}, {format_duration(t.permit)}, {"P: how long a permit (lease) lasts", Tone::faint}});
+    values.add({{"kill"}, {format_duration(t.kill)}, {"K: emergency stop begins this long before permit expiry", Tone::faint}});
     std::string out = values.text(paint) + "\n";
     Table measured;
     measured.add({{"MEASURED", Tone::faint}, {"P99", Tone::faint}, {"WORST", Tone::faint}});
-    measured.add({{"quorum disk, one cycle"}, {shown(info.cycle_p99)}, {shown(info.cycle_max)}});
-    measured.add({{"own disk, one fsync (F)"}, {shown(info.fsync_p99)}, {shown(info.fsync_max)}});
+    measured.add({{"quorum disk, one write and read (cycle)"}, {shown(info.cycle_p99)}, {shown(info.cycle_max)}});
+    measured.add({{"local disk, one fsync (F)"}, {shown(info.fsync_p99)}, {shown(info.fsync_max)}});
     out += measured.text(paint) + "\n";
     Table nodes;
-    nodes.add({{"NODE", Tone::faint}, {"WAITED FOR THE PROCESSOR", Tone::faint}, {"QUORUM DISK, LAST", Tone::faint}});
+    nodes.add({{"NODE", Tone::faint}, {"SCHEDULING DELAY", Tone::faint}, {"QUORUM DISK LATENCY", Tone::faint}});
     for (auto const& n : info.nodes)
         nodes.add({{n.name}, {shown(n.scheduling_delay), n.scheduling_delay >= t.suspect / 2 ? Tone::warn : Tone::plain}, {shown(n.disk_latency)}});
     if (!info.nodes.empty()) out += nodes.text(paint) + "\n";
-    out += "least that was left of a permit: " +
-           (info.worst_margin_ms < 0 ? "none was renewed yet" : for_people(info.worst_margin_ms)) + "\n\n";
+    out += "Shortest time left on a permit at its renewal: " +
+           (info.worst_margin_ms < 0 ? "no permit has been renewed yet" : for_people(info.worst_margin_ms)) + "\n\n";
     for (auto const& r : timing_rules(info)) {
         out +=
             fmt::format("{:<9} {:<34} {:>9} < {:<7} {}\n", r.name, r.formula, shown(r.sum), shown(t.permit),
-                        r.met ? paint(Tone::good, "holds") : paint(r.name == "required" ? Tone::bad : Tone::warn, "DOES NOT HOLD"));
+                        r.met ? paint(Tone::good, "met") : paint(r.name == "required" ? Tone::bad : Tone::warn, "NOT MET"));
     }
-    if (info.cycle_p99.count() < 0) out += "No disk cycle was measured yet: cycles count as 0 here.\n";
+    if (info.cycle_p99.count() < 0) out += "No quorum disk cycle has been measured yet, so these sums use 0 for a cycle.\n";
     return out;
 }
 
@@ -107,7 +107,7 @@ int timing(Options const& options) {
     if (!info) throw Stop{exit_failed, info.error()};
     std::string text = timing_text(*info, stdout_paint());
     if (auto const status = parse_status(daemon.get("/v1/status")); status && !status->watchdog_device.empty())
-        text += fmt::format("\nThe watchdog resets this machine {} after the guard fed it last; a permit lasts {}.\n", for_people(status->watchdog_ms), format_duration(info->timing.permit));
+        text += fmt::format("\nThe watchdog resets this machine {} after its last keepalive from clusterd. A permit lasts {}.\n", for_people(status->watchdog_ms), format_duration(info->timing.permit));
     return print(text);
 }
 
@@ -142,31 +142,31 @@ int config_history(Options const& options) {
 }  // namespace
 
 void add_show(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const show = app.add_subcommand("show", "Timing, types, agents, defaults and the configuration that counts");
+    auto const show = app.add_subcommand("show", "Show the active configuration, the timing, or the reference of resource types, health agents and defaults");
     show.require_subcommand();
     auto const add = [&](char const* name, char const* help, Chosen action) {
         auto const sub = show.add_subcommand(name, help);
         sub.callback([&chosen, action] { chosen = action; });
         return sub;
     };
-    add("timing", "The timing that counts, what was measured, and whether the rules hold", [&options] { return timing(options); });
+    add("timing", "Show the timing settings, the measured latencies, and whether the permit is long enough for them", [&options] { return timing(options); });
     auto const history = std::make_shared<bool>(false);
     auto const revision = std::make_shared<std::optional<std::uint64_t>>();
     auto const file = std::make_shared<std::string>();
-    auto const shown_config = add("config", "The active configuration as XML, or how a file is understood", [&options, history, revision, file] {
+    auto const shown_config = add("config", "Print the active configuration as XML, or a file with its defaults filled in", [&options, history, revision, file] {
         if (!file->empty()) return print_config(options, with_defaults(checked_file(*file, MachineChecks::skipped).xml));
         return *history ? config_history(options) : config(options, *revision);
     });
     auto const file_argument = shown_config.add_option("FILE", *file, "Print this file with its defaults filled in; needs no daemon; - is standard input");
-    shown_config.add_flag("--history", *history, "Those that counted on this node, with when, by whom and why").excludes(file_argument);
-    shown_config.add_option("--revision", *revision, "One of them").type_name("N").excludes(file_argument);
-    add("types", "Resource types",
+    shown_config.add_flag("--history", *history, "List the revisions that were active on this node, with their time, user and reason").excludes(file_argument);
+    shown_config.add_option("--revision", *revision, "Print revision N from that list").type_name("N").excludes(file_argument);
+    add("types", "List the resource types",
         [&options] { return print(options.json ? list_json(resource_types(), "resource") : show_types()); });
-    add("agents", "Health agents", [&options] { return print(options.json ? list_json(agents(), "agent") : show_agents()); });
-    add("defaults", "Every attribute with its default",
+    add("agents", "List the health agents", [&options] { return print(options.json ? list_json(agents(), "agent") : show_agents()); });
+    add("defaults", "List every configuration attribute with its default",
         [&options] { return print(options.json ? defaults_json() : show_defaults()); });
     auto const name = std::make_shared<std::string>();
-    add("type", "One resource type or health agent", [&options, name] { return one_type(options, *name); })
+    add("type", "Describe one resource type or health agent", [&options, name] { return one_type(options, *name); })
         .add_option("TYPE", *name, "A resource type or health agent")
         .required();
 }

@@ -21,7 +21,7 @@ constexpr auto patience = std::chrono::seconds(15);
 
 Readinesses known(Daemon& daemon) {
     auto both = parse_readinesses(daemon.get("/v1/readiness"));
-    if (!both) throw Stop{exit_failed, both.error() + "; are clusterctl and clusterd of the same version?"};
+    if (!both) throw Stop{exit_failed, both.error() + ". Check that clusterctl and clusterd have the same version"};
     return std::move(*both);
 }
 
@@ -29,7 +29,7 @@ std::uint64_t round_of(std::optional<Readiness> const& r) { return r ? r->round 
 
 Status status_of(Daemon& daemon) {
     auto status = parse_status(daemon.get("/v1/status"));
-    if (!status) throw Stop{exit_failed, status.error() + "; are clusterctl and clusterd of the same version?"};
+    if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
     return std::move(*status);
 }
 
@@ -78,12 +78,12 @@ bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint
     auto const line = [&](Tone tone, char const* sign, std::string const& text) { std::printf("%s%s\n", paint(tone, sign).c_str(), wrapped(text, paint.width, 2).c_str()); };
     std::string const& name = node.name;
     if (!is_member(node) || !r) {
-        char const* const why = node.state == NodeState::seeking && !node.leaving ? "has no quorum" : is_member(node) ? "doesn't answer" : "is not up";
-        line(Tone::bad, "! ", fmt::format("{} {}: it can't take anything over. See 'clusterctl status'.", name, why));
+        char const* const why = node.state == NodeState::seeking && !node.leaving ? "has no quorum" : is_member(node) ? "does not respond" : "is not up";
+        line(Tone::bad, "! ", fmt::format("{} {}, so it cannot take over any group. See 'clusterctl status'.", name, why));
         return false;
     }
-    if (!r->lacks.empty()) line(Tone::bad, "! ", fmt::format("{} could not take over all that it stands by for:", name));
-    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready; it stands by for nothing just now.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
+    if (!r->lacks.empty()) line(Tone::bad, "! ", fmt::format("{} is not ready to take over, because of these problems:", name));
+    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready; it is currently not the standby for any group.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
     print_items(r->lacks, "", paint);
     print_items(r->remarks, "Note: ", paint);
     return r->lacks.empty();
@@ -111,7 +111,7 @@ int check(Options const& options) {
 }  // namespace
 
 void add_standby(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("check-standby", "Could each node take over now? Programs, accounts, units, servers, devices, mount points, interfaces, ports, the third vote");
+    auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now: its programs, accounts, units, servers, devices, mount points, interfaces, ports and quorum disk");
     verb.callback([&options, &chosen] { chosen = [&options] { return check(options); }; });
 }
 

@@ -63,7 +63,8 @@ std::string selected_groups_text(std::vector<GroupStatus> const& groups, Paint c
         if (!text.empty()) notes += wrapped(name + ": " + text, paint.width, 2) + "\n";
     };
     for (GroupStatus const& group : groups) {
-        note(group.name, group.note);
+        // The note of a group is a full sentence that names the group.
+        if (!group.note.empty()) notes += wrapped(group.note, paint.width, 2) + "\n";
         for (ResourceStatus const& resource : group.resources) {
             ResourceReport const& report = resource.report;
             Tone const tone = report.state == ResourceState::online   ? Tone::good
@@ -86,7 +87,7 @@ std::string selected_groups_text(std::vector<GroupStatus> const& groups, Paint c
 
 int print_status_of_one(Options const& options, std::string const& name) {
     auto status = parse_status(Daemon(options.socket).get("/v1/status"));
-    if (!status) throw Stop{exit_failed, status.error() + "; are clusterctl and clusterd of the same version?"};
+    if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
     StatusSelection selection = select_by_name(*status, name);
     if (options.json) {
         status->groups = std::move(selection.groups);

@@ -29,7 +29,7 @@ std::string name_or(Status const& s, std::optional<NodeIndex> node, std::string_
 std::string permit_text(Status const& s) {
     if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0) return "no permit";
     if (s.permit == PermitSource::joined) return "permit from its peer";
-    return s.quorum.state == QuorumState::none || s.quorum.state == QuorumState::failed ? "permit of its own" : "permit from the quorum disk";
+    return s.quorum.state == QuorumState::none || s.quorum.state == QuorumState::failed ? "permit without the quorum disk" : "permit from the quorum disk";
 }
 
 std::string nodes_text(Status const& s, Paint const& paint) {
@@ -40,7 +40,7 @@ std::string nodes_text(Status const& s, Paint const& paint) {
         std::string_view const state = n.leaving ? "leaving" : i != s.self && s.facts.peer_stopped_wall_ms != 0 ? "stopped" : spell(n.state);
         bool first = true;
         for (auto const& l : n.links) {
-            std::string const since = l.up ? "" : l.last_heard_ms < 0 ? "never heard" : for_people(l.last_heard_ms) + " ago";
+            std::string const since = l.up ? "" : l.last_heard_ms < 0 ? "no heartbeat yet" : for_people(l.last_heard_ms) + " ago";
             table.add({{first ? n.name + (i == s.self ? " *" : "") : "", Tone::strong},
                        first ? cell(state) : Table::Cell{},
                        {l.address},
@@ -74,8 +74,8 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
     bool const there = node == s.self || std::any_of(links.begin(), links.end(), [](LinkStatus const& l) { return l.up; });
     bool const current = there ? age < 1000 : s.facts.peer_writes_slot;
     std::string const& name = s.nodes[at(node)].name;
-    if (current) return fmt::format("on the disk, {} is {} (written {} ago)", name, spell(slot.state), for_people(age));
-    return fmt::format("on the disk, {} last wrote {} ago (it was {} then)", name, for_people(age), spell(slot.state));
+    if (current) return fmt::format("the quorum disk shows {} as {} (written {} ago)", name, spell(slot.state), for_people(age));
+    return fmt::format("{} last wrote to the quorum disk {} ago (it was {} then)", name, for_people(age), spell(slot.state));
 }
 
 std::string quorum_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
@@ -153,7 +153,7 @@ std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms
     if (!paint.terminal) paint.width = 1000;  // and whole lines: a command that is to be run isn't broken in two
     Headline const head = headline(s, now_ms);
     std::string const top = paint(Tone::strong, printable(s.cluster)) + ": " + painted_lines(paint, head.tone, wrapped(head.text, paint.width, columns_of(s.cluster) + 2));
-    std::string const leads = s.leader ? (*s.leader == s.self ? "it leads" : name_or(s, s.leader, "") + " leads") : "nobody leads";
+    std::string const leads = s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader";
     std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
     std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms);
     std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen);

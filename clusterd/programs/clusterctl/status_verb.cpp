@@ -5,13 +5,13 @@
 #include "clusterd/programs/clusterctl/status_text.hpp"
 #include "clusterd/programs/clusterctl/watch.hpp"
 #include "clusterd/programs/clusterctl/why_text.hpp"
+#include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
 
 #include <fcntl.h>
 #include <poll.h>
-#include <sys/wait.h>
 #include <termios.h>
 #include <unistd.h>
 #include <algorithm>
@@ -30,7 +30,7 @@ void print_status(Daemon& daemon, Options const& options, Paint const& paint) {
         return;
     }
     auto const status = parse_status(json);
-    if (!status) throw Stop{exit_failed, status.error() + "; are clusterctl and clusterd of the same version?"};
+    if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
     std::fputs((status_text(*status, paint, wall_now_ms(), 0) + protection_text(*status, paint)).c_str(), stdout);
 }
 
@@ -99,28 +99,23 @@ public:
         if (!options.reason.empty()) arguments.insert(arguments.end(), {"--reason", options.reason});
         int out[2];
         if (pipe2(out, O_CLOEXEC) != 0) return;
-        pid_ = fork();
-        if (pid_ == 0) {
-            int const nothing = open("/dev/null", O_RDONLY);
-            dup2(nothing, 0);
-            dup2(out[1], 1);
-            dup2(out[1], 2);
-            std::vector<char*> argv;
-            for (auto& a : arguments) argv.push_back(a.data());
-            argv.push_back(nullptr);
-            execv("/proc/self/exe", argv.data());
-            _exit(127);
+        UniqueFd reader(out[0]);
+        UniqueFd const writer(out[1]);
+        auto child = os::ChildProcess::start({.argv = std::move(arguments), .program = "/proc/self/exe", .descriptors = {{0, os::null_device}, {1, writer.get()}, {2, writer.get()}}});
+        if (!child) {
+            said_ = "cannot run clusterctl: " + child.error();
+            return;
         }
-        close(out[1]);
-        out_ = out[0];
+        child_ = std::move(*child);
+        out_ = std::move(reader);
     }
-    int fd() const { return out_; }
+    int fd() const { return out_.get(); }
     // What it has said since, its last line; once it has ended, that stays.
     std::string const& said() {
-        pollfd in{out_, POLLIN, 0};
+        pollfd in{out_.get(), POLLIN, 0};
         char buffer[4096];
-        while (out_ >= 0 && poll(&in, 1, 0) > 0) {
-            ssize_t const n = read(out_, buffer, sizeof buffer);
+        while (out_ && poll(&in, 1, 0) > 0) {
+            ssize_t const n = read(out_.get(), buffer, sizeof buffer);
             if (n <= 0) {
                 end(0);
                 break;
@@ -137,14 +132,14 @@ public:
 
 private:
     void end(int signal) {
-        if (out_ < 0) return;
-        if (signal != 0) kill(pid_, signal);
-        close(std::exchange(out_, -1));
-        waitpid(pid_, nullptr, 0);
+        if (!out_) return;
+        if (signal != 0) child_.kill(signal);
+        out_.reset();
+        child_.reap();
         text_.clear();
     }
-    pid_t pid_ = -1;
-    int out_ = -1;
+    os::ChildProcess child_;
+    UniqueFd out_;
     std::string text_, said_;
 };
 
@@ -164,7 +159,7 @@ void show_why(Screen& screen, Daemon& daemon, std::string const& name) {
         auto failovers = parse_failovers(daemon.get("/v1/failovers"));
         if (!status || !failovers) throw Stop{exit_failed, !status ? status.error() : failovers.error()};
         auto const found = find_why({std::move(*status), fetch_events(daemon, "", most_events, 0), std::move(*failovers)}, name, wall_now_ms());
-        text = found ? why_text(*found, paint, wall_now_ms()) : name + " isn't there any more\n";
+        text = found ? why_text(*found, paint, wall_now_ms()) : name + " no longer exists\n";
     } catch (Stop const& stop) {
         text = wrapped(stop.message, paint.width, 2) + "\n";
     }
@@ -238,11 +233,11 @@ int status(Options const& options, bool watch) {
 }  // namespace
 
 void add_status(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("status", "What runs where, and what is not well");
+    auto const verb = app.add_subcommand("status", "Show the state of the nodes, groups and resources, and any problems with their next steps");
     auto const watch = std::make_shared<bool>(false);
     auto const name = std::make_shared<std::string>();
-    auto const only = verb.add_option("GROUP|RESOURCE|NODE", *name, "Show only this one");
-    verb.add_flag("--watch", *watch, "Show it again every second, with keys to move, online, offline, pause, reset and why; until q or Ctrl-C").excludes(only);
+    auto const only = verb.add_option("GROUP|RESOURCE|NODE", *name, "Show only this group, resource or node");
+    verb.add_flag("--watch", *watch, "Refresh every second until q or Ctrl-C. Keys run the commands move, online, offline, pause, reset and why").excludes(only);
     verb.callback([&options, &chosen, watch, name] {
         chosen = [&options, watch, name] { return name->empty() ? status(options, *watch) : print_status_of_one(options, *name); };
     });

@@ -50,13 +50,15 @@ struct Stop {
     std::string message;
     std::string problems = "[]";  // for --json: the lines of a file that are wrong (problems_json)
     std::string result = {};      // for --json: an object whose members are printed together with the error's
+    std::string reason_code = {};  // for --json: the code of the daemon's error, if it has one
 };
 
 void add_status(Syntax const& app, Options const& options, Chosen& chosen);
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen);  // online, offline, move, fail, reset, pause, resume
 void add_restart(Syntax const& app, Options const& options, Chosen& chosen);
 void add_history(Syntax const& app, Options const& options, Chosen& chosen);   // events, failovers
-void add_why(Syntax const& app, Options const& options, Chosen& chosen);       // why, explain
+void add_why(Syntax const& app, Options const& options, Chosen& chosen);
+void add_explain(Syntax const& app, Options const& options, Chosen& chosen);
 void add_apply(Syntax const& app, Options const& options, Chosen& chosen);     // apply, edit, confirm
 void add_plan(Syntax const& app, Options const& options, Chosen& chosen);
 void add_standby(Syntax const& app, Options const& options, Chosen& chosen);   // check-standby

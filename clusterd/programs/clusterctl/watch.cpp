@@ -1,5 +1,7 @@
 #include "clusterd/programs/clusterctl/watch.hpp"
 
+#include "clusterd/core/model/text.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,13 +13,8 @@ namespace {
 constexpr std::string_view line_mark = "\x1b[7m";
 
 std::vector<std::string> screen_lines(std::string const& text) {
-    std::vector<std::string> lines;
-    for (std::size_t at = 0; at < text.size();) {
-        std::size_t const end = std::min(text.find('\n', at), text.size());
-        lines.push_back(text.substr(at, end - at));
-        at = end + 1;
-    }
-    return lines;
+    auto const lines = split_lines(text);
+    return {lines.begin(), lines.end()};
 }
 
 std::string without_colours(std::string const& line) {
@@ -77,9 +74,9 @@ Watch::Order Watch::on_key(Key key, char c) {
     if (c == 'm' && i->kind == Item::Kind::group && !i->elsewhere.empty()) ask(fmt::format("Move group {} to {}?", name, i->elsewhere), {"move", name, "--to", i->elsewhere});
     if (c == 'o' && runs) ask(fmt::format("Bring {} online?", name), {"online", name});
     if (c == 'f' && runs) ask(fmt::format("Take {} offline?", name), {"offline", name});
-    if (c == 'r' && runs) ask(fmt::format("Forget the failures of {} and try it again?", name), {"reset", name});
+    if (c == 'r' && runs) ask(fmt::format("Clear the failures of {} and start it again?", name), {"reset", name});
     if (c == 'p' && !runs && !i->paused) ask(fmt::format("Pause {} and move its groups away?", name), {"pause", name, "--drain"});
-    if (c == 'p' && !runs && i->paused) ask(fmt::format("End the pause of {}, and bring back what was moved away?", name), {"resume", name, "--failback"});
+    if (c == 'p' && !runs && i->paused) ask(fmt::format("Resume {} and move its groups back?", name), {"resume", name, "--failback"});
     return {};
 }
 
@@ -88,7 +85,7 @@ std::string Watch::bar() const {
     Item const* const i = item();
     if (!i) return "q quit";
     std::string text = i->name + ": w why";
-    if (i->kind == Item::Kind::node) text += i->paused ? "  p end the pause" : "  p pause";
+    if (i->kind == Item::Kind::node) text += i->paused ? "  p resume" : "  p pause";
     if (i->kind == Item::Kind::group) text += "  m move";
     if (i->kind != Item::Kind::node) text += "  o online  f offline  r reset";
     return text + "  up/down  q quit";

@@ -1,5 +1,7 @@
 #include "clusterd/programs/clusterctl/why_text.hpp"
 
+#include "clusterd/programs/clusterctl/event_meaning.hpp"
+#include "clusterd/programs/clusterctl/legacy_wording.hpp"
 #include "clusterd/wire/causes.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/status.hpp"
@@ -24,7 +26,7 @@ bool is(EventRecord const& e, Kind... kinds) {
 // A decision about who has a group.
 bool settles_owner(EventRecord const& e) {
     using enum EventKind;
-    return is(e, first_start, takeover, failover, failback, moves_away) || (is(e, command) && e.message.find(": move ") != std::string::npos);
+    return is(e, first_start, takeover, failover, failback, moves_away) || is_move_command(e);
 }
 
 bool about_pair(EventRecord const& e) {
@@ -57,9 +59,9 @@ std::string group_now(Status const& s, GroupStatus const& g, std::int64_t now_ms
     for (auto const& r : g.resources) since = std::max(since, r.report.since_wall_ms);
     std::string text = fmt::format("{} on {}", spell(g.state), owner_of(s, g));
     if (since > 0) text += " since " + local_time(since, now_ms);
-    if (g.draining_to) text += fmt::format(", on its way to {}", s.nodes[at(*g.draining_to)].name);
-    if (!g.wanted_online) text += ", and wanted offline";
-    else if (g.state == GroupState::offline) text += ", though wanted online";
+    if (g.draining_to) text += fmt::format(", moving to {}", s.nodes[at(*g.draining_to)].name);
+    if (!g.wanted_online) text += "; its requested state is offline";
+    else if (g.state == GroupState::offline) text += ", but it should be online";
     if (g.maintenance_until != 0) text += ", in maintenance";
     if (!g.cause.empty()) text += fmt::format(" ({})", g.cause);
     return text;
@@ -79,7 +81,7 @@ std::string node_now(Status const& s, NodeIndex i) {
     for (auto const& g : s.groups)
         if (g.owner == i) groups += (groups.empty() ? "" : ", ") + g.name;
     bool const stopped = i != s.self && s.facts.peer_stopped_wall_ms != 0;
-    std::string text = fmt::format("{}, owner of {}", stopped ? "stopped" : spell(n.state), groups.empty() ? "nothing" : groups);
+    std::string text = fmt::format("{}, owns {}", stopped ? "stopped" : spell(n.state), groups.empty() ? "no group" : groups);
     if (n.paused) text += ", paused";
     if (n.leaving) text += ", being stopped";
     return text;
@@ -124,22 +126,34 @@ void tell_group(Known const& known, GroupStatus const& g, Why& why) {
     }
 }
 
-bool mentions(std::string const& text, std::string const& name) {
-    auto const begins = [](char ch) { return ch == ' ' || ch == ':' || ch == ',' || ch == '\'' || ch == '.' || ch == '('; };
-    for (std::size_t p = text.find(name); p != std::string::npos; p = text.find(name, p + 1)) {
-        bool const from = p == 0 || begins(text[p - 1]);
-        bool const to = p + name.size() == text.size() || begins(text[p + name.size()]);
-        if (from && to) return true;
+// Whether an event involves `node`, whichever node recorded it. With two nodes, every change of a group's owner involves both.
+bool involves_node(Status const& s, EventRecord const& e, NodeIndex node) {
+    using enum EventKind;
+    if (is(e, first_start)) {
+        GroupStatus const* const group = group_of(s, e.group);
+        return group != nullptr && group->owner == node;
     }
-    return false;
+    return settles_owner(e) || is(e, joined, gives_up, taken_over_while_running, node_flaps) || (is(e, command) && e.group.empty());
+}
+
+// The daemon's warnings have a cause but no subject, so the cause decides whom they are shown for.
+bool is_about_a_machine(Cause cause) {
+    using enum Cause;
+    constexpr std::array causes{only_vote, fence_device, standby_not_ready, cpu_starved, clock_rate, stray_found, restart_needed};
+    return std::ranges::count(causes, cause) > 0;
+}
+
+bool may_concern_any_group(Cause cause) {
+    return cause == Cause::standby_not_ready || cause == Cause::address_conflict || cause == Cause::stray_found;
 }
 
 // `group`: the subject, or the group of the resource that is the subject; null for a node.
 bool about(Status const& s, StatusFinding const& f, std::string const& name, GroupStatus const* group) {
     bool const has_subject = !f.node.empty() || !f.group.empty();
-    if (!has_subject && mentions(f.message, name)) return true;
+    if (!s.facts.known && !has_subject && legacy::mentions(f.message, name)) return true;
     bool const of_pair = f.cause <= Cause::outdated_replica;
-    if (!group) return f.node == name || (of_pair && !has_subject);
+    if (!group) return f.node == name || (!has_subject && (of_pair || is_about_a_machine(f.cause)));
+    if (!has_subject && may_concern_any_group(f.cause)) return true;
     bool const hindered = is_amiss(*group) || group->draining_to || !holds_permit(s);
     if (f.group != group->name) return hindered && of_pair;
     // A resource that is not online may be waiting for another one of its group.
@@ -159,7 +173,7 @@ std::string event_lines(EventRecord const& e, bool decided, Paint const& paint, 
     std::string const gap(static_cast<std::size_t>(indent), ' ');
     Tone const tone = e.severity == "info" ? Tone::plain : e.severity == "warning" ? Tone::warn : Tone::bad;
     std::string out = "  " + paint(tone, time) + "  " + wrapped(fmt::format("{}: {}{}", e.node, about.empty() ? "" : about + ": ", e.message), paint.width, indent) + "\n";
-    if (!e.evidence.empty()) out += gap + paint(Tone::faint, "known: ") + wrapped(e.evidence, paint.width, indent + 7) + "\n";
+    if (!e.evidence.empty()) out += gap + paint(Tone::faint, "facts: ") + wrapped(e.evidence, paint.width, indent + 7) + "\n";
     auto const kind = find_kind(e.kind);
     if (decided && kind) out += gap + paint(Tone::faint, "rule:  ") + wrapped(std::string(kind->cause), paint.width, indent + 7) + "\n";
     return out;
@@ -172,7 +186,7 @@ std::string phases_text(FailoverRecord const& f) {
         total += std::max<std::int64_t>(p.ms, 0);
         phases += fmt::format("{}{} {} ms", phases.empty() ? "" : ", ", p.name, p.ms);
     }
-    std::string const clients = f.client_ms < 0 ? "" : fmt::format("; clients had no answer for {}", for_people(f.client_ms));
+    std::string const clients = f.client_ms < 0 ? "" : fmt::format("; clients got no response for {}", for_people(f.client_ms));
     return fmt::format("It took {}: {}{} (clusterctl failovers {})", for_people(total), phases.empty() ? "no phases are recorded" : phases, clients, f.id);
 }
 
@@ -198,8 +212,7 @@ std::optional<Why> find_why(Known known, std::string const& name, std::int64_t n
         why.now = node_now(s, i);
         for (auto const& e : known.events) {
             bool const of_it = e.group.empty() && e.resource.empty() && e.node == name;
-            bool const names_it = settles_owner(e) || about_pair(e) || is(e, EventKind::command, EventKind::joined);
-            if (of_it || (names_it && e.message.find(name) != std::string::npos)) why.since.push_back(e);
+            if (of_it || involves_node(s, e, i)) why.since.push_back(e);
         }
     }
     if (why.subject != Subject::node) {
@@ -229,15 +242,15 @@ std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
         out += wrapped(fmt::format("Last placed at {}: {}", local_time(e.time_ms, now_ms), e.message), paint.width, 2) + "\n";
     }
     if (!why.chain.empty()) {
-        out += "\n" + paint(Tone::faint, "HOW IT CAME THERE") + "\n";
+        out += "\n" + paint(Tone::faint, "EVENTS THAT LED TO THIS") + "\n";
         for (std::size_t i = 0; i < why.chain.size(); ++i) out += event_lines(why.chain[i], why.decided == i, paint, now_ms);
         if (why.took) out += "  " + wrapped(phases_text(*why.took), paint.width, 4) + "\n";
     }
     if (!why.since.empty()) {
-        out += "\n" + paint(Tone::faint, why.chain.empty() ? "WHAT HAPPENED LAST" : "WHAT HAS HAPPENED SINCE") + "\n";
+        out += "\n" + paint(Tone::faint, why.chain.empty() ? "RECENT EVENTS" : "LATER EVENTS") + "\n";
         for (auto const& e : why.since) out += event_lines(e, false, paint, now_ms);
     }
-    if (why.chain.empty() && why.since.empty()) out += "\nNothing about it is recorded any more.\n";
+    if (why.chain.empty() && why.since.empty()) out += "\nThe event history contains nothing about it.\n";
     return out;
 }
 

@@ -108,7 +108,7 @@ TEST_F(AccessByGroup, ClusterdAdminOperatesAndAppliesNothing) {
     for (char const* body : {R"({"verb":"apply","config":"<cluster/>"})", R"({"verb":"confirm"})"}) {
         std::string const refused = ask({operate}, post("/v1/commands", body));
         EXPECT_THAT(refused, HasSubstr("HTTP/1.1 403")) << body;
-        EXPECT_THAT(refused, HasSubstr("it takes root")) << body;
+        EXPECT_THAT(refused, HasSubstr("it requires root")) << body;
     }
     EXPECT_THAT(ask({operate}, post("/v1/quorum/force", R"({"node":"alpha"})")), HasSubstr("HTTP/1.1 403"));
     daemon->on_loop([&] {
@@ -123,7 +123,7 @@ TEST_F(AccessByGroup, NobodyGivesCommandsInAnothersName) {
 }
 
 TEST_F(AccessByGroup, ACallerCanGiveUpRightsAndGainNone) {
-    EXPECT_THAT(ask({operate}, post("/v1/commands", command, "Clusterd-As: look ann\r\n")), HasSubstr("refused to ann, by way of uid 64123"));
+    EXPECT_THAT(ask({operate}, post("/v1/commands", command, "Clusterd-As: look ann\r\n")), HasSubstr("not permitted for ann, via uid 64123"));
     EXPECT_THAT(ask({look}, post("/v1/commands", command, "Clusterd-As: operate ann\r\n")), HasSubstr("HTTP/1.1 403"));
     EXPECT_THAT(ask({operate}, post("/v1/commands", command, "Clusterd-As: operate ann\r\n")), HasSubstr("HTTP/1.1 202"));
     EXPECT_THAT(ask({operate}, post("/v1/commands", command, "Clusterd-As: all ann\r\n")), HasSubstr("HTTP/1.1 403")) << "an unknown word";
@@ -159,7 +159,7 @@ TEST(Access, RefusedCallsCannotFloodTheHistory) {
     for (int n = 0; n < 1000; ++n) recorded += log.refused(seven, "move web", now) ? 1 : 0;
     EXPECT_EQ(recorded, 3);
     EXPECT_EQ(log.refused(api::Caller{"uid 8"}, "move web", now), "uid 8 was refused: move web") << "another's flood hides nobody";
-    EXPECT_EQ(log.refused(seven, "move web", now + 61s), "uid 7 was refused: move web (and 997 calls before it that weren't recorded)");
+    EXPECT_EQ(log.refused(seven, "move web", now + 61s), "uid 7 was refused: move web (and 997 earlier requests that were not recorded)");
     EXPECT_EQ(log.refused(seven, "move web", now + 62s), std::nullopt);
     for (int n = 0; n < 100; ++n) EXPECT_EQ(log.refused(api::narrowed(seven, "look x" + std::to_string(n)), "move web", now + 62s), std::nullopt) << "another name is no other caller";
 }

@@ -151,7 +151,7 @@ TEST(Api, StaleSocketIsReplacedAndAFileIsNot) {
             error = e.what();
         }
     });
-    EXPECT_THAT(error, HasSubstr("no socket"));
+    EXPECT_THAT(error, HasSubstr("not a socket"));
     struct stat s {};
     EXPECT_EQ(stat(file.c_str(), &s), 0);
 }
@@ -268,7 +268,7 @@ TEST(Api, WrongCommandsAreRefusedWithWhatWasExpected) {
     for (auto const& c : std::vector<Case>{{"{", "not JSON"},
                                            {"[]", "object"},
                                            {R"({"target":"web"})", "verb"},
-                                           {R"({"verb":"explode","target":"web"})", "none of online"},
+                                           {R"({"verb":"explode","target":"web"})", "not one of online"},
                                            {R"({"verb":"online"})", "target"},
                                            {R"({"verb":"online","target":""})", "target"},
                                            {R"({"verb":"online","target":7})", "string"},

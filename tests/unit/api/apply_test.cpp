@@ -45,7 +45,7 @@ TEST_F(Apply, SaysWhatItChangesAndGivesItOnceAgreedTo) {
     Ran const r = run({"apply", file(shop("10.0.0.101")), "--yes", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0) << r.err;
     EXPECT_THAT(r.out, HasSubstr("* web-ip  address 10.0.0.100/24 -> 10.0.0.101/24\n"));
-    EXPECT_THAT(r.out, HasSubstr("Goes offline and comes back: web-ip; and what needs what goes: web-server\n"));
+    EXPECT_THAT(r.out, HasSubstr("Will be stopped and started again: web-ip, and these dependent resources:\n  web-server\n"));
     EXPECT_THAT(r.out, HasSubstr("the configuration counts now\n"));
     Command const c = last_given(daemon);
     EXPECT_EQ(c.verb, Verb::apply);
@@ -72,11 +72,11 @@ TEST_F(Apply, OneThatCountedBefore) {
     EXPECT_EQ(run({"show", "config", "--revision", "0", "--socket", daemon.socket()}).out, shop("10.0.0.99"));
     Ran const r = run({"apply", "--revision", "0", "--yes", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0) << r.err;
-    EXPECT_THAT(r.out, HasSubstr("What revision 0 changes"));
+    EXPECT_THAT(r.out, HasSubstr("Changes that revision 0 makes"));
     EXPECT_EQ(last_given(daemon).config->xml, shop("10.0.0.99"));
     Ran const none = run({"apply", "--revision", "7", "--yes", "--socket", daemon.socket()});
     EXPECT_EQ(none.code, 1);
-    EXPECT_THAT(none.err, HasSubstr("'7' is not kept on this node"));
+    EXPECT_THAT(none.err, HasSubstr("'7' is not stored on this node"));
     EXPECT_EQ(run({"apply", "--yes", "--socket", daemon.socket()}).code, 2);
 }
 
@@ -90,7 +90,7 @@ TEST_F(Apply, AsksNobodyButAPerson) {
 TEST_F(Apply, WithARevisionItCountsOnlyOverThatOne) {
     Ran const r = run({"apply", file(shop("10.0.0.101")), "--revision", "77", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 5);
-    EXPECT_THAT(r.err, HasSubstr("counts now, not 77"));
+    EXPECT_THAT(r.err, HasSubstr(", not 77"));
     EXPECT_EQ(given(), 0U);
 }
 
@@ -104,14 +104,14 @@ TEST_F(Apply, ABrokenFileAndAFixedPartAreToldBeforeAnythingIsAsked) {
     EXPECT_EQ(given(), 0U);
     r = run({"apply", file(shop("10.0.0.100")), "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0);
-    EXPECT_THAT(r.out, HasSubstr("counts already"));
+    EXPECT_THAT(r.out, HasSubstr("is already active"));
     EXPECT_EQ(given(), 0U);
 }
 
 TEST_F(Apply, PlanOnlyShowsIt) {
     Ran r = run({"plan", "apply", file(shop("10.0.0.101")), "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0) << r.err;
-    EXPECT_THAT(r.out, HasSubstr("would change in cluster shop"));
+    EXPECT_THAT(r.out, HasSubstr("would make to cluster shop"));
     r = run({"plan", "apply", "--json", file(shop("10.0.0.101")), "--socket", daemon.socket()});
     EXPECT_EQ(r.out, "{\"not_possible\":[],\"changes\":[{\"kind\":\"replaced\",\"name\":\"web-ip\",\"what\":\"address 10.0.0.100/24 -> 10.0.0.101/24\"}],"
                      "\"goes_offline_for_good\":[],\"goes_offline_and_comes_back\":[\"web-ip\"],\"interrupted_with_it\":[\"web-server\"]}\n");
@@ -124,7 +124,7 @@ TEST_F(Apply, EditTakesWhatTheEditorLeaves) {
     EXPECT_EQ(last_given(daemon).config->xml, shop("10.0.0.102"));
     r = run({"edit", "--yes", "--socket", daemon.socket()}, "", {"EDITOR=sed -i s/ip-address/ip-adress/"});
     EXPECT_EQ(r.code, 1);
-    EXPECT_THAT(r.err, HasSubstr("What you wrote is kept: clusterctl apply /tmp/cluster-"));
+    EXPECT_THAT(r.err, HasSubstr("Your edits were saved. To apply them, run: clusterctl apply /tmp/cluster-"));
     auto const at = r.err.rfind("/tmp/cluster-");
     std::string const kept = r.err.substr(at, r.err.find('\n', at) - at);
     EXPECT_EQ(unlink(kept.c_str()), 0) << kept;

@@ -81,7 +81,7 @@ TEST(Clusterctl, DaemonThatDoesNotAnswerIsFour) {
         arguments.insert(arguments.end(), {"--timeout", "100ms", "--socket", daemon.socket()});
         Ran const r = run(arguments);
         EXPECT_EQ(r.code, 4) << verb[0];
-        EXPECT_THAT(r.err, HasSubstr("doesn't answer"));
+        EXPECT_THAT(r.err, HasSubstr("does not respond"));
     }
     close(fd);
     EXPECT_LT(std::chrono::steady_clock::now() - began, std::chrono::seconds(10)) << "which is how long it waits for one answer where --timeout doesn't say less";
@@ -144,14 +144,14 @@ TEST(Clusterctl, StatusTellsASplitFromALostNode) {
         slot.incarnation = 7, slot.wall_ms = now;
         daemon.backend.shown.quorum.slots[1] = slot;
     });
-    EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: this node goes on; beta is running, but all links are down"));
+    EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: this node keeps running; beta is running, but all links are down"));
     EXPECT_THAT(all(), HasSubstr("Check the cables"));
     daemon.on_loop([&] {
         Status& s = daemon.backend.shown;
         s.role = Role::seeking, s.permit = PermitSource::none;
         s.quorum.slots[1]->state = Role::alone;
     });
-    EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: beta goes on, this node may run nothing"));
+    EXPECT_THAT(first_line(), StartsWith("shop: SPLIT: beta keeps running, this node may run nothing"));
     EXPECT_THAT(run({"status", "--socket", daemon.socket()}).out, Not(HasSubstr("quorum force"))) << "it would make two owners";
 }
 
@@ -233,7 +233,7 @@ TEST(Clusterctl, InterruptEndsTheWaitingOnly) {
     p.signal(SIGINT);
     Ran const r = p.end();
     EXPECT_EQ(r.code, 130);
-    EXPECT_THAT(r.err, HasSubstr("goes on"));
+    EXPECT_THAT(r.err, HasSubstr("is still running"));
     EXPECT_EQ(daemon.on_loop([&] { return daemon.backend.abandoned.size(); }), 1U);
 }
 
@@ -294,7 +294,7 @@ TEST(Clusterctl, FenceOnWaitsForTheDevice) {
         daemon.backend.on_switch = [&] { daemon.record({"e1", 1'764'000'000'000, "alpha", "info", "", "", "power-beta has switched its node on", "fence-device"}); };
     });
     Ran const r = run({"fence", "on", "beta", "--socket", daemon.socket()});
-    EXPECT_EQ(r.out, "beta is on\n") << r.err;
+    EXPECT_EQ(r.out, "beta is powered on\n") << r.err;
     EXPECT_EQ(daemon.on_loop([&] { return daemon.backend.fenced; }), std::vector<std::string>{"beta on"});
     daemon.on_loop([&] { daemon.backend.force_refusal = "power-beta is switching beta off just now"; });
     EXPECT_EQ(run({"fence", "on", "beta", "--socket", daemon.socket()}).code, 5);
@@ -302,7 +302,7 @@ TEST(Clusterctl, FenceOnWaitsForTheDevice) {
 
 TEST(Clusterctl, FenceHistoryHasWhatIsOfFencing) {
     FakeDaemon daemon;
-    EXPECT_THAT(run({"fence", "history", "--socket", daemon.socket()}).out, HasSubstr("No node was switched off"));
+    EXPECT_THAT(run({"fence", "history", "--socket", daemon.socket()}).out, HasSubstr("contains no fencing"));
     daemon.on_loop([&] {
         daemon.record({"e1", 1'764'000'000'000, "alpha", "warning", "", "", "power-beta is switching beta off", "fencing"});
         daemon.record({"e2", 1'764'000'000'100, "alpha", "info", "web", "", "online", "group"});
@@ -349,7 +349,7 @@ TEST(Clusterctl, CheckLetsAnOcfAgentValidateItsParameters) {
     };
     Ran const wrong = with("/no/such/directory");
     EXPECT_EQ(wrong.code, 0) << wrong.err;
-    EXPECT_THAT(wrong.err, HasSubstr("its validate-all says on this machine: State file \"/no/such/directory/state\" is not writable"));
+    EXPECT_THAT(wrong.err, HasSubstr("the agent's validate-all action failed on this machine: State file \"/no/such/directory/state\" is not writable"));
     EXPECT_THAT(with(::testing::TempDir()).err, ::testing::Not(HasSubstr("validate-all")));
     unlink(path.c_str());
 }
@@ -465,7 +465,7 @@ TEST(Clusterctl, ShowsTheTableWithoutADaemonAndTheRestWithOne) {
     EXPECT_THAT(unknown.err, HasSubstr("dummy"));
     FakeDaemon daemon;
     EXPECT_EQ(run({"show", "config", "--socket", daemon.socket()}).out, daemon.backend.xml);
-    EXPECT_THAT(run({"show", "timing", "--socket", daemon.socket()}).out, AllOf(HasSubstr("300ms"), HasSubstr("holds")));
+    EXPECT_THAT(run({"show", "timing", "--socket", daemon.socket()}).out, AllOf(HasSubstr("300ms"), HasSubstr(" met\n")));
 }
 
 }  // namespace

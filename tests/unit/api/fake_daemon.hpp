@@ -118,7 +118,7 @@ public:
     void refused(std::string const& message) override { refusals.push_back(message); }
     KeyInfo key() override { return key_info; }
     Result<Done> change_key() override {
-        if (!key_refusal.empty()) return Error{key_refusal};
+        if (!key_refusal.empty()) return Error{key_refusal, key_refusal_code};
         key_info.changing = true;
         return Done{};
     }
@@ -127,6 +127,7 @@ public:
     std::vector<std::string> refusals;
     KeyInfo key_info{"0011223344556677", false, ""};
     std::string key_refusal;
+    ReasonCode key_refusal_code = {};
     std::vector<Command> given;
     std::vector<QuorumPlace> looked_at;
     std::function<void()> on_looking;  // the first time they are still looking

@@ -72,7 +72,9 @@ TEST(ManPages, ClusterctlHasEveryVerbAndOption) {
     tool::Options options;
     tool::Chosen chosen;
     tool::describe(app, options, chosen);
-    expect_verbs(rendered("clusterctl.8"), app, "");
+    auto const lines = rendered("clusterctl.8");
+    expect_verbs(lines, app, "");
+    EXPECT_TRUE(has_entry(lines, "", "Cut the power of a lost node"));  // `fence NODE`, which also has subcommands
 }
 
 TEST(ManPages, ClusterXmlHasEveryElementTypeAgentAndAttribute) {
@@ -84,7 +86,7 @@ TEST(ManPages, ClusterXmlHasEveryElementTypeAgentAndAttribute) {
     for (ElementInfo const& info : elements()) {
         std::string const name(info.name);
         bool const of_a_type = info.parents.starts_with('<') && find_type(info.parents.substr(1, info.parents.size() - 2)) != nullptr;
-        expect_rows(name == "resource" ? "What every resource takes" : of_a_type ? std::string(info.parents) : "<" + name + ">", info.attributes);
+        expect_rows(name == "resource" ? "Attributes of every resource" : of_a_type ? std::string(info.parents) : "<" + name + ">", info.attributes);
     }
     for (TypeInfo const& type : resource_types()) expect_rows("<" + std::string(type.name) + ">", type.attributes);
     for (TypeInfo const& agent : agents()) expect_rows("<health type=\"" + std::string(agent.name) + "\">", agent.attributes);

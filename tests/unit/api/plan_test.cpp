@@ -24,7 +24,7 @@ PlanAnswer lost_alpha() {
 
 TEST(PlanText, SaysWhatIsTouchedForHowLongAndInWhichOrder) {
     std::string const text = plan_text(lost_alpha(), "alpha failed", {});
-    EXPECT_THAT(text, AllOf(HasSubstr("If alpha failed now:"), HasSubstr("alpha -> beta"), HasSubstr("not online for about 1.0 s (950 ms to 1.3 s)"), HasSubstr("goes on"), HasSubstr("owns group web now (alpha is gone)"),
+    EXPECT_THAT(text, AllOf(HasSubstr("If alpha failed now:"), HasSubstr("alpha -> beta"), HasSubstr("offline for about 1.0 s (950 ms to 1.3 s)"), HasSubstr("keeps running"), HasSubstr("becomes the owner of group web (alpha is gone)"),
                             HasSubstr("starts web-ip"), HasSubstr("the start of web-ip")));
 }
 
@@ -32,7 +32,7 @@ TEST(PlanText, WhatWasNeverMeasuredIsNotSaidToTakeNoTime) {
     PlanAnswer a = lost_alpha();
     a.measured = 0;
     a.typical.groups[0].back_after = a.typical.steps[0].at = a.typical.steps[1].at = 0ms;
-    EXPECT_THAT(plan_text(a, "web were moved", {}), AllOf(HasSubstr("how long isn't known yet"), Not(HasSubstr("0 ms"))));
+    EXPECT_THAT(plan_text(a, "web were moved", {}), AllOf(HasSubstr("the duration has not been measured yet"), Not(HasSubstr("0 ms"))));
 }
 
 TEST(PlanText, AGroupThatWouldNotComeBackIsSaidLoudly) {

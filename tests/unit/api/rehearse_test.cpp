@@ -30,7 +30,7 @@ TEST_F(Rehearse, TellsTheFewestFaultsThatShowAFlaw) {
 TEST_F(Rehearse, SaysHowMuchItTriedWhereAllIsWell) {
     Ran const r = run({"rehearse", file(""), "--faults", "300"});
     EXPECT_EQ(r.code, 0) << r.out << r.err;
-    EXPECT_THAT(r.out, HasSubstr("300 schedules of faults, "));
+    EXPECT_THAT(r.out, HasSubstr("300 fault scenarios, "));
     EXPECT_THAT(r.out, HasSubstr("every group was online again"));
     Ran const json = run({"rehearse", file(""), "--faults", "20", "--json"});
     EXPECT_THAT(json.out, HasSubstr("\"schedules\":20,"));

@@ -72,7 +72,7 @@ TEST_F(Remote, AClientLooksAndNothingElse) {
     EXPECT_THAT(looked.out, HasSubstr("\"cluster\":\"shop\""));
     Ran const moved = ctl("ann", {"move", "web"});
     EXPECT_EQ(moved.code, 5);
-    EXPECT_THAT(moved.err, HasSubstr("refused to ann"));
+    EXPECT_THAT(moved.err, HasSubstr("not permitted for ann"));
     daemon.on_loop([&] {
         EXPECT_TRUE(daemon.backend.given.empty());
         ASSERT_EQ(daemon.backend.refusals.size(), 1U);
@@ -84,7 +84,7 @@ TEST_F(Remote, AnOperatorOperatesUnderTheirNameAndAppliesNothing) {
     play(daemon, {{Outcome::done, "web is online on beta"}});
     Ran const moved = ctl("bob", {"move", "web"});
     EXPECT_EQ(moved.code, 0) << moved.err;
-    EXPECT_THAT(last_given(daemon).user, HasSubstr("(bob, by way of uid"));
+    EXPECT_THAT(last_given(daemon).user, HasSubstr("(bob, via uid"));
     EXPECT_EQ(ctl("bob", {"confirm"}).code, 5);
     EXPECT_EQ(ctl("bob", {"key", "rotate"}).code, 5);
 }
@@ -118,7 +118,7 @@ TEST_F(Remote, WhatAClientSaysOfItselfIsNotPassedOn) {
     ASSERT_EQ(std::system(line.c_str()), 0);
     std::stringstream answer;
     answer << std::ifstream(dir + "answer").rdbuf();
-    EXPECT_THAT(answer.str(), HasSubstr("refused to ann"));
+    EXPECT_THAT(answer.str(), HasSubstr("not permitted for ann"));
     EXPECT_TRUE(daemon.on_loop([&] { return daemon.backend.given.empty(); }));
 }
 

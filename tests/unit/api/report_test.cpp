@@ -57,7 +57,7 @@ TEST_F(Report, WorksWithoutADaemon) {
     shop.end_server();
     Ran const ran = report("--local");
     EXPECT_EQ(ran.code, 0) << ran.err;
-    EXPECT_THAT(ran.out, HasSubstr("no daemon answers"));
+    EXPECT_THAT(ran.out, HasSubstr("cannot reach the daemon"));
     EXPECT_THAT(names(), AllOf(HasSubstr("/cluster.xml"), HasSubstr("/journal.txt")));
     EXPECT_THAT(contents(), Not(HasSubstr("swordfish")));
 }

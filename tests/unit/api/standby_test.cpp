@@ -27,7 +27,7 @@ TEST(CheckStandby, ReadyIsZeroAndALackIsOneWithWhatToDo) {
     daemon.on_loop([&] { daemon.backend.ready.peer->lacks = {{"web-server", {"/usr/sbin/nginx isn't there", "install it as on the other node"}}}; });
     r = run({"check-standby", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 1);
-    EXPECT_THAT(r.out, AllOf(HasSubstr("beta could not take over all"), HasSubstr("web-server: /usr/sbin/nginx isn't there"), HasSubstr("install it as on the other node")));
+    EXPECT_THAT(r.out, AllOf(HasSubstr("beta is not ready to take over"), HasSubstr("web-server: /usr/sbin/nginx isn't there"), HasSubstr("install it as on the other node")));
     EXPECT_THAT(run({"check-standby", "--json", "--socket", daemon.socket()}).out, HasSubstr("\"resource\":\"web-server\""));
 }
 

@@ -78,7 +78,7 @@ TEST(Why, TheAnswerComesBeforeTheHistory) {
     k.status.groups[0].resources[0].report.blocked = true;
     k.status.groups[0].resources[0].report.message = "eth0 has no carrier";
     std::string const text = why_text(*find_why(k, "web", t0 + 3'800'000), {}, t0 + 3'800'000);
-    EXPECT_THAT(text.substr(0, text.find("HOW IT CAME THERE")),
+    EXPECT_THAT(text.substr(0, text.find("EVENTS THAT LED TO THIS")),
                 AllOf(HasSubstr("web-ip is waiting: eth0 has no carrier"), HasSubstr("It fails back when alpha is up."), HasSubstr("alpha is gone and its permit is over")));
 }
 
@@ -86,7 +86,7 @@ TEST(Why, ANodeIsToldWithWhatBothNodesSayOfIt) {
     auto const why = find_why(power_cut(), "alpha", t0 + 3'800'000);
     ASSERT_TRUE(why);
     EXPECT_EQ(why->subject, Subject::node);
-    EXPECT_THAT(why->now, HasSubstr("down, owner of nothing"));
+    EXPECT_THAT(why->now, HasSubstr("down, owns no group"));
     EXPECT_THAT(why_text(*why, {}, t0 + 3'800'000), HasSubstr("nothing can fail over to it"));
 }
 
@@ -135,7 +135,7 @@ TEST(Why, TheVerbAsksTheDaemon) {
     EXPECT_THAT(explained.out, AllOf(HasSubstr("every permit of alpha is over"), HasSubstr("To do:"), HasSubstr("MESSAGE_ID=")));
     EXPECT_EQ(run({"explain", "beta-99", "--socket", daemon.socket()}).code, 1);
     // A kind, and the list of them, need none.
-    EXPECT_THAT(run({"explain", "takeover", "--socket", "/nowhere"}).out, HasSubstr("took a group over"));
+    EXPECT_THAT(run({"explain", "takeover", "--socket", "/nowhere"}).out, HasSubstr("took over a group"));
     EXPECT_THAT(run({"explain", "--socket", "/nowhere"}).out, AllOf(HasSubstr("failover"), HasSubstr("quorum-forced")));
 }
 

@@ -1,0 +1,17 @@
+// The distinctions between events of one kind that clusterctl acts on.
+//
+// They are made by the event's reason code. An event without a code is from release 794f5ee: see legacy_wording.hpp.
+#pragma once
+
+#include "clusterd/wire/api.hpp"
+
+namespace clusterd::tool {
+
+// An operator's `move` command was accepted.
+bool is_move_command(EventRecord const& event);
+// Fencing failed, and no further device is left to try in this round.
+bool all_fence_devices_failed(EventRecord const& event);
+// A fence device has powered its node on, or has failed to. The severity tells which.
+bool is_power_on_result(EventRecord const& event);
+
+}  // namespace clusterd::tool
