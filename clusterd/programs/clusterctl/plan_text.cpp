@@ -57,7 +57,7 @@ std::string plan_text(PlanAnswer const& a, std::string const& question, Paint co
     auto const line = [&](std::string const& text) { out += wrapped(text, paint.width, 0) + "\n"; };
     out += "\n";
     if (!a.typical.steps.empty()) line(a.measured > 0 ? fmt::format("The times are based on {} recorded in this cluster.", count(a.measured, "timeline")) : "The times are unknown, because no move or failover has been measured yet.");
-    if (!a.unmeasured.empty()) line(fmt::format("These steps have not been measured yet, so the times do not include them: {}.", fmt::join(a.unmeasured, ", ")));
+    if (!a.unmeasured.empty()) line(fmt::format("The times exclude these steps, which are not measured yet: {}.", fmt::join(a.unmeasured, ", ")));
     for (auto const& r : a.typical.remarks) line("Note: " + r + ".");
     if (a.used_up) {
         out += "\n" + paint(Tone::strong, "If the resource had already reached its restart limit:") + "\n\n";
