@@ -24,6 +24,12 @@ std::string to_string(Choice c) {
     return c.move <= Move::tick_slow_b ? text : std::string(c.node == 0 ? "A " : "B ") + text;
 }
 
+static void set_running(Membership& m, bool running) {
+    Membership::Surroundings around = m.surroundings();
+    around.anything_running = running;
+    m.observe(around);
+}
+
 World::World(Bounds const& b) : bounds(b) {}
 
 Membership World::make(int i, int incarnation, Terms const& stored, ResumeState const* resume, Instant now) const {
@@ -32,15 +38,17 @@ Membership World::make(int i, int incarnation, Terms const& stored, ResumeState 
     self.incarnation = static_cast<Incarnation>(incarnation);
     self.store = static_cast<StoreId>(10 * (i + 1));
     Membership m = resume ? Membership(self, stored, *resume, at_time(now)) : Membership(self, stored, at_time(now));
-    auto& a = m.around;
+    Membership::Surroundings a;
     a.timing.heartbeat = tick_length;
     a.timing.suspect = bounds.suspect * tick_length;
     a.timing.permit = bounds.permit * tick_length;
     a.timing.kill = Duration{0};
     a.timing.rho_permille = bounds.drift ? 1000 / bounds.permit : 0;
-    a.newest = a.disk_newest = {1, 1};
+    a.newest = {1, 1};
     a.listed = {10, bounds.one_vote ? 0 : StoreId{20}, bounds.one_vote ? 0 : disk_store};
     a.fitness.groups_online = bounds.groups_equal || i == 1 ? 1 : 2;
+    m.observe(a);
+    m.stage_decision(a.newest, 0);
     return m;
 }
 
@@ -101,9 +109,9 @@ void World::after(int i, Effects& out) {
     perform(i, out);
     Member& n = at_(i);
     if (n.m.role() != Role::alone) n.took = false;
-    n.m.around.hands_down = bounds.hands_down && n.m.role() == Role::joined;
-    if (n.m.around.hands_down) n.m.around.disk_newest = {1, n.m.own_slot().newest.index + 1};
-    if (n.m.role() != Role::seeking && n.m.permitted(at_time(n.clock))) n.m.around.anything_running = true;
+    n.m.set_handing_down(bounds.hands_down && n.m.role() == Role::joined);
+    if (n.m.handing_down()) n.m.stage_decision({1, n.m.own_slot().newest.index + 1}, 0);
+    if (n.m.role() != Role::seeking && n.m.permitted(at_time(n.clock))) set_running(n.m, true);
     if (!n.stores && n.m.wanted_terms() != n.durable) {
         n.stores = true;
         n.storing = n.m.wanted_terms();
@@ -153,7 +161,7 @@ bool World::possible(Choice c) const {
     case Move::decide: return n.cycle.phase == Cycle::Phase::seen;
     case Move::fail: return n.cycle.phase != Cycle::Phase::none;
     case Move::persist: return n.stores;
-    case Move::stop: return n.m.role() == Role::seeking && n.m.around.anything_running;
+    case Move::stop: return n.m.role() == Role::seeking && n.m.surroundings().anything_running;
     case Move::take_over: return !n.took && n.m.may_take_over(at_time(n.clock + instant));
     case Move::crash_lost: return n.incarnation <= bounds.restarts;
     case Move::crash_landed:
@@ -238,7 +246,7 @@ void World::apply(Choice c) {
         n.m.persisted(now, n.durable, Duration{0}, out);
         break;
     case Move::stop:
-        n.m.around.anything_running = false;
+        set_running(n.m, false);
         if (!n.m.permitted(now)) n.guard_end = long_ago;  // a right of an older incarnation, which nothing uses any more
         return;
     case Move::take_over: n.took = true; return;
@@ -247,9 +255,9 @@ void World::apply(Choice c) {
     case Move::crash_later: crash(c.node, c.move); return;
     case Move::resume: {
         ResumeState const r = n.m.resume(now);
-        bool const running = n.m.around.anything_running;
+        bool const running = n.m.surroundings().anything_running;
         n.m = make(c.node, n.incarnation, n.durable, &r, n.clock);
-        n.m.around.anything_running = running;
+        set_running(n.m, running);
         n.stores = false;
         n.m.advance(now, out);
         break;
@@ -262,7 +270,7 @@ void World::apply(Choice c) {
         n.fenced = n.m.alone_since();
         crash(1 - c.node, Move::crash_later);
         at_(1 - c.node).guard_end = long_ago;  // with the machine, not only its processes
-        at_(1 - c.node).m.around.anything_running = false;
+        set_running(at_(1 - c.node).m, false);
         return;
     case Move::fenced:
         n.m.peer_is_off(now, *n.fenced);
@@ -281,7 +289,8 @@ void World::apply(Choice c) {
 // What is decided in a term must never come after what is decided in a higher one: a node's terms rise.
 void World::watch_rules(Member& n, Role was, Term term_was) {
     // No machine is paused here. (So nothing depends on what that knows, and it isn't in the fingerprint. A clock that is slow by whole ticks may look like it, in walks.)
-    if (!bounds.drift && PEEK(n.m, peer_clock_).asleep() != long_ago) rule = "a node takes the network for a pause of its machine";
+    if (!bounds.drift && n.m.peer_view().clock().asleep() != long_ago) rule = "a node takes the network for a pause of its machine";
+    if (BrokenInvariant const broken = n.m.broken_invariant()) rule = broken;
     Term const term = n.m.term();
     if (term == 0 || (term == term_was && n.m.role() == was)) return;
     if (term <= n.last_term) rule = "a node's term does not rise";
@@ -339,7 +348,12 @@ void World::settle(int rounds, bool link_whole) {
 // long as any permit of that time lasts.
 void World::join() {
     auto const time_it = [this](Bounds const& b) {
-        for (auto& n : nodes) n->m.around.timing.suspect = b.suspect * tick_length, n->m.around.timing.permit = b.permit * tick_length;
+        for (auto& n : nodes) {
+            Membership::Surroundings around = n->m.surroundings();
+            around.timing.suspect = b.suspect * tick_length;
+            around.timing.permit = b.permit * tick_length;
+            n->m.observe(around);
+        }
     };
     Bounds patient = bounds;
     patient.permit = 4, patient.suspect = 3;
@@ -406,32 +420,34 @@ struct Fold {
 
 void fold_membership(Membership const& m, Fold const& f, Fold const& peers, std::uint64_t own_base, std::uint64_t peer_base) {
     Hash& h = f.hash;
+    TermLedger const& terms = PEEK(m, terms_);
+    DiskView const& disk = PEEK(m, disk_);
     h.add(static_cast<std::uint64_t>(PEEK(m, role_)) | static_cast<std::uint64_t>(PEEK(m, step_)) << 4 |
-          static_cast<std::uint64_t>(PEEK(m, heartbeat_owed_)) << 8 | static_cast<std::uint64_t>(PEEK(m, own_slot_read_)) << 9 |
+          static_cast<std::uint64_t>(PEEK(m, heartbeat_owed_)) << 8 | static_cast<std::uint64_t>(disk.was_read()) << 9 |
           static_cast<std::uint64_t>(PEEK(m, peer_slot_known_)) << 10 | static_cast<std::uint64_t>(PEEK(m, baseline_known_)) << 11 |
-          static_cast<std::uint64_t>(PEEK(m, disk_ok_)) << 12 | static_cast<std::uint64_t>(PEEK(m, disk_fresh_)) << 13 |
-          static_cast<std::uint64_t>(PEEK(m, read_id_) != 0) << 14 | static_cast<std::uint64_t>(m.around.anything_running) << 15 | static_cast<std::uint64_t>(PEEK(m, reread_)) << 16 |
+          static_cast<std::uint64_t>(disk.ok()) << 12 | static_cast<std::uint64_t>(disk.fresh()) << 13 |
+          static_cast<std::uint64_t>(PEEK(m, read_id_) != 0) << 14 | static_cast<std::uint64_t>(m.surroundings().anything_running) << 15 | static_cast<std::uint64_t>(disk.must_read()) << 16 |
           static_cast<std::uint64_t>(PEEK(m, forcing_)) << 17 | static_cast<std::uint64_t>(PEEK(m, forced_)) << 18 |
           static_cast<std::uint64_t>(PEEK(m, off_in_) == PEEK(m, stint_)) << 19);
-    f.terms(PEEK(m, wanted_));
-    f.terms(PEEK(m, durable_));
-    for (Instant const i : {PEEK(m, permit_end_), PEEK(m, began_), PEEK(m, started_), PEEK(m, r_last_), PEEK(m, last_grant_), PEEK(m, newest_echoed_), PEEK(m, last_echo_), PEEK(m, answered_),
+    f.terms(terms.wanted());
+    f.terms(terms.durable());
+    for (Instant const i : {PEEK(m, permit_end_), PEEK(m, began_), PEEK(m, started_), PEEK(m, r_last_), PEEK(m, last_grant_), PEEK(m, newest_echoed_), m.peer_view().last_echo(),
                             PEEK(m, next_cycle_), PEEK(m, next_read_), PEEK(m, next_heartbeat_), PEEK(m, peer_slot_seen_), PEEK(m, takeover_slot_seen_)})
         f.time(i);
     auto const heartbeat = [&](Heartbeat const& x) {
         h.terms(x.incarnation, x.role, x.highest, x.own);
         peers.time(x.sent);
     };
-    heartbeat(PEEK(m, peer_));
-    h.add(PEEK(m, greeting_).incarnation | PEEK(m, peer_incarnation_) << 8 | PEEK(m, joined_with_) << 16);
-    peers.time(PEEK(m, greeting_).sent);
-    h.terms(PEEK(m, joined_term_), PEEK(m, granted_term_), PEEK(m, last_joined_), PEEK(m, foreign_));
-    h.add(PEEK(m, told_alone_));
-    h.terms(PEEK(m, alone_term_), PEEK(m, was_in_), PEEK(m, offer_).term, PEEK(m, offer_).to);
-    h.terms(PEEK(m, accepting_), PEEK(m, claim_), PEEK(m, takeover_slot_term_));
+    heartbeat(m.peer());
+    h.add(m.peer_view().greeting().incarnation | m.peer_view().incarnation() << 8 | PEEK(m, joined_with_) << 16);
+    peers.time(m.peer_view().greeting().sent);
+    h.terms(terms.joined(), terms.granted(), terms.last_joined(), terms.foreign());
+    h.add(terms.published_alone());
+    h.terms(terms.alone(), terms.was_in(), PEEK(m, offer_).term, PEEK(m, offer_).to);
+    h.terms(terms.accepting(), terms.claim(), terms.takeover_slot());
     auto const& flight = PEEK(m, flight_);
     h.add(flight.id == 0 ? 0 : 1 + static_cast<std::uint64_t>(flight.stint == PEEK(m, stint_)) * 2 + static_cast<std::uint64_t>(flight.step) * 4);
-    f.slot(PEEK(m, own_slot_), own_base);
+    f.slot(disk.own_slot(), own_base);
     f.slot(PEEK(m, peer_slot_), peer_base);
     h.add(PEEK(m, baseline_known_) ? PEEK(m, baseline_beat_) - peer_base : 0);
     h.add(static_cast<std::uint64_t>(m.cycle_p99().count()));

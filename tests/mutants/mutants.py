@@ -30,7 +30,7 @@ PAGE = os.path.join(ROOT, "docs", "internals", "mutants.md")
 WORLDS = ["traces", "pairs", "unit", "exhaustive", "sim"]
 WALKS, DEPTH, SEEDS, MINUTES = 200000, 6, 2500, 10  # all of it only where expected.txt's hint doesn't notice any more
 # What the small world has no part of: two Memberships and a disk.
-MEMBERSHIP_ONLY = {"membership.cpp", "membership.hpp", "arbitration.cpp", "spec.hpp", "ids.hpp"}
+MEMBERSHIP_ONLY = {"membership.cpp", "membership.hpp", "arbitration.cpp", "term_ledger.cpp", "disk_view.cpp", "spec.hpp", "ids.hpp"}
 
 
 class Runner:

@@ -2,6 +2,8 @@
 // "Arbitration", steps 1 to 3); and how a node goes on without it. The rest of the class is in membership.cpp.
 #include "clusterd/core/membership/membership.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -14,36 +16,27 @@ constexpr Duration health_read_pace = std::chrono::seconds(1);
 // ---- the quorum disk ---------------------------------------------------------------------------------------------------------
 
 Slot Membership::next_slot(Now now) const {
-    Slot s = own_slot_;
+    Slot s = disk_.own_slot();
     s.incarnation = self_.incarnation;
-    s.beat = own_slot_.beat + 1;
+    s.beat = disk_.own_slot().beat + 1;
     s.state = Role::seeking;
-    s.alone_term = told_alone_;
+    s.alone_term = terms_.published_alone();
     // Given only once all is certainly stopped. What it wrote `alone` with and lost is over as well: the reader compares with that.
-    s.stopped_term = role_ == Role::seeking && !around.anything_running && !permitted(now) ? std::max(was_in_, told_alone_) : 0;
-    if (around.disk_newest > s.newest) {
-        s.newest = around.disk_newest;
-        s.area = around.disk_area;
+    s.stopped_term = role_ == Role::seeking && !around.anything_running && !permitted(now) ? std::max(terms_.was_in(), terms_.published_alone()) : 0;
+    if (disk_.staged() > s.newest) {
+        s.newest = disk_.staged();
+        s.area = disk_.staged_area();
     }
     s.wall_ms = now.wall_ms;
     return s;
 }
 
-// Higher than every number seen; chosen anew where a higher one appeared before anything was written with it.
-void Membership::choose_claim() {
-    bool const written = claim_ != 0 && alone_term_ >= claim_;
-    if (claim_ != 0 && (written || claim_ > foreign_)) return;
-    claim_ = next_term(self_.node, std::max(wanted_.highest, foreign_));
-    wanted_.highest = claim_;
-    wanted_.alone = std::max(wanted_.alone, claim_);
-}
-
 void Membership::start_cycle_if_due(Now now, Effects& out) {
     if (!self_.has_disk || disk_busy()) return;
-    bool const decision_waits = role_ == Role::alone && around.disk_newest > own_slot_.newest;
+    bool const decision_waits = role_ == Role::alone && disk_.staged() > disk_.own_slot().newest;
     if (role_ == Role::joined && !seed_due() && !handing_down_due()) return;
     if (now.mono < next_cycle_ && !decision_waits) return;
-    if (!own_slot_read_ || reread_) return;  // a new incarnation reads its own slot first: start_read_if_due
+    if (disk_.must_read()) return;  // a new incarnation reads its own slot first: start_read_if_due
     Flight f;
     f.stint = stint_;
     f.step = step_;
@@ -58,17 +51,17 @@ void Membership::start_cycle_if_due(Now now, Effects& out) {
         f.mine.state = Role::alone;
         break;
     case Role::seeking:
-        if (accepting_ != 0) return;
+        if (terms_.accepting() != 0) return;
         if (now.mono < peer_awaited_until()) return;
         if (step_ == Step::two && !may_claim()) f.step = step_ = Step::one;  // it leaves: what it writes from here on is its stop mark
         if (step_ == Step::two) {
-            choose_claim();
-            if (durable_.highest < claim_ || durable_.alone < claim_) return;
+            terms_.choose_claim(self_.node);
+            if (terms_.durable().highest < terms_.claim() || terms_.durable().alone < terms_.claim()) return;
             // It waited for this node's own disk, and didn't look: the peer may have won meanwhile, and must not be ended by a higher number.
             if (now.mono - looked_ > 2 * around.timing.heartbeat) f.step = step_ = Step::one;
         }
         if (step_ == Step::two) {
-            alone_term_ = told_alone_ = claim_;
+            terms_.publish_claim();
             f.mine = next_slot(now);
             f.mine.state = Role::alone;
             f.mine.stopped_term = 0;
@@ -78,7 +71,7 @@ void Membership::start_cycle_if_due(Now now, Effects& out) {
         break;
     }
     f.id = next_id_++;
-    own_slot_ = f.mine;  // written or not: the beat is used up, and the alone-term may be on the disk from now on
+    disk_.begin_cycle(f.mine);  // written or not: the beat is used up, and the alone-term may be on the disk from now on
     flight_ = f;
     disk_since_ = now.mono;
     out.push_back(effect::DiskCycle{f.id, f.mine});
@@ -86,7 +79,7 @@ void Membership::start_cycle_if_due(Now now, Effects& out) {
 
 void Membership::start_read_if_due(Now now, Effects& out) {
     if (!self_.has_disk || disk_busy()) return;
-    bool const first = !own_slot_read_ || reread_;
+    bool const first = disk_.must_read();
     bool const cycling = (role_ == Role::alone && !only_vote()) || (role_ == Role::seeking && !echo_fresh(now));  // a cycle reads as well
     if (now.mono < next_read_ || (cycling && !first)) return;
     read_id_ = next_id_++;
@@ -96,54 +89,31 @@ void Membership::start_read_if_due(Now now, Effects& out) {
 }
 
 void Membership::disk_elsewhere(Now now) {
-    reread_ = true;
+    disk_.note_replaced();
     next_read_ = now.mono;
-    disk_ok_ = disk_fresh_ = false;  // the peer is told so: what was true of the one before makes no vote for this one
-    disk_error_ = "not read yet";
 }
 
 void Membership::on_read(Now now, event::DiskReadDone const& done, Effects& out) {
     lapse(now);
     if (done.id != read_id_) return;
     read_id_ = 0;
-    disk_ok_ = done.ok && done.error.empty();  // a read that succeeded has an error if the disk may not be written yet: then it is no vote
-    disk_error_ = done.error;
+    if (done.ok && disk_.is_new(done)) {
+        heartbeat_owed_ = heartbeat_owed_ || disk_.was_read();  // another disk has no vote before the peer knows that this node reads it
+        terms_.learn_from_own_slot(done.own);
+        confirmed_ = {};
+    }
+    disk_.note_read(now, done);
     if (done.ok) {
-        disk_took_ = now.mono - done.started;
-        reread_ = false;
-        heartbeat_owed_ = heartbeat_owed_ || (own_slot_read_ && done.disk != disk_id_);  // another disk has no vote before the peer knows that this node reads it
-        if (!own_slot_read_ || done.disk != disk_id_) meet_disk(done);
-        disk_id_ = done.disk;
-        disk_cluster_ = done.cluster;
-        disk_fresh_ = !done.own.newest.exists() && !done.peer.newest.exists();
-        shown_ = done.peer;
-        see_term(std::max({done.own.alone_term, done.own.stopped_term, done.peer.alone_term, done.peer.stopped_term}));
-    } else if (!own_slot_read_ || reread_) {
+        terms_.see(std::max({done.own.alone_term, done.own.stopped_term, done.peer.alone_term, done.peer.stopped_term}));
+    } else if (disk_.must_read()) {
         next_read_ = now.mono + around.timing.heartbeat;
     }
     advance(now, out);
 }
 
-// The first read of a disk by this process, or of another one in its place: my slot is what it says, but for what never goes back.
-void Membership::meet_disk(event::DiskReadDone const& done) {
-    ++disks_seen_;
-    own_slot_read_ = true;
-    auto const beat = std::max(own_slot_.beat, done.own.beat);
-    own_slot_ = done.own;
-    own_slot_.beat = beat;
-    written_area_ = done.own.area;
-    alone_term_ = std::max(alone_term_, done.own.alone_term);
-    told_alone_ = std::max(told_alone_, done.own.alone_term);
-    was_in_ = std::max(was_in_, done.own.alone_term);
-    wanted_.alone = std::max(wanted_.alone, alone_term_);
-    around.disk_newest = {};
-    confirmed_ = {};
-    seeded_ = false;
-}
-
 // Kept from the completion of the first read, in this stint, that showed it as it is.
 void Membership::note_peer_slot(Now now, Slot const& slot) {
-    shown_ = slot;
+    disk_.note_peer_slot(slot);
     if (peer_slot_known_ && slot == peer_slot_) return;
     peer_slot_ = slot;
     peer_slot_known_ = true;
@@ -155,22 +125,17 @@ void Membership::on_cycle(Now now, event::CycleDone const& done, Effects& out) {
     if (done.id == 0 || done.id != flight_.id) return;
     Flight const f = flight_;
     flight_ = {};
-    disk_ok_ = done.ok;
-    disk_error_ = done.error;
     next_cycle_ = std::max(now.mono, done.started + around.timing.heartbeat);
     if (!done.ok) {
-        reread_ = true;
+        disk_.note_failed_cycle(done);
         next_read_ = next_cycle_;
         advance(now, out);
         return;
     }
-    disk_took_ = now.mono - done.started;
-    cycles_.add(disk_took_);
-    written_area_ = f.mine.area;
-    see_term(std::max(done.peer.alone_term, done.peer.stopped_term));
-    disk_fresh_ = disk_fresh_ && !f.mine.newest.exists() && !done.peer.newest.exists();
+    disk_.note_cycle(now, done, f.mine);
+    terms_.see(std::max(done.peer.alone_term, done.peer.stopped_term));
     if (f.seed) {
-        seeded_ = seeded_ || f.mine.newest.exists();
+        disk_.note_seed(f.mine);
     } else if (f.stint == stint_) {  // else it was started in another role: it changes nothing
         note_peer_slot(now, done.peer);
         looked_ = now.mono;
@@ -192,8 +157,8 @@ void Membership::decide_step_one(Now now, event::CycleDone const& done) {
         baseline_beat_ = y.beat;
     }
     if (y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)) return;
-    if (!may_claim() || accepting_ != 0) return;
-    choose_claim();  // stored while it waits, so that step 2 costs no fsync
+    if (!may_claim() || terms_.accepting() != 0) return;
+    terms_.choose_claim(self_.node);  // stored while it waits, so that step 2 costs no fsync
     if (less_fit() && y.beat < baseline_beat_ + 3) {  // `seeking`, once more where its own disk is slow, and `alone`
         Instant const until = preference_deadline();
         if (now.mono < until) {
@@ -207,7 +172,7 @@ void Membership::decide_step_one(Now now, event::CycleDone const& done) {
 
 void Membership::decide_step_two(Now now, event::CycleDone const& done, Effects& out) {
     Slot const& y = peer_slot_;
-    bool const lost = y.alone_term > alone_term_;
+    bool const lost = y.alone_term > terms_.alone();
     if (y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)) {
         if (lost) step_ = Step::one;  // the higher repeats, the lower goes back; neither has a permit
     } else if (lost) {
@@ -216,14 +181,14 @@ void Membership::decide_step_two(Now now, event::CycleDone const& done, Effects&
         become_alone(now, done.started, out);
         return;
     }
-    if (step_ == Step::one) claim_ = 0;
+    if (step_ == Step::one) terms_.drop_claim();
 }
 
 void Membership::decide_alone(Now now, event::CycleDone const& done, Effects& out) {
-    if (peer_slot_.alone_term > alone_term_) {
+    if (peer_slot_.alone_term > terms_.alone()) {
         void_permit(out);
-        out.push_back(effect::EmergencyStop{"the peer claimed the quorum disk with a higher term"});
-        seek(now, "the peer claimed the quorum disk with a higher term");
+        out.push_back(effect::EmergencyStop{text_of(reasons::peer_claimed_quorum_disk())});
+        seek(now, ReasonCode::peer_claimed_quorum_disk);
         return;
     }
     if (now.mono < done.started + P() && disk_is_a_vote()) renew_permit(now, done.started + P(), out);
@@ -235,11 +200,11 @@ void Membership::decide_alone(Now now, event::CycleDone const& done, Effects& ou
 void Membership::force(Now now) {
     if (role_ != Role::seeking) return;
     forcing_ = true;
-    because_ = "waits to be stored: forced by an operator";
+    because_ = ReasonCode::force_being_stored;
     // Above all that the other node may have decided without this one: what is decided from here on is what counts when it comes back.
-    claim_ = 0;
-    see_term(std::max(wanted_.highest, foreign_) + 1'000'000);
-    choose_claim();
+    terms_.drop_claim();
+    terms_.see(std::max(terms_.wanted().highest, terms_.foreign()) + 1'000'000);
+    terms_.choose_claim(self_.node);
     (void)now;
 }
 
@@ -250,16 +215,16 @@ void Membership::end_force_if_carried(event::CycleDone const& done) {
     forced_ = false;
     off_in_ = stint_;
     takeover_slot_seen_ = peer_slot_seen_;
-    takeover_slot_term_ = peer_slot_.alone_term;
+    terms_.note_takeover_slot(peer_slot_);
 }
 
 // By the newest decision known here. A store that was set back to an old copy may know an old one: so whoever is heard or read to know more is believed.
 bool Membership::nobody_else_can_run(Now now) const {
-    if (!only_vote() || around.abstains || accepting_ != 0) return false;
-    if (disk_ok_ && std::max(own_slot_.newest, shown_.newest) > around.newest) return false;
-    if (peer_heard(now)) return peer_.role == Role::seeking && (peer_.newest <= around.newest || peer_is_of_another_cluster());
-    if (now.mono - std::max(heard_, began_) < around.timing.suspect) return false;
-    if (self_.has_disk && !own_slot_read_) return now.mono - began_ >= P();
+    if (!only_vote() || abstains_ || terms_.accepting() != 0) return false;
+    if (disk_.ok() && std::max(disk_.own_slot().newest, disk_.peer_slot().newest) > around.newest) return false;
+    if (peer_heard(now)) return peer().role == Role::seeking && (peer().newest <= around.newest || peer_is_of_another_cluster());
+    if (now.mono - std::max(peer_view_.heard_at(), began_) < around.timing.suspect) return false;
+    if (self_.has_disk && !disk_.was_read()) return now.mono - began_ >= P();
     if (!disk_answers(now)) return true;
     // Who was forced to go on without this node may live by the disk.
     return peer_slot_known_ && (peer_slot_.state != Role::alone || retired(peer_slot_.alone_term) || (!disk_busy() && quiet(disk_since_)));
@@ -267,12 +232,12 @@ bool Membership::nobody_else_can_run(Now now) const {
 
 void Membership::go_on_by_itself(Now now, Effects& out) {
     if (role_ == Role::seeking && (forcing_ || nobody_else_can_run(now))) {
-        choose_claim();
-        if (durable_.highest < claim_ || durable_.alone < claim_) return;
-        alone_term_ = claim_;
+        terms_.choose_claim(self_.node);
+        if (terms_.durable().highest < terms_.claim() || terms_.durable().alone < terms_.claim()) return;
+        terms_.use_claim_without_disk();
         become_alone(now, now.mono, out);
         forced_ = std::exchange(forcing_, false);
-        because_ = forced_ ? "forced by an operator" : "the other node left, and gave its vote back";
+        because_ = forced_ ? ReasonCode::forced_by_operator : ReasonCode::holds_only_vote;
     }
     // Not beside a cycle that may do it, while there is time: the peer counts from what that writes. A disk that hangs isn't waited for.
     bool const disk_may = forced_ && flight_.id != 0 && disk_answers(now);

@@ -1,5 +1,6 @@
 #include "clusterd/core/membership/fencing.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/fence_kind.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -31,11 +32,11 @@ void Fencing::observe(Now now, View const& v, Effects& out) {
         ordered_ = false;
         in_vain_ = v.alone_since != long_ago && devices.empty();
         off_since_ = forever;
-        problem_.clear();
+        problem_ = {};
     }
     if (v.alone_since == long_ago || v.certain || devices.empty() || !v.acting) {
         next_try_ = forever;
-        problem_.clear();
+        problem_ = {};
         return;
     }
     bool const needed = std::any_of(v.spec.groups.begin(), v.spec.groups.end(), [&](GroupSpec const& g) {
@@ -46,7 +47,7 @@ void Fencing::observe(Now now, View const& v, Effects& out) {
     if (id_ != 0) return;
     if (!(needed || always || ordered_)) {  // no longer: a try that is due would wake the node up for ever
         next_try_ = forever;
-        problem_.clear();
+        problem_ = {};
         return;
     }
     if (!ordered_ && now.mono < v.patient_until) return;  // its disk cycles wake this node up long before
@@ -59,8 +60,10 @@ void Fencing::observe(Now now, View const& v, Effects& out) {
     if (storage && now.mono <= v.alone_since + v.spec.timing.permit_with_drift()) return;
     id_ = next_id_++;
     std::string const& peer = name_of(v.spec, v.peer);
-    problem_ = devices[device_]->device.name + (storage ? " is cutting " + peer + " off from the storage" : " is switching " + peer + " off");
-    out.push_back(effect::RecordEvent{Severity::warning, "", "", peer + " is lost: " + devices[device_]->device.name + (storage ? " is asked to cut it off from the storage" : " is asked to switch it off"), EventKind::fencing});
+    std::string const& name = devices[device_]->device.name;
+    problem_ = storage ? reasons::fence_storage_pending(name, peer) : reasons::fence_power_pending(name, peer);
+    Reason const request = storage ? reasons::fence_storage_requested(peer, name) : reasons::fence_power_requested(peer, name);
+    out.push_back(record_of(Severity::warning, EventKind::fencing, request));
     out.push_back(effect::Fence{id_, devices[device_]->device.name, devices[device_]->timeout});
 }
 
@@ -74,17 +77,18 @@ bool Fencing::done(Now now, event::FenceDone const& e, Spec const& spec, Effects
     if (e.ok) {
         in_vain_ = false;
         confirmed(now);
-        problem_.clear();
-        out.push_back(effect::RecordEvent{Severity::warning, "", "", peer + (storage ? " is cut off from the storage: " : " is off: ") + e.device + " has confirmed it", EventKind::fenced});
+        problem_ = {};
+        Reason const result = storage ? reasons::fence_storage_confirmed(peer, e.device) : reasons::fence_power_confirmed(peer, e.device);
+        out.push_back(record_of(Severity::warning, EventKind::fenced, result));
         return true;
     }
     std::size_t const count = devices_of(spec, device->node).size();
     bool const last = ++device_ >= count;
     if (last) device_ = 0, in_vain_ = true;
     next_try_ = last ? now.mono + again_after : now.mono;
-    problem_ = e.device + (storage ? " could not cut " + peer + " off from the storage: " : " could not switch " + peer + " off: ") + e.message;
-    out.push_back(effect::RecordEvent{Severity::critical, "", "", problem_ + (last ? "; tried again in 10 s. If " + peer + " is certainly off: clusterctl fence confirm " + peer : "; the next device is tried"),
-                                      EventKind::fencing_failed});
+    problem_ = storage ? reasons::fence_storage_failed(e.device, peer, e.message) : reasons::fence_power_failed(e.device, peer, e.message);
+    Reason const result = last ? reasons::fence_all_devices_failed(problem_, to_ms(again_after) / 1000, peer) : reasons::fence_trying_next_device(problem_);
+    out.push_back(record_of(Severity::critical, EventKind::fencing_failed, result));
     return false;
 }
 

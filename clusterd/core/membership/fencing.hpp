@@ -35,7 +35,7 @@ public:
     Instant off_since() const { return off_since_; }
     Instant next_wakeup() const { return next_try_; }
     bool in_vain() const { return in_vain_; }  // every device was asked in this time as alone, and failed; or there is none
-    std::string const& problem() const { return problem_; }  // why the peer isn't off yet; empty: nobody waits for that
+    Reason const& problem() const { return problem_; }  // why the peer isn't off yet; none: nobody waits for that
 
 private:
     std::uint64_t next_id_ = 1, id_ = 0;  // id_: under way; 0: none
@@ -44,7 +44,7 @@ private:
     Instant next_try_ = forever;
     Instant off_since_ = forever;
     bool ordered_ = false, in_vain_ = false;
-    std::string problem_;
+    Reason problem_;
 };
 
 }  // namespace clusterd

@@ -1,5 +1,7 @@
 #include "clusterd/core/membership/replication.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -50,7 +52,7 @@ bool Replication::on_persisted(Now now, event::Persisted const& e, Effects& out)
             retry_at_ = now.mono + store_retry;
         }
         if (std::exchange(told_error_, e.error) != e.error)
-            out.push_back(effect::RecordEvent{Severity::critical, "", "", "the state directory can't be written: " + e.error + "; nothing new can be decided or joined until it can", EventKind::state_unwritable});
+            out.push_back(record_of(Severity::critical, EventKind::state_unwritable, reasons::state_directory_unwritable(e.error)));
         return false;
     }
     failing_since_ = forever;
@@ -79,8 +81,8 @@ void Replication::follow_membership(Membership& membership) {
     proposed_ = nullptr;
     new_cluster_ = false;
     sent_ = {};
-    blocked_.clear();
-    membership.around.disk_newest = {};  // what lies in an area but wasn't named in time: the area is free again
+    blocked_ = {};
+    membership.unstage_decision();  // what lies in an area but wasn't named in time: the area is free again
     on_disk_ = {};
     // What was to be stored but isn't yet belongs to a term that is over.
     to_store_ = tickets_.empty() ? stored_ : tickets_.back().decision;
@@ -103,20 +105,20 @@ void Replication::on_loaded(Now now, event::DiskDecisionsLoaded const& e, Member
     load_id_ = 0;
     if (!e.ok) {
         load_after_ = now.mono + disk_retry;
-        blocked_ = "the newest decision can't be read from the quorum disk: " + e.error;
+        blocked_ = reasons::decision_unreadable(e.error);
         return;
     }
     if (membership.role() != Role::alone || leading_ == 0 || learned_) return;
     if (e.newest && e.newest->id.term > leading_ && !membership.forced()) {  // the peer has decided since: the next cycle shows its claim, and ends this one's
         load_after_ = now.mono + disk_retry;
-        blocked_ = "the other node has decided with a higher term meanwhile";
+        blocked_ = reasons::decision_superseded();
         return;
     }
     base_ = stored_;
     if (e.newest && e.newest->id > id_of(base_)) base_ = e.newest;
     learned_ = true;
     new_cluster_ = !base_;
-    blocked_.clear();
+    blocked_ = {};
 }
 
 void Replication::propose(DecisionPtr decision) {
@@ -128,14 +130,14 @@ void Replication::propose(DecisionPtr decision) {
 // on from what was before. Joined, in a cluster's first decision: the disk has to know that there is one.
 // What is handed down may be of an earlier term. It isn't committed by that: it is only where the next leader looks.
 DecisionPtr Replication::owed_to_disk(Membership const& membership) const {
-    if (membership.around.hands_down && membership.disk_votes()) return acting_;
-    if (proposed_) return alone_ || membership.around.seed_disk ? proposed_ : nullptr;
+    if (membership.handing_down() && membership.disk_votes()) return acting_;
+    if (proposed_) return alone_ || membership.surroundings().seed_disk ? proposed_ : nullptr;
     bool const lacks_it = alone_ && base_committed_ && membership.disk_votes() && membership.confirmed_on_disk() < base_->id;
     return lacks_it ? base_ : nullptr;
 }
 
 void Replication::place_on_disk(Now now, Membership& membership, Effects& out) {
-    if (membership.around.disk_newest > membership.own_slot().newest) return;  // its area is named by the next slot: a node that goes on by itself may have decided more by now
+    if (membership.staged_decision() > membership.own_slot().newest) return;  // its area is named by the next slot: a node that goes on by itself may have decided more by now
     DecisionPtr const owed = owed_to_disk(membership);
     if (!owed || id_of(stored_) < owed->id || !membership.slot_settled() || disk_store_id_ != 0 || now.mono < disk_store_after_ || on_disk_ >= owed->id) return;
     disk_store_id_ = next_disk_id_++;
@@ -149,14 +151,14 @@ void Replication::on_disk_stored(Now now, event::DiskDecisionStored const& e, Me
     disk_store_id_ = 0;
     if (!e.ok) {
         disk_store_after_ = now.mono + disk_retry;
-        if (leading_ != 0 && !membership.around.hands_down) blocked_ = "the decision can't be written to the quorum disk: " + e.error;
+        if (leading_ != 0 && !membership.handing_down()) blocked_ = reasons::decision_unwritable(e.error);
         return;
     }
-    blocked_.clear();
-    bool const handed_down = membership.around.hands_down && id_of(acting_) == disk_storing_;
+    blocked_ = {};
+    bool const handed_down = membership.handing_down() && id_of(acting_) == disk_storing_;
     if (!handed_down && id_of(proposed_ ? proposed_ : base_) != disk_storing_) return;  // of a term or a proposal that is over: it is named by no slot
-    membership.around.disk_newest = on_disk_ = disk_storing_;
-    membership.around.disk_area = e.area;
+    on_disk_ = disk_storing_;
+    membership.stage_decision(on_disk_, e.area);
 }
 
 void Replication::on_sync(Now now, sync::DecisionStored const& m, Membership const& membership) {
@@ -169,7 +171,7 @@ void Replication::commit(Now, DecisionPtr const& d) {
     acting_ = base_ = kept;
     base_committed_ = true;
     confirmed_ = true;
-    blocked_.clear();
+    blocked_ = {};
     committed_now_ = kept->id;
     proposed_ = nullptr;
     new_cluster_ = false;
@@ -192,7 +194,7 @@ void Replication::tell_peer(Membership const& membership, bool sync_up, Effects&
     Term const term = membership.term();
     if (leading_ != 0) {
         bool const due = proposed_ && id_of(stored_) >= proposed_->id && sent_ != proposed_->id;
-        bool const disk_first = membership.around.seed_disk && !membership.seeded();
+        bool const disk_first = membership.surroundings().seed_disk && !membership.seeded();
         if (due && !disk_first) {
             sent_ = proposed_->id;
             out.push_back(effect::SendSync{sync::StoreDecision{term, proposed_}});
@@ -219,7 +221,7 @@ void Replication::tell_peer(Membership const& membership, bool sync_up, Effects&
 // anything again (tests/traces/seeds/21). A heartbeat of this term says what DecisionStored would: its `newest` is durable.
 void Replication::count_what_both_have(Now now, Membership const& membership) {
     Term const term = membership.term();
-    if (membership.role() != Role::joined || membership.around.can_talk || id_of(stored_).term != term) return;
+    if (membership.role() != Role::joined || membership.surroundings().can_talk || id_of(stored_).term != term) return;
     bool const may_start = confirmed_ && acting_->id.term == term;
     if (may_start && (acting_->id == stored_->id || needs_another(*stored_, *acting_))) return;  // what serves had better go on
     if (leading_ == 0) {  // the leader stored it before it sent it

@@ -40,7 +40,7 @@ public:
     void propose(DecisionPtr decision);
     DecisionPtr const& proposed() const { return proposed_; }  // being committed; null: none
     Instant unanswered_since() const { return unanswered_.exists() ? unanswered_since_ : forever; }  // stored here and sent to the follower, which hasn't said that it stored it
-    std::string const& blocked() const { return blocked_; }  // why nothing can be decided; empty: no reason
+    Reason const& blocked() const { return blocked_; }  // why nothing can be decided, if there is a reason
 
     // ---- everyone
     DecisionPtr const& stored() const { return stored_; }  // newest durable here
@@ -109,7 +109,7 @@ private:
     DecisionId disk_storing_;  // being put there, whatever is proposed by now
     Instant load_after_ = long_ago, disk_store_after_ = long_ago;
     DecisionId committed_now_;
-    std::string blocked_;
+    Reason blocked_;
 
     // following
     Term told_term_ = 0;     // the leader of this term was told what is stored here

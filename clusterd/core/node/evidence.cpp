@@ -34,7 +34,7 @@ std::string Node::Impl::evidence(Now now) const {
     std::string text = m.peer_last_heard() == long_ago
                            ? "nothing heard of " + other_name + " since this node started"
                            : other_name + "'s last heartbeat " + for_people(now.mono - m.peer_last_heard()) + " ago (it is suspected after " + for_people(spec().timing.suspect) + ")";
-    text += "; this node's own scheduling delay " + std::to_string(m.around.scheduling_delay_us / 1000) + " ms";
+    text += "; this node's own scheduling delay " + std::to_string(m.surroundings().scheduling_delay_us / 1000) + " ms";
     if (!spec().quorum_disk) text += "; no quorum disk";
     else if (m.disk_usable()) text += m.cycle_p99().count() == 0 ? "; quorum disk answers" : "; quorum disk answers, within " + for_people(m.cycle_p99());
     else text += "; quorum disk: " + (m.disk_error().empty() ? std::string("does not answer") : m.disk_error());

@@ -322,14 +322,14 @@ ForecastInput Node::forecast_input(Now now) const {
     input.now = now;
     input.networks = n.networks_well();
     if (n.membership.role() == Role::seeking || !input.decision || !n.membership.permitted(now)) {
-        input.refused = "this node has no quorum at the moment (" + n.membership.last_change() + "), so it can't say; see 'clusterctl status'";
+        input.refused = "this node has no quorum at the moment (" + text_of(n.membership.last_change()) + "), so it can't say; see 'clusterctl status'";
         return input;
     }
     auto const reports = n.known_reports();
     for (std::size_t i = 0; i < reports.size(); ++i)
         if (reports[i]) input.reports[i] = *reports[i];
     if (n.joined() && !input.reports[at(n.peer())]) input.refused = name_of(n.spec(), n.peer()) + " hasn't said yet what it runs; try again in a moment";
-    input.disk_votes = n.spec().quorum_disk && n.membership.disk_usable() && input.decision->stores[2] == n.membership.disk_id();
+    input.disk_votes = n.spec().quorum_disk && n.membership.disk_usable() && input.decision->stores[at(Voter::quorum_disk)] == n.membership.disk_id();
     return input;
 }
 

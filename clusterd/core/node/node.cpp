@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/disk_id.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 
@@ -72,7 +73,7 @@ Rights Node::Impl::rights(Now now) const {
     r.peer = known_reports()[at(peer())];
     for (std::size_t i = 0; i < networks.size() && i < 32; ++i) r.networks_down |= static_cast<std::uint32_t>(networks[i] == 0) << i;
     r.peer_networks_up = membership.peer().networks;
-    if (!membership.around.can_talk) r.peer_unheard = now.mono - mute_since() - membership.talk_patience();
+    if (!membership.surroundings().can_talk) r.peer_unheard = now.mono - mute_since() - membership.talk_patience();
     return r;
 }
 
@@ -92,13 +93,14 @@ PlanView Node::Impl::plan_view(Now now) const {
 
 std::array<std::uint32_t, 2> Node::Impl::networks_well() const {
     std::array<std::uint32_t, 2> well{};
-    well[at(self())] = membership.around.networks;
+    well[at(self())] = membership.surroundings().networks;
     well[at(peer())] = membership.peer().networks;
     return well;
 }
 
 void Node::Impl::surround() {
-    auto& a = membership.around;
+    Membership::Surroundings a;
+    a.scheduling_delay_us = scheduling_delay_us;
     a.timing = spec().timing;
     DecisionPtr const& stored = replication.stored();
     a.newest = id_of(stored);
@@ -113,14 +115,15 @@ void Node::Impl::surround() {
     a.networks = 0;
     for (std::size_t i = 0; i < networks.size() && i < 32; ++i) a.networks |= static_cast<std::uint32_t>(networks[i] == 1) << i;
     if (sync_up && last.mono - sync_came >= session_lasts()) brief_sessions = 0;
-    a.can_talk = talks() || last.mono - talked_at < membership.talk_patience();
+    a.can_talk = talks() || last.mono - talked_at < Membership::talk_patience(a.timing);
     a.anything_running = reconciler.anything_running() || emergency;
     a.anything_online = reconciler.anything_online();
     // A peer that lost its store gets a vote only from one that is alone: for that the disk is claimed all the same (tests/traces/seeds/30).
-    a.can_start = !unproven || (stored && membership.peer_heard(last) && a.can_talk && !membership.peer().newest.exists());
+    a.can_start = !unproven || (stored && membership.peer_view().heard_within(last, a.timing.suspect) && a.can_talk && !membership.peer().newest.exists());
     // A fresh disk would let a node that lost its store found the cluster anew, whatever this pair has decided.
-    bool const votes = membership.disk_id() != 0 && a.listed[2] == membership.disk_id();
+    bool const votes = membership.disk_id() != 0 && a.listed[at(Voter::quorum_disk)] == membership.disk_id();
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
+    membership.observe(a);
 }
 
 // ---- the permit's end -----------------------------------------------------------------------------------------------------------
@@ -135,7 +138,7 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     emergency = true;
     emergency_for = end;
     out.push_back(effect::EmergencyStop{"the permit ends"});
-    out.push_back(effect::RecordEvent{Severity::critical, "", "", "the permit ends (" + membership.last_change() + "): everything here is stopped", EventKind::permit_ended, evidence(now)});
+    out.push_back(effect::RecordEvent{Severity::critical, "", "", "the permit ends (" + text_of(membership.last_change()) + "): everything here is stopped", EventKind::permit_ended, evidence(now)});
 }
 
 // ---- resources ------------------------------------------------------------------------------------------------------------------
@@ -179,7 +182,7 @@ void Node::Impl::tell_role(Now now, Effects& out) {
     char const* const words[] = {"seeks the peer and the quorum disk", "is alone and goes on", "is joined with its peer"};
     EventKind const kinds[] = {EventKind::seeking, EventKind::alone, EventKind::joined};
     out.push_back(effect::RecordEvent{routine ? Severity::info : Severity::warning, "", "",
-                                      name_of(spec(), self()) + " " + words[static_cast<int>(told_role)] + ": " + (after_stop && told_role == Role::seeking ? "the peer was stopped" : membership.last_change()),
+                                      name_of(spec(), self()) + " " + words[static_cast<int>(told_role)] + ": " + (after_stop && told_role == Role::seeking ? text_of(reasons::peer_was_stopped()) : text_of(membership.last_change())),
                                       kinds[static_cast<int>(told_role)], evidence(now)});
     if (told_role == Role::seeking) operations.leader_lost(out);
 }
@@ -191,7 +194,7 @@ void Node::Impl::settle(Now now, Effects& out) {
     for (int round = 0; round < 8; ++round) {
         auto const before_round = out.size();
         surround();
-        if (std::exchange(lets_in, unproven && membership.around.can_start) && !lets_in) step_down_if_unproven(now, out);
+        if (std::exchange(lets_in, unproven && membership.surroundings().can_start) && !lets_in) step_down_if_unproven(now, out);
         membership.advance(now, out);
         note_loss();
         replication.advance(now, membership, sync_up, out);
@@ -354,11 +357,12 @@ void Node::Impl::on(Now now, event::LeaveRequested const&, Effects& out) {
     out.push_back(effect::RecordEvent{Severity::info, "", "", name_of(spec(), self()) + " is being stopped: its groups move away or go offline", EventKind::node_stopping});
 }
 void Node::Impl::on(Now now, event::Forced const& e, Effects& out) {
-    gave_up = membership.around.abstains = false;  // the operator answers for what is left here
+    membership.take_part();
+    gave_up = false;  // the operator answers for what is left here
     membership.force(now);
     out.push_back(effect::RecordEvent{Severity::critical, "", "", (e.user.empty() ? std::string("an operator") : e.user) + " forces quorum on " + name_of(spec(), self()), EventKind::quorum_forced, evidence(now)});
 }
-void Node::Impl::on(Now, event::Measured const& e, Effects&) { membership.around.scheduling_delay_us = e.scheduling_delay_us; }
+void Node::Impl::on(Now, event::Measured const& e, Effects&) { scheduling_delay_us = e.scheduling_delay_us; }
 
 // ---- Node -----------------------------------------------------------------------------------------------------------------------
 
@@ -420,6 +424,7 @@ std::optional<DecisionId> Node::base_of(DecisionId proposal) const {
     Replication const& r = impl_->replication;
     return id_of(r.proposed()) == proposal ? std::optional(id_of(r.base())) : std::nullopt;
 }
+char const* Node::broken_invariant() const { return impl_->membership.broken_invariant(); }
 DecisionPtr Node::decision() const { return impl_->replication.acting(); }
 
 }  // namespace clusterd

@@ -2,6 +2,7 @@
 // Part of Node; called by node.cpp at every step.
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 
@@ -45,32 +46,32 @@ bool Node::Impl::others_moved_away() const {
 // peer then goes to the quorum disk and takes over once this permit is over; what was killed runs no code of its own any more, and
 // the gate is closed. This node takes part again once nothing is left.
 void Node::Impl::give_up_if_stuck(Now now, Effects& out) {
-    membership.around.hands_down = false;
+    membership.set_handing_down(false);
     if (gave_up) {
         bool const serves = membership.peer().role == Role::alone, may_yet = now.mono < back_at - store_pause + spec().timing.permit;
         bool const waits = now.mono < back_at && membership.peer_heard(now) && (serves || may_yet) && !(unheard && talks());
         if (emergency || reconciler.anything_running() || waits || (unstoppable.empty() && replication.unstored_since() != forever)) return;
         gave_up = false;
-        membership.around.abstains = false;
+        membership.take_part();
         out.push_back(effect::RecordEvent{Severity::info, "", "", (!unstoppable.empty() ? "nothing is left of " + unstoppable : unheard ? (talks() ? "decisions reach the other node again" : "only heartbeats reach the other node, but that one doesn't serve, or has for a minute") : "the state directory can be written") + ": " + name_of(spec(), self()) + " takes part again", EventKind::takes_part_again});
         return;
     }
     give_up_if_nothing_can_be_stored(now, out);
     if (!gave_up) give_up_if_unheard(now, out);
     if (!giving_up || (!unproven && !others_moved_away() && now.mono - giving_up_since < move_patience)) return;
-    give_up(now, "it gave up its permit: something here can't be stopped", out);
+    give_up(now, ReasonCode::released_for_unstoppable, out);
     out.push_back(effect::RecordEvent{Severity::critical, "", "", unstoppable + " can't be stopped here: " + name_of(spec(), self()) + " gives up its permit, so that " +
                                                                       name_of(spec(), peer()) + " can take over. End what is left by hand, or restart the machine", EventKind::gives_up});
 }
 
 void Node::Impl::step_down_if_unproven(Now now, Effects& out) {
-    if (unproven && membership.role() == Role::alone && !membership.by_itself()) membership.step_down(now, "something here was killed and is still there, so it can start nothing", out);
+    if (unproven && membership.role() == Role::alone && !membership.by_itself()) membership.step_down(now, ReasonCode::released_for_leftovers, out);
 }
 
-void Node::Impl::give_up(Now now, char const* because, Effects& out) {
+void Node::Impl::give_up(Now now, ReasonCode because, Effects& out) {
     giving_up = unheard = false;
     gave_up = true;
-    membership.around.abstains = true;
+    membership.abstain();
     membership.step_down(now, because, out);
     out.push_back(effect::EmergencyStop{"the permit is given up"});
     emergency = true;
@@ -116,7 +117,7 @@ bool Node::Impl::peer_could_take_over(Now now) const {
     DecisionPtr const& acting = replication.acting();
     if (!acting || acting->paused[at(peer())] || !disk_could_decide(now) || membership.peer().abstains || !membership.peer().store_listed) return false;
     DecisionPtr const& theirs = replication.follower_brought();
-    if (theirs && theirs->id == membership.peer().newest && theirs->stores[2] != membership.disk_id()) return false;  // it was away when this disk got its vote, and won't claim it
+    if (theirs && theirs->id == membership.peer().newest && theirs->stores[at(Voter::quorum_disk)] != membership.disk_id()) return false;  // it was away when this disk got its vote, and won't claim it
     auto const& r = reports[at(peer())];
     return joined() ? (r ? !r->leaving && !r->giving_up : !talks()) : membership.role() == Role::alone;
 }
@@ -126,8 +127,8 @@ bool Node::Impl::peer_could_take_over(Now now) const {
 bool Node::Impl::hand_down() {
     DecisionId const in_own_slot = membership.slot_settled() ? membership.own_slot().newest : membership.confirmed_on_disk();  // also from before a join (tests/traces/seeds/23)
     DecisionId const known = std::max({membership.peer().newest, membership.peer_slot().newest, in_own_slot});
-    membership.around.hands_down = known < replication.acting()->id;
-    return !membership.around.hands_down;
+    membership.set_handing_down(known < replication.acting()->id);
+    return !membership.handing_down();
 }
 
 // A node that has quorum and can't store what is decided keeps both from deciding anything. Where that leaves a group offline, it goes: the other one decides with the
@@ -155,7 +156,7 @@ void Node::Impl::give_up_if_nothing_can_be_stored(Now now, Effects& out) {
     if (!hand_down()) return;
     unstoppable.clear();
     back_at = now.mono + store_pause;
-    give_up(now, "it gave up its permit: its state directory can't be written", out);
+    give_up(now, ReasonCode::released_for_state_directory, out);
     out.push_back(effect::RecordEvent{Severity::critical, "", "", "the state directory can't be written, so nothing can be decided, and group " + group + " is offline: " + name_of(spec(), self()) + " gives up its permit, so that " +
                                                                       name_of(spec(), peer()) + " can go on. Make room, or repair the filesystem", EventKind::gives_up});
 }
@@ -192,7 +193,7 @@ void Node::Impl::give_up_if_unheard(Now now, Effects& out) {
     if (group.empty() || !hand_down()) return;
     unstoppable.clear();
     back_at = now.mono + store_pause;
-    give_up(now, "it gave up its permit: only heartbeats pass between the nodes", out);
+    give_up(now, ReasonCode::released_for_sync_channel, out);
     unheard = true;
     out.push_back(effect::RecordEvent{Severity::critical, "", "", "only heartbeats pass between the nodes, so nothing can be decided, and group " + group + " can't go where it would run: " + name_of(spec(), self()) + " gives up its permit, so that " +
                                                                       name_of(spec(), peer()) + " can go on. Let TCP port 7780 through on the links, and packets of full size", EventKind::gives_up});
@@ -202,7 +203,7 @@ void Node::Impl::give_up_if_unheard(Now now, Effects& out) {
 std::optional<NodeIndex> Node::Impl::gives_vote_back() const {
     Report const* const theirs = known_reports()[at(peer())];
     if (!joined() || !theirs || theirs->leaving == leaving) return {};
-    bool const disk_votes = spec().quorum_disk && replication.acting() && replication.acting()->stores[2] != 0;
+    bool const disk_votes = spec().quorum_disk && replication.acting() && replication.acting()->stores[at(Voter::quorum_disk)] != 0;
     bool const disk_stays = disk_votes && (leaving ? membership.peer().disk_ok : membership.disk_answers(last) && membership.disk_votes());
     if (disk_stays) return {};
     if (leaving) return reconciler.anything_running() ? std::nullopt : std::optional(self());
@@ -231,10 +232,10 @@ void Node::Impl::leave_if_done(Now now, Effects& out) {
         // Does it hang? Within P that is known, and then this node's vote may be what the other one needs.
         if (spec().quorum_disk && membership.disk_busy() && membership.disk_answers(now) && now.mono - membership.disk_busy_since() > spec().timing.permit / 5) return;
         auto const& votes = replication.acting() ? replication.acting()->stores : std::array<StoreId, 3>{};
-        bool const gives_back = gives_vote_back() == self() && (votes[at(self())] != 0 || votes[2] != 0);
+        bool const gives_back = gives_vote_back() == self() && (votes[at(self())] != 0 || votes[at(Voter::quorum_disk)] != 0);
         if (gives_back && given_back_since == long_ago) given_back_since = now.mono;
         if (gives_back && now.mono - given_back_since < vote_patience) return;
-        if (!spec().quorum_disk || votes[2] == 0 || !membership.disk_answers(now)) {
+        if (!spec().quorum_disk || votes[at(Voter::quorum_disk)] == 0 || !membership.disk_answers(now)) {
             left = true;
             out.push_back(effect::Left{});
             return;
@@ -243,8 +244,8 @@ void Node::Impl::leave_if_done(Now now, Effects& out) {
     // The disk is told that everything here is stopped: the peer needn't wait, nor switch this machine off, also where it is started only after this one is gone.
     if (marked_since == long_ago) {
         marked_since = now.mono;
-        membership.around.abstains = true;
-        membership.step_down(now, "leaves", out);
+        membership.abstain();
+        membership.step_down(now, ReasonCode::released_for_shutdown, out);
         membership.advance(now, out);
     }
     bool const marked = !spec().quorum_disk || membership.stop_marked();

@@ -120,7 +120,7 @@ struct Node::Impl {
     Instant giving_up_since = long_ago;
     std::vector<std::uint8_t> networks; // 0 = down, 1 = well, 2 = taken to be well, but not known yet: nothing is sent home to that
     Instant prepared_for = long_ago;    // the seeking that addresses were prepared in
-    std::vector<std::string> warnings;
+    std::uint32_t scheduling_delay_us = 0;
 
     NodeIndex self() const { return start.self; }
     NodeIndex peer() const { return other(start.self); }
@@ -184,7 +184,7 @@ struct Node::Impl {
     bool peer_could_take_over(Now now) const;
     bool hand_down();
     void step_down_if_unproven(Now now, Effects& out);
-    void give_up(Now now, char const* because, Effects& out);
+    void give_up(Now now, ReasonCode because, Effects& out);
     void give_up_if_nothing_can_be_stored(Now now, Effects& out);
     void give_up_if_unheard(Now now, Effects& out);
     void give_up_if_stuck(Now now, Effects& out);

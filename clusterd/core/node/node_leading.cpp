@@ -29,12 +29,12 @@ std::array<StoreId, 3> Node::Impl::voters(std::array<StoreId, 3> listed) const {
     if (joined() && replication.follower_store() != 0) listed[at(peer())] = leaves(peer()) ? 0 : replication.follower_store();
     if (replication.base() && (listed != base || replication.base_unproven())) return listed;
     if (leaves(self()) || leaves(peer()) || (!joined() && membership.only_vote() && !(membership.disk_fresh() && membership.disk_answers(last)))) {  // then the disk's vote: the one that stays needs no other
-        listed[2] = 0;
+        listed[at(Voter::quorum_disk)] = 0;
         return listed;
     }
     // Also if it fails just now: not listed with the first decision it would never be, for it isn't fresh afterwards.
-    if (listed[2] == 0 && (membership.disk_fresh() || disk_counts_again())) listed[2] = membership.disk_id();
-    else if (another_disk_is_there(listed[2])) listed[2] = 0;  // first none, then the new one
+    if (listed[at(Voter::quorum_disk)] == 0 && (membership.disk_fresh() || disk_counts_again())) listed[at(Voter::quorum_disk)] = membership.disk_id();
+    else if (another_disk_is_there(listed[at(Voter::quorum_disk)])) listed[at(Voter::quorum_disk)] = 0;  // first none, then the new one
     return listed;
 }
 
@@ -144,7 +144,7 @@ void Node::Impl::lead(Now now, Effects& out) {
     PlanView const view = plan_view(now);
     // At nearly every step nothing is to be decided: then the decision isn't even copied.
     DecisionPtr const base_now = replication.base();
-    bool const to_seed = joined() && membership.around.seed_disk && !membership.seeded();
+    bool const to_seed = joined() && membership.surroundings().seed_disk && !membership.seeded();
     bool const nothing_asked = base_now && !replication.base_unproven() && queue.empty() && voters(base_now->stores) == base_now->stores && !to_seed;
     if (nothing_asked && way_is_awaited(view) && settled.is(view, base_now)) return;
     call_off_if_stuck(view, out);
@@ -189,7 +189,7 @@ void Node::Impl::route_commands(Effects& out) {
     for (auto& c : operations.unsent()) {
         bool const nothing_decided = !replication.acting();
         if (membership.role() == Role::seeking || nothing_decided) {
-            operations.refuse(c.id, "this node has no quorum at the moment (" + membership.last_change() + "), so nothing can be decided; see 'clusterctl status'", out);
+            operations.refuse(c.id, "this node has no quorum at the moment (" + text_of(membership.last_change()) + "), so nothing can be decided; see 'clusterctl status'", out);
         } else if (membership.leads()) {
             queue.push_back(c);
             operations.sent(c.id);

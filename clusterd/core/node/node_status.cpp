@@ -49,7 +49,7 @@ QuorumState quorum_state(Membership const& m, Spec const& spec, Now now, Decisio
     if (!spec.quorum_disk) return QuorumState::none;
     if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit) return QuorumState::failed;
     if (!m.disk_usable()) return QuorumState::failed;
-    if (acting && acting->stores[2] != m.disk_id() && !has_one_vote(*acting)) return QuorumState::failed;
+    if (acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id() && !has_one_vote(*acting)) return QuorumState::failed;
     if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit / 5) return QuorumState::slow;
     return m.cycle_p99() > spec.timing.permit / 5 ? QuorumState::slow : QuorumState::ok;
 }
@@ -71,7 +71,7 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
         warn("gave up its permit, because " + n.unstoppable + " can't be stopped here", remove);
     } else if (n.giving_up) {
         warn("will give up its permit after moving its other groups to " + peer + ", because " + n.unstoppable + " can't be stopped here", remove);
-    } else if (n.membership.around.hands_down) {
+    } else if (n.membership.handing_down()) {
         warn("gives way to " + peer + " once the quorum disk has the decision that only this node has stored",
              "If this lasts, check that this node can write to the quorum disk.");
     } else if (n.asked_to_store != long_ago) {
@@ -110,8 +110,8 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
     if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
         s.warn(Cause::peer_released_permit, peer + " gave up its permit.", "Run 'clusterctl status' on " + peer + " to see why.");
     }
-    if (std::string const& why = n.fencing.problem(); !why.empty()) {
-        s.warn(Cause::fencing, why + ".", "If " + peer + " is certainly off: clusterctl fence confirm " + peer);
+    if (Reason const& why = n.fencing.problem()) {
+        s.warn(Cause::fencing, text_of(why) + ".", "If " + peer + " is certainly off: clusterctl fence confirm " + peer);
     }
     if (hears_one_way(m, n.spec(), now)) {
         s.warn(Cause::one_way_links, peer + " is heard, but hears nothing of this node: every link works in one direction only.",
@@ -132,7 +132,7 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
 void warn_of_this_node(Node::Impl const& n, Status& s) {
     Membership const& m = n.membership;
     Spec const& spec = n.spec();
-    if (!n.replication.blocked().empty()) s.warn(Cause::decision_blocked, n.replication.blocked());
+    if (n.replication.blocked()) s.warn(Cause::decision_blocked, text_of(n.replication.blocked()));
     for (std::size_t i = 0; i < n.networks.size(); ++i) {
         if (n.networks[i] != 0) continue;
         std::string const& interface = spec.networks[i].interface;
@@ -197,7 +197,7 @@ Status Node::status(Now now) const {
         node.flapping = acting && flaps(*acting, i, now.wall_ms);
         node.leaving = own ? n.leaving : m.peer_heard(now) && n.reports[at(i)] && n.reports[at(i)]->leaving;
         if (own || m.peer_heard(now)) {
-            node.scheduling_delay = std::chrono::microseconds(own ? m.around.scheduling_delay_us : m.peer().scheduling_delay_us);
+            node.scheduling_delay = std::chrono::microseconds(own ? m.surroundings().scheduling_delay_us : m.peer().scheduling_delay_us);
             Duration const disk = own ? m.disk_took() : std::chrono::microseconds(m.peer().disk_latency_us);
             if (disk.count() > 0) node.disk_latency = disk;
         }
@@ -209,7 +209,7 @@ Status Node::status(Now now) const {
     s.quorum.disk = spec.quorum_disk.value_or("");
     s.quorum.state = quorum_state(m, spec, now, acting.get());
     if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();
-    if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[2] != m.disk_id()) {
+    if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id()) {
         s.quorum.message = m.disk_fresh() ? "it is new, and gives no permit before both nodes are there and see it" : "it isn't the one that the cluster decided on";
         s.facts.disk_fault = DiskFault::no_vote;
     }

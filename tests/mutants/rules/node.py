@@ -18,14 +18,14 @@ mutant("runs-until-the-very-end", "resources are still started within the last K
 # ---- the stop mark -----------------------------------------------------------------------------------------------------------------
 
 mutant("leaves-without-a-mark", "a joined node that is stopped doesn't tell the disk so",
-       (DEPARTURE, "if («!spec().quorum_disk || votes[2] == 0 || !membership.disk_answers(now)») {", "true"))
+       (DEPARTURE, "if («!spec().quorum_disk || votes[at(Voter::quorum_disk)] == 0 || !membership.disk_answers(now)») {", "true"))
 
 # ---- decisions -------------------------------------------------------------------------------------------------------------------------
 
 mutant("found-decision-taken-for-committed", "a decision found in the store is acted on",
        (NODE, "acting && «replication.confirmed() && acting->id.term == membership.term()»;", "true"))
 mutant("blank-disk-listed-again", "a blank disk is listed though the decision lists one",
-       (LEADING, "if («listed[2] == 0» && (membership.disk_fresh()", "true"))
+       (LEADING, "if («listed[at(Voter::quorum_disk)] == 0» && (membership.disk_fresh()", "true"))
 
 # ---- moves, starts and stops -------------------------------------------------------------------------------------------------------------
 
@@ -59,7 +59,7 @@ mutant("renewed-amid-the-emergency-stop", "a node that goes on by itself renews 
 mutant("gives-up-but-keeps-its-permit", "a node that can't stop something says so, and keeps its permit",
        (DEPARTURE, "«membership.step_down(now, because, out);»", "static_cast<void>(because);"))
 mutant("stuck-lets-nobody-in", "a node that can start nothing leaves the disk to one that has no vote",
-       (NODE, "(«stored && membership.peer_heard(last)» &&", "false"))
+       (NODE, "(«stored && membership.peer_view().heard_within(last, a.timing.suspect)» &&", "false"))
 mutant("stays-though-it-can-store-nothing", "a node that can store nothing keeps a group offline which the other one could run",
        (DEPARTURE, "if («group.empty()») {", "true"))
 mutant("goes-though-all-is-online", "a node that can store nothing gives up its permit though everything runs",
@@ -74,7 +74,7 @@ mutant("fresh-disk-left-alone", "a joined pair lets a fresh disk be, so that a n
 mutant("vote-and-disk-in-one-decision", "a node that leaves takes the disk's vote away by the same decision as its own",
        (LEADING, "if (replication.base() && («listed != base» || replication.base_unproven())) return listed;", "(!leaver && listed != base)"))
 mutant("disk-replaced-in-one-decision", "another quorum disk gets the vote of the one before by the same decision that takes it away",
-       (LEADING, "else if (another_disk_is_there(listed[2])) «listed[2] = 0;»", "listed[2] = membership.disk_id();"))
+       (LEADING, "else if (another_disk_is_there(listed[at(Voter::quorum_disk)])) «listed[at(Voter::quorum_disk)] = 0;»", "listed[at(Voter::quorum_disk)] = membership.disk_id();"))
 mutant("disk-listed-on-what-was-found", "another quorum disk gets the vote on top of a decision that may be stored on one node only",
        (LEADING, "if (replication.base() && «(listed != base || replication.base_unproven())») return listed;", "listed != base"))
 mutant("nothing-left-isn't-told", "a worker that goes on tells guard and gate only of a permit that is left",
@@ -147,8 +147,8 @@ mutant("unheard-cuts-a-stop-short", "where only heartbeats pass, a node gives up
 mutant("own-slot-forgotten-at-a-join", "a node that can store nothing stays for a decision that the other one would find on the disk",
        (DEPARTURE, "in_own_slot = «membership.slot_settled()» ?", "false"))
 mutant("gives-way-to-who-wont-claim", "a node gives up its permit for one that doesn't list the quorum disk",
-       (DEPARTURE, "&& «theirs->stores[2] != membership.disk_id()»)", "false"))
+       (DEPARTURE, "&& «theirs->stores[at(Voter::quorum_disk)] != membership.disk_id()»)", "false"))
 mutant("goes-with-what-only-it-knows", "a node gives up its permit though only its own store holds a forced decision",
-       (DEPARTURE, "return «!membership.around.hands_down»;", "true"))
+       (DEPARTURE, "return «!membership.handing_down()»;", "true"))
 mutant("says-it-stores-without-a-vote", "a node that doesn't list the quorum disk lets the other one go for it",
        (NODE, "else if («membership.disk_votes()») replication.prove();", "true"))

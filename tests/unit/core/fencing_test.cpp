@@ -111,7 +111,7 @@ TEST(Fencing, TriesEachDeviceAndBeginsAnewAfterAWhile) {
     EXPECT_FALSE(w.answers(false, "ipmi"));
     EXPECT_EQ(w.asked(), Names{"outlet"});
     EXPECT_FALSE(w.answers(false, "outlet"));
-    EXPECT_THAT(w.fencing.problem(), HasSubstr("outlet could not switch beta off: no route"));
+    EXPECT_THAT(text_of(w.fencing.problem()), HasSubstr("outlet could not switch beta off: no route"));
     EXPECT_EQ(w.asked(), Names{}) << "not at once";
     w.now += 10s;
     EXPECT_EQ(w.asked(), Names{"ipmi"});
@@ -126,7 +126,7 @@ TEST(Fencing, ATryThatNobodyWaitsForAnyMoreWakesNobodyUp) {
     w.now += 10s;
     EXPECT_EQ(w.asked(), Names{});
     EXPECT_EQ(w.fencing.next_wakeup(), forever);
-    EXPECT_EQ(w.fencing.problem(), "");
+    EXPECT_FALSE(w.fencing.problem());
 }
 
 TEST(Fencing, LeavesANodeAloneThatNobodyWaitsFor) {

@@ -191,8 +191,10 @@ TEST(OnlyVote, APairWithoutADiskBeginsAlsoWhereItsFirstDecisionWasStoredOnOneNod
 // A node whose store says that the other one left. Everything it wants stored is stored at once.
 struct Remaining {
     Remaining() {
-        node.around.newest = {3, 4};
-        node.around.listed = {5, 0, 0};
+        Membership::Surroundings around;
+        around.newest = {3, 4};
+        around.listed = {5, 0, 0};
+        node.observe(around);
     }
     void run(Ns by, std::function<void(Now, Effects&)> const& hears = {}) {
         for (Ns const until = at + by; at < until; at += 20 * ms) {
@@ -229,7 +231,7 @@ TEST(OnlyVote, IsAloneByWhatItHasStored) {
     p.run(5 * s);
     EXPECT_EQ(p.node.role(), Role::alone);
     EXPECT_TRUE(p.node.permitted({Instant{p.at}, 0, 0}));
-    EXPECT_GE(p.node.takeover_at(), Instant{p.started} + p.node.around.timing.permit_with_drift()) << "the other one may still have a permit of before this start";
+    EXPECT_GE(p.node.takeover_at(), Instant{p.started} + p.node.surroundings().timing.permit_with_drift()) << "the other one may still have a permit of before this start";
 }
 
 TEST(OnlyVote, TakesInWhoComesBack) {

@@ -132,7 +132,7 @@ TEST(Replication, WhoeverIsAloneDecidesNothingOnTopOfALaterTerm) {
         newest->id = {other, 3};
         replication.on_loaded(now, {std::get<effect::DiskLoadDecisions>(*asked).id, true, newest, {}}, membership);
         EXPECT_EQ(replication.may_decide(), other < 11) << other;
-        EXPECT_EQ(replication.blocked().empty(), other < 11) << other;
+        EXPECT_EQ(!replication.blocked(), other < 11) << other;
     }
 }
 
