@@ -1,7 +1,7 @@
 // What a node knew at the moment it decided something, in words: it is recorded with the event, for `clusterctl why`. Part of Node and of
 // the reconciler, which call it only when there is an event to record.
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/core/node/node_impl.hpp"
+#include "clusterd/core/node/node_view.hpp"
 
 #include <algorithm>
 
@@ -28,17 +28,17 @@ char const* word_of(Health h) {
 }  // namespace
 
 // Of the pair: the other node's last sign of life, this node's own delay (was it us that slept?), the disk, the rights.
-std::string Node::Impl::evidence(Now now) const {
+std::string NodeView::evidence() const {
     Membership const& m = membership;
     std::string const& other_name = name_of(spec(), peer());
     std::string text = m.peer_last_heard() == long_ago
-                           ? "nothing heard of " + other_name + " since this node started"
-                           : other_name + "'s last heartbeat " + for_people(now.mono - m.peer_last_heard()) + " ago (it is suspected after " + for_people(spec().timing.suspect) + ")";
+                           ? "no heartbeat from " + other_name + " since this node started"
+                           : other_name + "'s last heartbeat " + for_people(now.mono - m.peer_last_heard()) + " ago (suspected lost after " + for_people(spec().timing.suspect) + ")";
     text += "; this node's own scheduling delay " + std::to_string(m.surroundings().scheduling_delay_us / 1000) + " ms";
     if (!spec().quorum_disk) text += "; no quorum disk";
-    else if (m.disk_usable()) text += m.cycle_p99().count() == 0 ? "; quorum disk answers" : "; quorum disk answers, within " + for_people(m.cycle_p99());
-    else text += "; quorum disk: " + (m.disk_error().empty() ? std::string("does not answer") : m.disk_error());
-    if (m.may_take_over(now)) text += "; every permit of " + other_name + " is over";
+    else if (m.disk_usable()) text += m.cycle_p99().count() == 0 ? "; quorum disk responds" : "; quorum disk responds within " + for_people(m.cycle_p99());
+    else text += "; quorum disk: " + (m.disk_error().empty() ? std::string("does not respond") : m.disk_error());
+    if (m.may_take_over(now)) text += "; " + other_name + " has no valid permit";
     else text += m.permitted(now) ? "; own permit has " + for_people(m.permit_end() - now.mono) + " left" : "; no permit";
     return text;
 }

@@ -147,7 +147,7 @@ private:
             changed.action = a.action;
             changed.state = state;
             changed.restart_here = state != ResourceState::failed;
-            if (state == ResourceState::failed) changed.message = "it is failed there now";
+            if (state == ResourceState::failed) changed.message = "it has already failed on that node";
             changed.obstacle = obstacle(n, a.resource);
             pending_.push_back({at, n, std::move(changed)});
         };
@@ -244,7 +244,7 @@ private:
             if (planning) any = step_planner() || any;
             if (!any && !pass_time()) return;
         }
-        result.remarks.push_back("what follows never comes to rest; only its beginning is told");
+        result.remarks.push_back("the cluster never reaches a stable state in this forecast; only the first steps are shown");
     }
 
     ForecastFrom const& from_;
@@ -271,9 +271,9 @@ Forecast refused(std::string why) {
 std::string why_no_loss(ForecastFrom const& from, NodeIndex lost) {
     std::string const& survivor = name_of(from.spec, other(lost));
     if (!from.reports[at(lost)]) return name_of(from.spec, lost) + " is not up now";
-    if (!from.reports[at(other(lost))]) return survivor + " is not up now: everything would stop, and stay so until " + name_of(from.spec, lost) + " is back";
+    if (!from.reports[at(other(lost))]) return survivor + " is not up now: all groups would stop, and stay offline until " + name_of(from.spec, lost) + " is back";
     if (!from.disk_votes)
-        return "without a usable quorum disk " + survivor + " can't tell a lost node from a cut link: it would stop everything too; see 'clusterctl status'";
+        return "without a usable quorum disk, " + survivor + " cannot distinguish a lost node from a broken link, so it would stop its resources too. See 'clusterctl status'";
     return {};
 }
 
@@ -320,15 +320,15 @@ ForecastInput Node::forecast_input(Now now) const {
     input.self = n.self();
     input.joined = n.joined();
     input.now = now;
-    input.networks = n.networks_well();
+    input.networks = n.view.networks_up();
     if (n.membership.role() == Role::seeking || !input.decision || !n.membership.permitted(now)) {
-        input.refused = "this node has no quorum at the moment (" + text_of(n.membership.last_change()) + "), so it can't say; see 'clusterctl status'";
+        input.refused = "this node has no quorum at the moment (" + text_of(n.membership.last_change()) + "), so it cannot make a forecast. See 'clusterctl status'";
         return input;
     }
-    auto const reports = n.known_reports();
+    auto const reports = n.view.known_reports();
     for (std::size_t i = 0; i < reports.size(); ++i)
         if (reports[i]) input.reports[i] = *reports[i];
-    if (n.joined() && !input.reports[at(n.peer())]) input.refused = name_of(n.spec(), n.peer()) + " hasn't said yet what it runs; try again in a moment";
+    if (n.joined() && !input.reports[at(n.peer())]) input.refused = name_of(n.spec(), n.peer()) + " has not yet reported its resources. Try again in a moment";
     input.disk_votes = n.spec().quorum_disk && n.membership.disk_usable() && input.decision->stores[at(Voter::quorum_disk)] == n.membership.disk_id();
     return input;
 }

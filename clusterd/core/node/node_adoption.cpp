@@ -2,6 +2,7 @@
 // lines of what it moves. Called in every round of Node::step, by settle().
 #include "clusterd/core/node/node_impl.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -17,7 +18,7 @@ void Node::Impl::adopt(Now now, Effects& out) {
     if (acting != before) {
         if (membership.leads() && acting) begin_timelines(now, before.get(), *acting);
         stop_what_was_taken_over(before.get(), acting.get(), out);
-        follow_moves(before.get(), acting.get(), out);
+        for (GroupSpec const* arriving : handover.follow(before.get(), acting.get())) ask_ahead(*arriving, out);  // while the peer takes it offline
         if (before && acting) reconciler.follow(*before, *acting);
         before = acting;
         making_way = what_makes_way(*config, acting.get());
@@ -29,7 +30,7 @@ void Node::Impl::adopt(Now now, Effects& out) {
         stop_what_was_taken_over(acting.get(), found.get(), out);
     }
     go_over(now, out);
-    if (emergency || !acting || acting->config->hash != config->hash || entitled_by == acting) return;
+    if (emergency.in_progress() || !acting || acting->config->hash != config->hash || entitled_by == acting) return;
     entitled = entitlement(*acting);
     entitled_by = acting;
 }
@@ -52,15 +53,14 @@ void Node::Impl::stop_what_a_dead_worker_left(Effects& out) {
     DecisionPtr const& stored = replication.stored();
     if (!start.resume || !stored || entitled.term == 0 || stored->id.term <= entitled.term || leader_of(stored->id.term) == self()) return;
     if (entitlement(*stored).what == entitled.what) return;
-    emergency = true;
-    out.push_back(effect::EmergencyStop{name_of(spec(), peer()) + " took over while the worker was away"});
-    out.push_back(effect::RecordEvent{Severity::critical, "", "", name_of(spec(), peer()) + " decided anew who runs what while the worker here was away: everything here is stopped", EventKind::taken_over_while_running});
+    emergency.order(reasons::peer_took_over(view.peer_name()), out);
+    out.push_back(record_of(Severity::critical, EventKind::taken_over_while_running, reasons::taken_over_during_worker_restart(view.peer_name())));
 }
 
 // The other node takes over only when this one's permits are certainly over, and then nothing runs here any more. Where something does, this
 // node's clock stood still meanwhile (a virtual machine that was paused), and what it believed of its permit was never so: it ends at once.
 void Node::Impl::stop_what_was_taken_over(Decision const* was, Decision const* is, Effects& out) {
-    if (!was || !is || emergency || !reconciler.anything_may_be_here()) return;
+    if (!was || !is || emergency.in_progress() || !reconciler.anything_may_be_here()) return;
     for (auto const& [name, d] : is->groups) {
         auto const old = was->groups.find(name);
         // One on its way there, too: it was still here; and one on its way here: it may have begun.
@@ -69,10 +69,8 @@ void Node::Impl::stop_what_was_taken_over(Decision const* was, Decision const* i
         GroupSpec const* const g = find_group(spec(), name);
         bool const here = g && std::any_of(g->resources.begin(), g->resources.end(), [&](ResourceSpec const& r) { return !is_warm(r) && reconciler.may_be_running(r.name); });
         if (!here) continue;
-        emergency = true;
-        out.push_back(effect::EmergencyStop{name_of(spec(), peer()) + " has taken over"});
-        out.push_back(effect::RecordEvent{Severity::critical, name, "", name_of(spec(), peer()) + " took group " + name + " over while it still ran here: everything here is stopped. Was this machine paused? "
-                                                                    "A paused machine's permit stands still with it: see docs/guide.md, \"Paused or snapshotted virtual machines\"", EventKind::taken_over_while_running});
+        emergency.order(reasons::peer_took_over(view.peer_name()), out);
+        out.push_back(record_of(Severity::critical, EventKind::taken_over_while_running, reasons::taken_over_during_pause(view.peer_name(), name), {.group = name}));
         return;
     }
 }
@@ -99,7 +97,7 @@ void Node::Impl::begin_timelines(Now now, Decision const* old, Decision const& d
 
 void Node::Impl::look_at_timelines(Now now, Effects& out) {
     DecisionPtr const& acting = replication.acting();
-    auto const reports_now = known_reports();
+    auto const reports_now = view.known_reports();
     Incarnation const heard = reports_now[at(peer())] ? reports_now[at(peer())]->incarnation : 0;
     if (acting && timelines.any()) {
         bool const all = told.all || told.under != acting || told.peer != heard;
@@ -112,17 +110,17 @@ void Node::Impl::look_at_timelines(Now now, Effects& out) {
 // what it drops: that is done first, under the configuration that knows it.
 void Node::Impl::go_over(Now now, Effects& out) {
     DecisionPtr const& acting = replication.acting();
-    if (!acting || !acting->config || acting->config->hash == config->hash || emergency || !reconciler.quiet(making_way)) return;
+    if (!acting || !acting->config || acting->config->hash == config->hash || emergency.in_progress() || !reconciler.quiet(making_way)) return;
     bool const other_networks = acting->config->spec.networks != spec().networks;
     bool const other_quorum = acting->config->spec.quorum_disk != spec().quorum_disk || acting->config->spec.witness != spec().witness;
     config = acting->config;
     named = groups_by_name(spec());
     reconciler.configure(shared_spec(), now);
     told.all = true;
-    if (other_networks) networks.assign(spec().networks.size(), 2);
+    if (other_networks) networks.reset(spec().networks.size());
     if (other_quorum) membership.disk_elsewhere(now);
     making_way = acting->making_way;
-    out.push_back(effect::RecordEvent{Severity::info, "", "", "the configuration of decision " + std::to_string(acting->id.term) + "." + std::to_string(acting->id.index) + " counts now", EventKind::config_counts});
+    out.push_back(record_of(Severity::info, EventKind::config_counts, reasons::config_is_active(acting->id.term, acting->id.index)));
 }
 
 }  // namespace clusterd

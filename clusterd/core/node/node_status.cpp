@@ -63,22 +63,21 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
     char const* const remove = "Remove what is left of it manually, or reboot this node.";
     char const* const repair = "Free some space in the state directory, or repair its filesystem.";
     auto const warn = [&](std::string const& what, char const* next) { s.warn(Cause::permit_released, self + " " + what + ".", next); };
-    if (n.gave_up && n.unheard) {
-        warn("gave up its permit, because only heartbeats pass between the nodes", "It rejoins automatically when the sync channel works.");
-    } else if (n.gave_up && n.unstoppable.empty()) {
-        warn("gave up its permit, because its state directory can't be written", repair);
-    } else if (n.gave_up) {
-        warn("gave up its permit, because " + n.unstoppable + " can't be stopped here", remove);
-    } else if (n.giving_up) {
-        warn("will give up its permit after moving its other groups to " + peer + ", because " + n.unstoppable + " can't be stopped here", remove);
+    StepDown::Trigger const trigger = n.step_down.trigger();
+    std::string const problem = text_of(n.step_down.problem());
+    if (n.step_down.state() == StepDown::State::stepped_down) {
+        char const* const wait = "It rejoins automatically when the sync channel works.";
+        warn("released its permit, because " + problem, trigger == StepDown::Trigger::sync_channel_down ? wait : trigger == StepDown::Trigger::store_unwritable ? repair : remove);
+    } else if (n.step_down.state() == StepDown::State::draining) {
+        warn("will release its permit after moving its other groups to " + peer + ", because " + problem, remove);
     } else if (n.membership.handing_down()) {
-        warn("gives way to " + peer + " once the quorum disk has the decision that only this node has stored",
+        warn("will step down in favour of " + peer + " after writing its last decision to the quorum disk",
              "If this lasts, check that this node can write to the quorum disk.");
-    } else if (n.asked_to_store != long_ago) {
-        warn("can store nothing, and gives way once " + peer + " says that it could go on", repair);
+    } else if (n.step_down.waits_for_peer_store()) {
+        warn("cannot store decisions, and will step down when " + peer + " confirms that it can take over", repair);
     }
-    if (n.unproven) {
-        s.warn(Cause::leftover_process, "No resource can start on this node: something here was killed and is still there.",
+    if (n.emergency.leftovers()) {
+        s.warn(Cause::leftover_process, "No resource can start on this node: something that was killed is still present.",
                "'clusterctl events' shows what it is. Remove it manually, or reboot this node.");
     }
 }
@@ -86,16 +85,16 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
 void warn_of_votes(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     if (n.membership.forced()) {
-        s.warn(Cause::quorum_forced, "This node runs by 'clusterctl quorum force', without the quorum disk and without its peer.",
+        s.warn(Cause::quorum_forced, "This node is running without the quorum disk and without its peer, because of 'clusterctl quorum force'.",
                "Restore the quorum disk. Check the links before you power " + peer + " on.");
     }
     DecisionPtr const& acting = n.replication.acting();
     if (!acting || !has_one_vote(*acting)) return;
     if (n.membership.only_vote()) {
-        s.warn(Cause::only_vote, peer + " left, and this node goes on without any other vote.",
+        s.warn(Cause::only_vote, peer + " was stopped, and this node now holds the only vote.",
                "Start clusterd on " + peer + " while this node is up. It cannot start any group without this node.");
     } else {
-        s.warn(Cause::vote_returned, "This node left while " + peer + " kept running with the only vote, so it waits for " + peer + ".");
+        s.warn(Cause::vote_returned, "This node was stopped while " + peer + " kept running with the only vote. It cannot start any group until " + peer + " is up.");
     }
 }
 
@@ -104,27 +103,27 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     std::string const port = std::to_string(s.facts.port);
     if (m.peer_heard(now) && m.peer_is_of_another_cluster()) {
-        s.warn(Cause::other_cluster, peer + " has the state of another cluster of this name, so the two nodes cannot join.",
+        s.warn(Cause::other_cluster, peer + " has the stored state of a different cluster with the same name, so the two nodes cannot join.",
                "Decide which node's state to discard. On that node, stop clusterd, empty the state directory, and start clusterd again.");
     }
     if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
-        s.warn(Cause::peer_released_permit, peer + " gave up its permit.", "Run 'clusterctl status' on " + peer + " to see why.");
+        s.warn(Cause::peer_released_permit, peer + " released its permit.", "Run 'clusterctl status' on " + peer + " to see why.");
     }
     if (Reason const& why = n.fencing.problem()) {
-        s.warn(Cause::fencing, text_of(why) + ".", "If " + peer + " is certainly off: clusterctl fence confirm " + peer);
+        s.warn(Cause::fencing, text_of(why) + ".", "If you are certain that " + peer + " is off, run: clusterctl fence confirm " + peer);
     }
     if (hears_one_way(m, n.spec(), now)) {
-        s.warn(Cause::one_way_links, peer + " is heard, but hears nothing of this node: every link works in one direction only.",
+        s.warn(Cause::one_way_links, "Heartbeats from " + peer + " arrive, but " + peer + " receives none from this node: every link works in one direction only.",
                "Check the cables and firewalls on the way to " + peer + " (UDP port " + port + ").");
     }
-    if (n.joined() && !n.talks() && now.mono - n.mute_since() > m.talk_patience()) {
-        s.warn(Cause::sync_blocked, "The sync channel is down: only heartbeats come from " + peer + ", so no group can move.",
+    if (n.joined() && !n.channel.works() && now.mono - n.view.sync_down_since() > m.talk_patience()) {
+        s.warn(Cause::sync_blocked, "The sync channel to " + peer + " is down, although heartbeats arrive. No group can move.",
                "Allow TCP port " + port + " between the nodes, in both directions.");
     }
     Instant const sent = n.replication.unanswered_since();
     if (n.joined() && sent != forever && now.mono - sent > 2 * n.spec().timing.permit) {
         std::string const seconds = std::to_string(to_ms(now.mono - sent) / 1000);
-        s.warn(Cause::peer_not_storing, peer + " hasn't stored what was decided " + seconds + " s ago, so nothing else can be decided.",
+        s.warn(Cause::peer_not_storing, peer + " has not stored the decision that was made " + seconds + " s ago, so no further decision can be made.",
                "Run 'clusterctl status' and 'clusterctl events' on " + peer + ". If it runs an older clusterd, upgrade it.");
     }
 }
@@ -134,14 +133,14 @@ void warn_of_this_node(Node::Impl const& n, Status& s) {
     Spec const& spec = n.spec();
     if (n.replication.blocked()) s.warn(Cause::decision_blocked, text_of(n.replication.blocked()));
     for (std::size_t i = 0; i < n.networks.size(); ++i) {
-        if (n.networks[i] != 0) continue;
+        if (!n.networks.is_down(i)) continue;
         std::string const& interface = spec.networks[i].interface;
         s.warn(Cause::network_down, "network " + spec.networks[i].name + (interface.empty() ? "" : " (" + interface + ")") + " is down on this node");
     }
     Timing const& t = spec.timing;
     if (2 * t.suspect + 2 * m.cycle_p99() + m.fsync_p99() + t.kill < t.permit) return;
     s.warn(Cause::quorum_slow,
-           "The quorum disk or the state directory is slow for these timings (a cycle takes " + std::to_string(to_ms(m.cycle_p99())) +
+           "The quorum disk or the state directory is too slow for these timings (a write and read of the disk takes " + std::to_string(to_ms(m.cycle_p99())) +
                " ms, an fsync " + std::to_string(to_ms(m.fsync_p99())) + " ms).",
            "See 'clusterctl show timing'. Use a faster disk or a longer permit.");
 }
@@ -154,7 +153,7 @@ StatusFacts core_facts(Node::Impl const& n, Now now) {
     Duration const start_takes = std::max<Duration>(3 * n.spec().timing.permit, std::chrono::seconds(3));
     StatusFacts facts;
     facts.known = true;
-    facts.starting = now.mono - started < start_takes && (m.role() != Role::seeking || m.permit_end() == long_ago) && !n.gave_up;
+    facts.starting = now.mono - started < start_takes && (m.role() != Role::seeking || m.permit_end() == long_ago) && n.step_down.state() != StepDown::State::stepped_down;
     facts.has_state = stored != nullptr;
     facts.has_vote = stored && stored->stores[at(n.self())] == n.start.store;
     facts.vote_returned = stored && has_one_vote(*stored) && !m.only_vote();
@@ -195,7 +194,7 @@ Status Node::status(Now now) const {
         node.paused = acting && acting->paused[at(i)];
         if (node.paused && node.state == NodeState::up) node.state = NodeState::paused;
         node.flapping = acting && flaps(*acting, i, now.wall_ms);
-        node.leaving = own ? n.leaving : m.peer_heard(now) && n.reports[at(i)] && n.reports[at(i)]->leaving;
+        node.leaving = own ? n.leave.requested() : m.peer_heard(now) && n.peer_report && n.peer_report->leaving;
         if (own || m.peer_heard(now)) {
             node.scheduling_delay = std::chrono::microseconds(own ? m.surroundings().scheduling_delay_us : m.peer().scheduling_delay_us);
             Duration const disk = own ? m.disk_took() : std::chrono::microseconds(m.peer().disk_latency_us);
@@ -210,10 +209,10 @@ Status Node::status(Now now) const {
     s.quorum.state = quorum_state(m, spec, now, acting.get());
     if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();
     if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id()) {
-        s.quorum.message = m.disk_fresh() ? "it is new, and gives no permit before both nodes are there and see it" : "it isn't the one that the cluster decided on";
+        s.quorum.message = m.disk_fresh() ? "it is new, and has no vote until both nodes are joined and can read it" : "it is not the disk that the cluster has registered as its quorum disk";
         s.facts.disk_fault = DiskFault::no_vote;
     }
-    if (s.quorum.state == QuorumState::failed && s.quorum.message.empty()) s.quorum.message = "does not answer";
+    if (s.quorum.state == QuorumState::failed && s.quorum.message.empty()) s.quorum.message = "does not respond";
     s.quorum.latency_ms = m.cycle_p99().count() == 0 ? -1 : to_ms(m.cycle_p99());
     if (spec.quorum_disk) {
         s.quorum.slots[at(n.self())] = m.own_slot();
@@ -231,9 +230,9 @@ Status Node::status(Now now) const {
 namespace {
 
 void fill_groups(Node::Impl const& n, Now now, Status& s) {
-    auto const reports = n.known_reports();
+    auto const reports = n.view.known_reports();
     DecisionPtr const& acting = n.replication.acting();
-    PlanView const view = n.plan_view(now);
+    PlanView const view = n.leader.plan_view(now);
     s.groups.reserve(n.spec().groups.size());
     for (auto const& g : n.spec().groups) {
         GroupStatus group;
@@ -260,7 +259,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             group.failovers_in_window = static_cast<int>(d->failovers.size());
             for (auto const& f : d->failovers) group.failovers_until.push_back(f.wall_ms + to_ms(g.failover_period));
             r = reports[at(d->owner)];
-            if (!r && n.reports[at(d->owner)]) stale = std::max<std::int64_t>(1, to_ms(now.mono - n.membership.peer_last_heard()));
+            if (!r && n.peer_report) stale = std::max<std::int64_t>(1, to_ms(now.mono - n.membership.peer_last_heard()));
         }
         for (auto const& spec : g.resources) {
             ResourceStatus e;
@@ -271,7 +270,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
                 auto const it = r->resources.find(spec.name);
                 if (it != r->resources.end()) e.report = it->second;
             } else {
-                e.report.message = "its node hasn't been heard";
+                e.report.message = "no report from its node";
             }
             group.resources.push_back(std::move(e));
         }

@@ -57,11 +57,11 @@ TEST(Applying, IsRefusedWithAReasonAndChangesNothing) {
     EXPECT_EQ(p.apply(a, changed(p.first(), 1, [](Spec& spec) { spec.timing.permit *= 2; })), Outcome::refused);
     EXPECT_TRUE(says("can't be changed while the cluster runs: the timing"));
     EXPECT_EQ(p.apply(a, other_data(p.first()), 5 * s, other_base), Outcome::refused);
-    EXPECT_TRUE(says("changed by someone else meanwhile"));
+    EXPECT_TRUE(says("changed by someone else in the meantime"));
     EXPECT_EQ(p.apply(p.leader(), nullptr), Outcome::refused);
     EXPECT_TRUE(says("can't read this configuration"));
     EXPECT_EQ(p.apply(a, p.first()), Outcome::done);
-    EXPECT_TRUE(says("counts already"));
+    EXPECT_TRUE(says("already active"));
     EXPECT_EQ(p.counts(a), p.first()->hash);
     EXPECT_EQ(p.counts(b), p.first()->hash);
     EXPECT_TRUE(p.web_on(a));
@@ -166,7 +166,7 @@ TEST(Applying, WhatTheLostNodeMayStillRunIsNotWaitedForAndTheRestIsFree) {
         NodeIndex const survivor = survivor_has_it ? a : b;
         EXPECT_EQ(p.apply(survivor, other_data(p.first())), survivor_has_it ? Outcome::done : Outcome::refused);
         EXPECT_EQ(p.apply(survivor, changed(p.first(), 2, [](Spec& spec) { policy::spec_of(spec, "mail-ip").attributes["label"] = "x"; })), Outcome::done);
-        bool const told = std::any_of(p.c.log.begin(), p.c.log.end(), [](std::string const& l) { return l.find("isn't known to be off") != std::string::npos; });
+        bool const told = std::any_of(p.c.log.begin(), p.c.log.end(), [](std::string const& l) { return l.find("may still be running on the lost node") != std::string::npos; });
         EXPECT_EQ(told, !survivor_has_it);
     }
 }

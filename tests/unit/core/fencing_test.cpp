@@ -111,7 +111,7 @@ TEST(Fencing, TriesEachDeviceAndBeginsAnewAfterAWhile) {
     EXPECT_FALSE(w.answers(false, "ipmi"));
     EXPECT_EQ(w.asked(), Names{"outlet"});
     EXPECT_FALSE(w.answers(false, "outlet"));
-    EXPECT_THAT(text_of(w.fencing.problem()), HasSubstr("outlet could not switch beta off: no route"));
+    EXPECT_THAT(text_of(w.fencing.problem()), HasSubstr("outlet could not power beta off: no route"));
     EXPECT_EQ(w.asked(), Names{}) << "not at once";
     w.now += 10s;
     EXPECT_EQ(w.asked(), Names{"ipmi"});

@@ -162,7 +162,7 @@ TEST(Rules, TheStateOfAFormerClusterIsNotTakenOver) {
     EXPECT_GE(p.c.machine(a).node->decision()->id, before);
     EXPECT_NE(p.c.machine(a).node->decision()->cluster, former->cluster);
     auto const warnings = p.c.machine(a).node->status(p.c.now_at(a)).warnings;
-    EXPECT_TRUE(std::any_of(warnings.begin(), warnings.end(), [](auto const& w) { return w.find("the state of another cluster") != w.npos; }));
+    EXPECT_TRUE(std::any_of(warnings.begin(), warnings.end(), [](auto const& w) { return w.find("state of a different cluster") != w.npos; }));
 }
 
 // Its maker didn't know yet what this node has stored since: a term that is over would be joined once more.

@@ -60,11 +60,11 @@ TEST(Starved, TheLeaderTellsWhatItsPeerDoesNotStore) {
     p.run(5 * ms);
     p.c.conditions.fsync = {60 * s, 60 * s};  // the leader's own is under way already
     p.run(5 * s);
-    EXPECT_THAT(p.status(leader).warnings, Contains(HasSubstr("hasn't stored what was decided")));
+    EXPECT_THAT(p.status(leader).warnings, Contains(HasSubstr("has not stored the decision")));
     EXPECT_EQ(p.status(leader).permit, PermitSource::joined);
     p.c.conditions.fsync = {10 * ms, 10 * ms};
     p.run(60 * s);
-    EXPECT_THAT(p.status(leader).warnings, Not(Contains(HasSubstr("hasn't stored"))));
+    EXPECT_THAT(p.status(leader).warnings, Not(Contains(HasSubstr("has not stored"))));
     EXPECT_EQ(p.c.memory.commands.at("1").outcome, Outcome::done);
 }
 
@@ -74,7 +74,7 @@ TEST(Starved, ItsPeerIsNotBlamedForItsOwnStore) {
     p.c.conditions.fsync = {60 * s, 60 * s};
     p.c.command(leader, {"1", Verb::offline, "web"});
     p.run(5 * s);
-    EXPECT_THAT(p.status(leader).warnings, Not(Contains(HasSubstr("hasn't stored"))));
+    EXPECT_THAT(p.status(leader).warnings, Not(Contains(HasSubstr("has not stored"))));
 }
 
 }  // namespace

@@ -27,8 +27,8 @@ TEST(Unstoppable, TheRestMovesAwayThenThePermitIsGivenUpAndThePeerTakesOver) {
     EXPECT_FALSE(p.c.permitted(a));
     EXPECT_TRUE(p.within(2 * s, [&] { return p.web_on(b); })) << "P(1 + rho) after the last grant";
     EXPECT_TRUE(p.on(b, "mail-ip"));
-    EXPECT_THAT(p.warnings(a), testing::HasSubstr("gave up its permit, because web-server of group web can't be stopped here"));
-    EXPECT_THAT(p.warnings(b), testing::HasSubstr("alpha gave up its permit"));
+    EXPECT_THAT(p.warnings(a), testing::HasSubstr("released its permit, because web-server of group web can't be stopped here"));
+    EXPECT_THAT(p.warnings(b), testing::HasSubstr("alpha released its permit"));
     p.run(60 * s);
     EXPECT_TRUE(p.web_on(b));
     EXPECT_EQ(p.role(a), Role::seeking) << "as long as something is left";

@@ -1,0 +1,32 @@
+#include "clusterd/core/node/operator_events.hpp"
+
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/names.hpp"
+
+namespace clusterd {
+
+std::string operator_name(std::string const& user) {
+    return user.empty() ? "an operator" : user;
+}
+
+Reason command_event(Command const& command) {
+    std::string const user = operator_name(command.user);
+    std::string const comment = because(command);
+    if (command.verb == Verb::outdate) {
+        return command.on ? reasons::replica_marked_outdated(command.target, command.to, comment)
+                          : reasons::replica_mark_cleared(command.target, user, comment);
+    }
+    std::string const arguments = command.target + (command.to.empty() ? "" : " to " + command.to);
+    if (command.verb == Verb::move) return reasons::operator_moved_group(user, arguments, comment);
+    return reasons::operator_gave_command(user, word(command.verb) + (arguments.empty() ? "" : " " + arguments), comment);
+}
+
+Reason apply_began_event(Command const& command, std::set<std::string> const& stopping) {
+    return reasons::operator_began_apply(operator_name(command.user), listed(stopping), because(command));
+}
+
+Reason apply_finished_event(Command const& command) {
+    return reasons::operator_applied_config(operator_name(command.user), because(command));
+}
+
+}  // namespace clusterd

@@ -1,0 +1,70 @@
+#include "clusterd/core/node/vote_list.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+// The disk had a vote until a node left. Its content may be old, but a node that claims it has stored every later decision.
+bool disk_may_vote_again(NodeView const& node) {
+    Membership const& membership = node.membership;
+    DecisionPtr const& base = node.replication.base();
+    if (!(node.joined() || membership.forced()) || !base || !membership.disk_answers(node.now)) return false;
+    DecisionId const on_disk = std::max(membership.own_slot().newest, membership.peer_slot().newest);
+    return membership.disk_cluster() == base->cluster && on_disk <= base->id;
+}
+
+// Both nodes see an unused disk in place of the listed one, as after `clusterctl quorum replace`.
+bool disk_was_replaced(NodeView const& node, StoreId listed) {
+    Membership const& membership = node.membership;
+    Heartbeat const& theirs = membership.peer();
+    // Until the peer has this configuration, its heartbeats describe the previous disk.
+    bool const peer_is_current =
+        node.joined() && membership.peer_heard(node.now) && theirs.newest >= id_of(node.replication.base());
+    bool const new_here = membership.disk_usable() && membership.disk_fresh() && membership.disk_id() != listed;
+    return peer_is_current && new_here && theirs.disk_ok && theirs.disk_fresh;
+}
+
+StoreId next_disk_vote(NodeView const& node, StoreId listed) {
+    Membership const& membership = node.membership;
+    if (!node.joined() && membership.only_vote() && !(membership.disk_fresh() && membership.disk_answers(node.now))) return 0;
+    // A fresh disk is listed even if it is failing now. After the first decision it is no longer fresh, and never would be.
+    if (listed == 0 && (membership.disk_fresh() || disk_may_vote_again(node))) return membership.disk_id();
+    // One decision removes the old disk, and the next one adds the new disk.
+    if (disk_was_replaced(node, listed)) return 0;
+    return listed;
+}
+
+}  // namespace
+
+std::optional<NodeIndex> node_returning_its_vote(NodeView const& node, bool leaving) {
+    Report const* const theirs = node.known_reports()[at(node.peer())];
+    if (!node.joined() || !theirs || theirs->leaving == leaving) return {};
+    Membership const& membership = node.membership;
+    DecisionPtr const& acting = node.replication.acting();
+    bool const disk_votes = node.spec().quorum_disk && acting && acting->stores[at(Voter::quorum_disk)] != 0;
+    bool const stayer_has_disk = leaving ? membership.peer().disk_ok : membership.disk_answers(node.now) && membership.disk_votes();
+    if (disk_votes && stayer_has_disk) return {};
+    if (leaving) return node.reconciler.anything_running() ? std::nullopt : std::optional(node.self());
+    return node.peer_left() ? std::optional(node.peer()) : std::nullopt;
+}
+
+// The first decision after a join lists a new store. Once a cluster exists, only one store changes at a time, and only on top of
+// a committed decision. Otherwise each node could win two of three votes, by different lists.
+Votes next_votes(NodeView const& node, bool leaving, Votes const& current) {
+    Replication const& replication = node.replication;
+    std::optional<NodeIndex> const leaver = node_returning_its_vote(node, leaving);
+    // The node that stays must already have a vote.
+    auto const leaves = [&](NodeIndex index) { return replication.base() && leaver == index && current[at(other(index))] != 0; };
+    Votes next = current;
+    if (node.start.store != 0) next[at(node.self())] = leaves(node.self()) ? 0 : node.start.store;
+    if (node.joined() && replication.follower_store() != 0)
+        next[at(node.peer())] = leaves(node.peer()) ? 0 : replication.follower_store();
+    if (replication.base() && (next != current || replication.base_unproven())) return next;
+    // The disk's vote goes after the leaver's, so that the node that stays needs no other.
+    bool const any_leaves = leaves(node.self()) || leaves(node.peer());
+    next[at(Voter::quorum_disk)] = any_leaves ? 0 : next_disk_vote(node, current[at(Voter::quorum_disk)]);
+    return next;
+}
+
+}  // namespace clusterd
