@@ -8,7 +8,6 @@ EQUIVALENT = {
     "echo-of-another-incarnation-counts": "whoever grants in this term was joined with this incarnation and echoes no other: on meeting another it seeks, and grants no more",
     "echo-from-the-future-counts": "an echo of this incarnation is of its own clock, which doesn't go back while the incarnation lives: a second lock on the same door",
     "grant-of-another-process-counts": "a heartbeat of another incarnation counts only after `meet`, which makes a joined node seek first",
-    "joined-with-whoever-comes": "the other incarnation's grants don't count (`joined_with_`), so the node seeks all the same, `suspect` later",
     "waits-carried-over": "a slot is told by its beat and incarnation: one that is the same in both seekings was not written in between, so the wait is as true as before",
     "last-read-counts-from-its-end": "who goes alone does so at the end of the read; what the peer writes after that read it follows by a read of its own, which finds this node alone",
     "stop-mark-below-the-alone-term-counts": "an alone-term that isn't retired keeps the reader in step 1 until its permits are over; one that is retired lies below the joined term, under which no mark counts",
