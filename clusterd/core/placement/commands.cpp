@@ -4,6 +4,7 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 
 namespace clusterd {
 
@@ -155,7 +156,7 @@ private:
         d.away_by_failure = d.away_by_failure && g.preferred == to;  // until it is home: the move may be called off
         d.drained_from.reset();
         d.draining_to = to;
-        d.cause = "moved by " + (c_.user.empty() ? std::string("an operator") : c_.user);
+        d.cause = encode_cause({.kind = c_.user.empty() ? GroupCause::Kind::moved : GroupCause::Kind::moved_by_user, .subject = c_.user});
         return changed();
     }
 
@@ -200,7 +201,7 @@ private:
                 }
                 it->second.draining_to = to;
                 it->second.drained_from = node;
-                it->second.cause = name(node) + " is paused and drained";
+                it->second.cause = encode_cause({GroupCause::Kind::node_drained, name(node)});
                 any = true;
             }
         }
@@ -222,7 +223,7 @@ private:
                 GroupSpec const* g = find_group(view_.spec, group);
                 if (d.drained_from != node || d.owner == node || d.draining_to || d.maintenance_until != 0 || !g || !possible_now(*g, d_, node)) continue;
                 d.draining_to = node;  // drained_from stays until it is home: then a second try finds it
-                d.cause = name(node) + " is resumed: the group goes back";
+                d.cause = encode_cause({GroupCause::Kind::node_resumed, name(node)});
                 any = true;
             }
         }

@@ -1,5 +1,6 @@
 #include "clusterd/core/placement/failover_policy.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/obstacles.hpp"
@@ -23,22 +24,19 @@ std::string time_of_day(int minute) {
 }
 
 // Covers the reasons that `status` does not already show as a problem of the node.
-std::string failback_note(PlanView const& view, GroupSpec const& g, GroupDecision const& d) {
+Reason failback_note(PlanView const& view, GroupSpec const& g, GroupDecision const& d) {
     NodeIndex const home = other(d.owner);
     if (!d.away_by_failure || g.preferred != home || g.failback.kind == FailbackSpec::Kind::never) return {};
     std::string const& node = name_of(view.spec, home);
-    std::string const now = " To move it now, run 'clusterctl move " + g.name + "'.";
     auto const failure = std::find_if(d.failovers.rbegin(), d.failovers.rend(), [&](auto const& e) { return e.from == home; });
     if (failure != d.failovers.rend()) {
         std::int64_t const left = failure->wall_ms + to_ms(g.failover_period) - view.now.wall_ms;
-        return "Group " + g.name + " does not fail back to " + node + " for another " + rounded_wait(left) + ", because " +
-               failure->resource + " failed there. If that is fixed, run 'clusterctl reset " + g.name + "'.";
+        return reasons::failback_delayed_by_failure(g.name, node, rounded_wait(left), failure->resource);
     }
     if (Duration const hold = view.failback_hold(g); hold > Duration{0})
-        return "Group " + g.name + " does not fail back to " + node + " for another " + rounded_wait(to_ms(hold)) +
-               ", because it has had to leave that node repeatedly." + now;
+        return reasons::failback_delayed_by_flapping(g.name, node, rounded_wait(to_ms(hold)));
     if (failback_open(g.failback, view.now.local_minute)) return {};
-    return "Group " + g.name + " fails back to " + node + " at " + time_of_day(g.failback.from_minute) + "." + now;
+    return reasons::failback_scheduled(g.name, node, time_of_day(g.failback.from_minute));
 }
 
 }  // namespace
@@ -65,13 +63,11 @@ std::string placement_note(PlanView const& view, Decision const& decision, Group
     if (!d.wanted_online || d.draining_to || !possible_now(group, decision, standby)) return {};
     std::string const& node = name_of(view.spec, standby);
     if (ResourceSpec const* r = blocked_only_on(view.spec, group, d, view.facts(standby), view.facts(d.owner)))
-        return "Group " + group.name + " cannot move to " + node + " now. " +
-               describe_obstacle(view.spec, *r, view.facts(standby)) + ".";
+        return text_of(reasons::failover_target_blocked(group.name, node, describe_obstacle(view.spec, *r, view.facts(standby))));
     std::int64_t const next = next_failover_ms(group, d);
     if (next != no_more_failovers && next > view.now.wall_ms)
-        return "Group " + group.name + " has failed over repeatedly, so a failed resource does not move it for another " +
-               rounded_wait(next - view.now.wall_ms) + ". 'clusterctl reset " + group.name + "' ends the delay.";
-    return failback_note(view, group, d);
+        return text_of(reasons::failover_delayed(group.name, rounded_wait(next - view.now.wall_ms)));
+    return text_of(failback_note(view, group, d));
 }
 
 }  // namespace clusterd

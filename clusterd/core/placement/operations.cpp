@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/operations.hpp"
 
 #include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 
@@ -185,7 +186,7 @@ Operations::Verdict Operations::judge_move(View const& view, Open& o) const {
         if (owner_is_away(view, l.report, o)) return {Outcome::failed, "it belongs to " + o.command.to + ", which isn't there any more"};
         return {};
     }
-    if (l.decision->draining_to != to) return {Outcome::failed, "the move was called off: " + l.decision->cause};
+    if (l.decision->draining_to != to) return {Outcome::failed, "the move was called off: " + describe_cause(l.decision->cause)};
     return {};
 }
 
@@ -218,7 +219,7 @@ Operations::Verdict Operations::judge_drained(View const& view, Open& o) const {
         GroupDecision const& d = it->second;
         if (d.draining_to) return true;
         if (pausing ? d.owner == node && possible_now(g, *view.acting, other(*node)) : d.drained_from == node && d.owner != node && possible_now(g, *view.acting, *node)) {
-            stays = {Outcome::failed, "group " + g.name + " stays on " + name_of(view.spec, d.owner) + ": " + d.cause};
+            stays = {Outcome::failed, "group " + g.name + " stays on " + name_of(view.spec, d.owner) + ": " + describe_cause(d.cause)};
             return true;
         }
         std::string stuck;

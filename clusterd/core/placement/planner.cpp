@@ -1,7 +1,9 @@
 #include "clusterd/core/placement/planner.hpp"
 
 #include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/membership/fencing.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -53,13 +55,15 @@ public:
             GroupDecision const* d = found != decision().groups.end() ? &found->second : nullptr;
             if (!d) d = &place(g, edit(g));
             if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
-            if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), "its time is over");
+            if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
             consider(g, *d);
         }
         return std::move(plan_);
     }
 
 private:
+    using Why = GroupCause::Kind;
+
     // The leader plans at every step, and nearly always all is as it should be: it is copied at the first change.
     Decision const& decision() const { return plan_.changed ? plan_.next : current_; }
     Decision& edit() {
@@ -74,8 +78,8 @@ private:
     bool paused(NodeIndex n) const { return decision().paused[at(n)]; }
     bool giving_up(NodeIndex n) const { return view_.reports[at(n)] && view_.reports[at(n)]->giving_up; }
     bool able(GroupSpec const& g, NodeIndex n) const { return view_.member(n) && possible_now(g, decision(), n) && !paused(n) && !leaving(n) && !giving_up(n); }
-    void because(Severity s, GroupSpec const& g, std::string text, EventKind kind, std::string evidence = {}) {
-        plan_.reasons.push_back({s, g.name, std::move(text), kind, std::move(evidence)});
+    void because(Severity s, GroupSpec const& g, Reason const& reason, EventKind kind, std::string evidence = {}) {
+        plan_.reasons.push_back({s, g.name, text_of(reason), kind, std::move(evidence), false, reason.code});
     }
 
     void drop_unknown_groups() {
@@ -113,8 +117,8 @@ private:
         d.wanted_online = g.start != GroupSpec::Start::manual;
         d.away_by_failure = g.preferred ? owner != *g.preferred : kept_apart(g) && !able(g, other(owner));
         keep_offline(g, d);
-        d.cause = "first start";
-        because(Severity::info, g, "first start: " + name(owner) + " owns it", EventKind::first_start);
+        d.cause = encode_cause({Why::first_start});
+        because(Severity::info, g, reasons::group_placed(name(owner)), EventKind::first_start);
         return d;
     }
 
@@ -155,8 +159,8 @@ private:
         return d;
     }
 
-    GroupDecision& end_maintenance(GroupSpec const& g, GroupDecision& d, std::string const& why) {
-        if (d.maintenance_until != 0) because(Severity::info, g, "the maintenance of group " + g.name + " ends: " + why, EventKind::maintenance_ended);
+    GroupDecision& end_maintenance(GroupSpec const& g, GroupDecision& d, Reason const& why) {
+        if (d.maintenance_until != 0) because(Severity::info, g, why, EventKind::maintenance_ended);
         d.maintenance_until = 0;
         return d;
     }
@@ -179,20 +183,24 @@ private:
         if (!able(g, self) || !(let_go || permits_are_over(g))) return;
         GroupDecision& d = edit(g);
         NodeIndex const from = d.owner;
-        end_maintenance(g, d, name(from) + " is gone");
+        GroupCause const cause{Why::node_lost, name(from)};
+        end_maintenance(g, d, reasons::maintenance_interrupted(g.name, reason_for(cause)));
         d.owner = self;
         d.draining_to.reset();
         d.away_by_failure = g.preferred ? *g.preferred != self : kept_apart(g);
         d.drained_from.reset();
-        d.cause = name(from) + " is gone";
-        because(Severity::warning, g, name(from) + (let_go ? " is gone, and had stopped it: " : " is gone and its permit is over: ") + name(self) + " takes over", EventKind::takeover);
+        d.cause = encode_cause(cause);
+        auto const taken_over = let_go ? reasons::stopped_group_taken_over : reasons::group_taken_over;
+        because(Severity::warning, g, taken_over(name(from), name(self)), EventKind::takeover);
     }
 
     void tell_old_copy(GroupSpec const& g, GroupDecision const& seen, std::string const& mirror) {
-        std::string const gone = name(seen.owner), why = gone + " is gone, and the copy of " + mirror + " on " + name(view_.self) + " lacks what was written there since the two were apart";
-        if (seen.cause == why) return;
-        edit(g).cause = why;
-        because(Severity::critical, g, why + ": it stays offline. Bring " + gone + " back; or, if its data is lost: clusterctl mirror accept-loss " + mirror, EventKind::old_copy);
+        GroupCause const cause{
+            .kind = Why::newest_replica_lost, .node = name(seen.owner), .subject = mirror, .survivor = name(view_.self)};
+        if (decode_cause(seen.cause) == cause) return;
+        edit(g).cause = encode_cause(cause);
+        Reason const reason = reasons::takeover_needs_newest_replica(reason_for(cause), cause.node, mirror);
+        because(Severity::critical, g, reason, EventKind::old_copy);
     }
 
     void finish_draining(GroupSpec const& g, GroupDecision const& seen) {
@@ -203,7 +211,7 @@ private:
         Report const* r = view_.reports[at(seen.owner)];
         if (!r || r->under != plan_.next.id || !all_stopped(g, *r)) return;
         GroupDecision& d = edit(g);
-        because(Severity::info, g, "offline on " + name(d.owner) + ": " + name(to) + " owns it now (" + d.cause + ")", EventKind::handed_over);
+        because(Severity::info, g, reasons::group_handed_over(name(d.owner), name(to), describe_cause(d.cause)), EventKind::handed_over);
         d.away_by_failure = d.away_by_failure && (g.preferred ? *g.preferred != to : crowded(g, to));
         if (d.drained_from == to) d.drained_from.reset();
         d.owner = to;
@@ -213,18 +221,25 @@ private:
     bool may_stay(GroupSpec const& g, GroupDecision const& d) const { return clusterd::may_stay(view_, g, d); }
     bool permits_are_over(GroupSpec const& g) const { return clusterd::permits_are_over(view_, g); }
 
-    void call_off(GroupSpec const& g, NodeIndex to, GroupDecision& d) {
-        if (!d.failovers.empty() && d.cause.starts_with(failed_on(d.failovers.back()))) d.failovers.pop_back();  // there was none
-        d.draining_to.reset();
-        d.cause = name(to) + " can't take it any more";
-        because(Severity::warning, g, name(to) + " can't take it any more: it stays on " + name(d.owner), EventKind::move_called_off);
+    bool drains_for_last_failover(GroupDecision const& d) const {
+        if (d.failovers.empty()) return false;
+        return decode_cause(d.cause).is_failure_of(d.failovers.back().resource, name(d.failovers.back().from));
     }
 
-    void drain(GroupSpec const& g, GroupDecision& d, NodeIndex to, Severity severity, std::string cause, EventKind kind = EventKind::moves_away, std::string evidence = {}) {
-        end_maintenance(g, d, cause);
+    void call_off(GroupSpec const& g, NodeIndex to, GroupDecision& d) {
+        if (drains_for_last_failover(d)) d.failovers.pop_back();  // there was none
+        d.draining_to.reset();
+        d.cause = encode_cause({Why::target_unavailable, name(to)});
+        because(Severity::warning, g, reasons::group_move_cancelled(name(to), name(d.owner)), EventKind::move_called_off);
+    }
+
+    void drain(GroupSpec const& g, GroupDecision& d, NodeIndex to, Severity severity, GroupCause const& cause,
+               EventKind kind = EventKind::moves_away, std::string evidence = {}) {
+        Reason const why = reason_for(cause);
+        end_maintenance(g, d, reasons::maintenance_interrupted(g.name, why));
         d.draining_to = to;
-        d.cause = cause;
-        because(severity, g, cause + ": it moves from " + name(d.owner) + " to " + name(to), kind, std::move(evidence));
+        d.cause = encode_cause(cause);
+        because(severity, g, reasons::group_moves(why, name(d.owner), name(to)), kind, std::move(evidence));
     }
 
     void start_draining_if_due(GroupSpec const& g, GroupDecision const& seen) {
@@ -233,17 +248,17 @@ private:
         if (leaving(owner)) {
             GroupDecision& d = edit(g);
             d.away_by_failure = home(g, owner);
-            drain(g, d, to, Severity::info, name(owner) + " is being stopped");
+            drain(g, d, to, Severity::info, {Why::node_stopping, name(owner)});
         } else if (giving_up(owner)) {
             GroupDecision& d = edit(g);
             d.away_by_failure = d.away_by_failure || home(g, owner);
-            drain(g, d, to, Severity::warning, name(owner) + " can't stop something and gives up");
+            drain(g, d, to, Severity::warning, {Why::node_stepping_down, name(owner)});
         } else if (seen.maintenance_until != 0) {
             return;
         } else if (std::string const* const mirror = old_copy(g, decision(), owner)) {
-            drain(g, edit(g), to, Severity::warning, "the copy of " + *mirror + " on " + name(owner) + " is old");
+            drain(g, edit(g), to, Severity::warning, {Why::replica_outdated, name(owner), *mirror});
         } else if (!g.possible[at(owner)]) {
-            drain(g, edit(g), to, Severity::info, "not possible on " + name(owner));
+            drain(g, edit(g), to, Severity::info, {Why::not_possible, name(owner)});
         } else if (fails_here(g, seen)) {
             Report const& report = *view_.reports[at(owner)];
             if (!may_fail_over(g, seen, report, view_.now.wall_ms) || !can_run(g, seen, to)) return;  // it stays; the owner retries
@@ -251,7 +266,8 @@ private:
             else fail_over(g, edit(g), to);
         } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
                    view_.failback_hold(g) == Duration{0} && !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
-            drain(g, edit(g), to, Severity::info, "failback: " + name(to) + (g.preferred ? " is preferred and back" : " is back, and the group is to be kept apart"), EventKind::failback);
+            GroupCause const cause{g.preferred ? Why::failback_to_preferred : Why::failback_to_keep_apart, name(to)};
+            drain(g, edit(g), to, Severity::info, cause, EventKind::failback);
         }
     }
 
@@ -290,8 +306,9 @@ private:
         if (!r || is_blocked(view_.spec, *r, view_.facts(to))) return;
         GroupDecision& d = edit(g);
         d.away_by_failure = d.away_by_failure || home(g, owner);
-        drain(g, d, to, Severity::warning, r->name + " is blocked on " + name(owner) + " (" + view_.reports[at(owner)]->resources.at(r->name).message + ")", EventKind::failover,
-              name(to) + " does not have this problem; the move does not count against failover-limit");
+        std::string const& obstacle = view_.reports[at(owner)]->resources.at(r->name).message;
+        drain(g, d, to, Severity::warning, {Why::resource_blocked, name(owner), r->name, obstacle}, EventKind::failover,
+              text_of(reasons::failover_target_unblocked(name(to))));
         plan_.reasons.back().for_obstacle = true;
     }
 
@@ -302,16 +319,18 @@ private:
         return it == known.end() || it->second.message.empty() ? "" : resource + ": " + it->second.message + "; ";
     }
 
-    std::string failed_on(LedgerEntry const& e) const { return e.resource + " failed on " + name(e.from); }
-
     void fail_over(GroupSpec const& g, GroupDecision& d, NodeIndex to) {
         std::string const resource = view_.reports[at(d.owner)]->failed_groups.at(g.name);
         d.failovers.push_back({view_.now.wall_ms, d.owner, resource});
         d.away_by_failure = d.away_by_failure || home(g, d.owner);
         if (g.failover_backoff && d.failovers.size() > backoff_ledger_size) d.failovers.erase(d.failovers.begin());
-        drain(g, d, to, Severity::error,
-              failed_on(d.failovers.back()) + (g.failover_backoff ? "" : " (failover " + std::to_string(d.failovers.size()) + " of " + std::to_string(g.failover_limit) + ")"),
-              EventKind::failover, failed_report(d.owner, resource) + name(to) + " is up, not paused and may have it");
+        GroupCause const cause{.kind = g.failover_backoff ? Why::resource_failed : Why::resource_failed_counted,
+                               .node = name(d.owner),
+                               .subject = resource,
+                               .failovers = static_cast<int>(d.failovers.size()),
+                               .failover_limit = g.failover_limit};
+        drain(g, d, to, Severity::error, cause, EventKind::failover,
+              failed_report(d.owner, resource) + text_of(reasons::failover_target_available(name(to))));
     }
 
     PlanView const& view_;

@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/timeline.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/placement/planner.hpp"
 #include "clusterd/core/model/warm.hpp"
 
@@ -25,12 +26,12 @@ std::vector<Phase> takeover_phases(TakeoverTimes const& t) {
     return phases;
 }
 
-void Timelines::begin(Now now, std::string const& group, NodeIndex from, NodeIndex to, std::string cause, Instant origin, std::vector<Phase> known) {
+void Timelines::begin(Now now, std::string const& group, NodeIndex from, NodeIndex to, std::string const& cause, Instant origin, std::vector<Phase> known) {
     Open o;
     o.from = from;
     o.to = to;
     o.record.group = group;
-    o.record.cause = std::move(cause);
+    o.record.cause = describe_cause(cause);
     o.record.start_wall_ms = now.wall_ms - to_ms(now.mono - origin);
     o.handed_over = !known.empty();
     o.record.phases = std::move(known);

@@ -22,8 +22,8 @@ std::vector<Phase> takeover_phases(TakeoverTimes const& t);
 
 class Timelines {
 public:
-    // `origin`: when the trouble (or the order) began; `known`: phases that are over, the last one now.
-    void begin(Now now, std::string const& group, NodeIndex from, NodeIndex to, std::string cause, Instant origin, std::vector<Phase> known);
+    // `cause`: as the decision stores it. `origin`: when the trouble (or the order) began; `known`: phases that are over, the last one now.
+    void begin(Now now, std::string const& group, NodeIndex from, NodeIndex to, std::string const& cause, Instant origin, std::vector<Phase> known);
     // Looks at what the nodes report; finished ones become RecordFailover, and a message to the peer. `changed`: the groups of which something is new
     // since the last look; null: any may be.
     void observe(Now now, Spec const& spec, Decision const& acting, std::array<Report const*, 2> const& reports, std::set<std::string> const* changed, Effects& out);

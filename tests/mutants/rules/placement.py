@@ -62,11 +62,11 @@ mutant("failed-there-sent-home", "failback sends a group to where it has just fa
 mutant("confirmed-and-taken-back", "a configuration is taken back though it was confirmed",
        (COMMANDS, "«d_.unconfirmed = {};»\n        return changed();", ";"))
 mutant("maintenance-survives-a-takeover", "a group stays in maintenance when its node is lost, so that nobody starts it",
-       (PLANNER, "«end_maintenance(g, d, name(from) + \" is gone\");»", ";"))
+       (PLANNER, "«end_maintenance(g, d, reasons::maintenance_interrupted(g.name, reason_for(cause)));»", ";"))
 mutant("called-off-and-counted",
        "a failover that came to nothing counts against the limit",
        (PLANNER,
-        "if («!d.failovers.empty() && d.cause.starts_with(failed_on(d.failovers.back()))») d.failovers.pop_back();",
+        "if («drains_for_last_failover(d)») d.failovers.pop_back();",
         "false"))
 
 # ---- a step costs what it touches ------------------------------------------------------------------------------------

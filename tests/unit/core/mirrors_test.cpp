@@ -70,7 +70,7 @@ TEST(Mirrors, AGroupGoesToWhereTheNewerCopyIs) {
     Plan const p = m.look();
     ASSERT_TRUE(p.changed);
     EXPECT_EQ(p.next.groups.at("web").draining_to, b);
-    EXPECT_THAT(p.reasons[0].text, HasSubstr("the copy of r0 on alpha is old"));
+    EXPECT_THAT(p.reasons[0].text, HasSubstr("the replica of r0 on alpha is outdated"));
 }
 
 TEST(Mirrors, NothingBringsItToAnOldCopy) {

@@ -321,7 +321,7 @@ TEST(Operations, MoveThatWasCalledOffFailsAndSaysWhy) {
     w.web().cause = "beta can't take it any more";
     auto const last = w.look();
     EXPECT_EQ(last.outcome, Outcome::failed);
-    EXPECT_THAT(last.message, HasSubstr("beta can't take it any more"));
+    EXPECT_THAT(last.message, HasSubstr("beta can no longer take the group"));
 }
 
 TEST(Operations, MoveShowsItsProgressOnBothNodes) {
@@ -390,7 +390,7 @@ TEST(Operations, PauseWithDrainThatWasCalledOffFails) {
     w.web().cause = "beta can't take it any more";
     auto const last = w.look();
     EXPECT_EQ(last.outcome, Outcome::failed);
-    EXPECT_THAT(last.message, HasSubstr("beta can't take it any more"));
+    EXPECT_THAT(last.message, HasSubstr("beta can no longer take the group"));
 }
 
 TEST(Operations, ResumeWithFailbackWaitsUntilTheGroupsAreHome) {
