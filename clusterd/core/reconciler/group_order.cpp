@@ -64,7 +64,7 @@ void Reconciler::let_wait(std::size_t place, std::string const& why) {
         bool const concerned = !why.empty() && l->wanted && l->state == ResourceState::offline;
         if (!(concerned ? l->waits != why : !l->waits.empty())) continue;
         l->waits = concerned ? why : std::string();
-        due_.insert(place);
+        agenda_.make_due(place);
     }
 }
 
@@ -73,14 +73,14 @@ bool Reconciler::on_its_way(Group const& g) {
     std::set<Local const*> optional;  // It waits for a precondition, and its group does not need it.
     for (Local const* l : g.members)
         if (l->waiting.holds_start && !l->spec->affects_group) optional.insert(l), optional.insert(l->dependents.begin(), l->dependents.end());
-    return std::any_of(g.members.begin(), g.members.end(), [&](Local const* l) { return l->wanted && !l->ahead && !l->hands_off && l->state != ResourceState::online && !optional.contains(l); });
+    return std::any_of(g.members.begin(), g.members.end(), [&](Local const* l) { return l->wanted && !l->warm.ahead() && !l->hands_off && l->state != ResourceState::online && !optional.contains(l); });
 }
 
 // What isn't found out yet hasn't begun: it is asked about at the daemon's start. Nor has a group of which something was started ahead.
 bool Reconciler::begun(Group const& g) {
     return std::any_of(g.members.begin(), g.members.end(), [](Local const* l) {
         bool const idle = l->state == ResourceState::offline || l->state == ResourceState::unknown;
-        return !l->restarts.empty() || (!l->warm && (!idle || (l->action != 0 && l->kind == ActionKind::start)));
+        return l->restarts.used() != 0 || (!l->warm.is_warm() && (!idle || (l->action != 0 && l->kind == ActionKind::start)));
     });
 }
 

@@ -42,16 +42,17 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
     bool const mine = group_is_mine(*g.spec, rights, decision, d), stays = stays_yet(now, g, rights, d);
     bool const soon = comes(*g.spec, rights, decision, d);
     for (Local* l : g.members) {
-        l->failed_ahead = l->failed_ahead && soon;
-        l->ahead = l->warm && soon && !l->failed_ahead;
-        l->stays = stays && (l->state == ResourceState::online || l->state == ResourceState::unknown);
-        l->wanted = (mine || l->ahead || l->stays) && l->spec->possible[at(self_)] && !l->gave_up && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
+        bool const serves = l->state == ResourceState::online || l->state == ResourceState::unknown;
+        if (soon) l->warm.group_is_arriving();
+        else if (stays && serves) l->warm.stay_for_peer();
+        else l->warm.follow_group();
+        l->wanted = (mine || l->warm.ahead() || l->warm.staying()) && l->spec->possible[at(self_)] && !l->restarts.gave_up() && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
     }
     // What needs something that isn't wanted isn't wanted either.
     for (bool shrank = mine || soon || stays; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            if (!l->wanted || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->ahead && !n.warm); })) continue;
+            if (!l->wanted || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
             l->wanted = false;
             shrank = true;
         }
@@ -59,67 +60,41 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
 }
 
 void Reconciler::forgive(Local& l) {
-    l.gave_up = false;
-    l.restarts.clear();
-    l.retry_at = forever;
-    l.retry_wall_ms = 0;
-    l.backoff = Duration{0};
-    l.start_after = long_ago;
+    l.restarts.forgive();
     l.repair.recent.clear();
     l.waiting.confirmed = l.waiting.holds_start = false;
 }
 
-// `fail R` and `reset R` are counters in the decision: each rise is obeyed once, also if messages were lost in between.
 void Reconciler::take_orders(Now now, Local& l, GroupDecision const& d, bool mine, Effects& out) {
-    auto const value = [&](auto const& orders) {
-        auto const it = orders.find(l.spec->name);
-        return it == orders.end() ? std::uint64_t{0} : it->second;
-    };
-    auto const fails = value(d.fail_orders);
-    auto const resets = value(d.reset_orders);
-    bool const first = !l.orders_known;
-    bool const fail_now = !first && fails > l.fail_order;
-    bool const reset_now = !first && resets > l.reset_order;
-    l.orders_known = true;
-    l.fail_order = fails;
-    l.reset_order = resets;
-    if (reset_now) {
+    OperatorOrders::Due const due = l.orders.take(d, l.spec->name);
+    if (due.reset) {
         forgive(l);
         if (l.state == ResourceState::offline) l.message.clear();
     }
-    if (fail_now && mine && l.state == ResourceState::online) failed(now, l, "made to fail by an operator", true, out);
+    if (due.fail && mine && l.state == ResourceState::online) failed(now, l, "made to fail by an operator", true, out);
 }
 
 // What leaves its window, and what is given up no longer.
 void Reconciler::count_time(Now now, Local& l, GroupDecision const* d, Effects& out) {
     ResourceSpec const& r = *l.spec;
-    while (!l.restarts.empty() && now.mono - l.restarts.front() >= r.restart.period) l.restarts.erase(l.restarts.begin());
-    if (l.backoff.count() != 0 && l.state == ResourceState::online && now.mono - l.online_since >= r.restart.period) l.backoff = Duration{0};
-    if (!l.gave_up) return;
+    l.restarts.expire(now.mono, r.restart, l.state == ResourceState::online);
+    if (!l.restarts.gave_up()) return;
     bool const asked_for = d && owns(l.group->name, *d) && d->wanted_online && !d->held_offline.contains(r.name);
     if (!asked_for) {  // another's now, or ordered offline: a fresh start if it comes back
-        l.gave_up = false;
+        l.restarts.cancel_retry();
         if (l.state == ResourceState::offline) l.message.clear();
-        l.retry_at = forever;
-        l.retry_wall_ms = 0;
-        l.backoff = Duration{0};
-    } else if (now.mono >= l.retry_at) {
-        l.gave_up = false;
-        l.retry_at = forever;
-        l.retry_wall_ms = 0;
-        if (l.logged_at == l.gave_up_at) out.push_back(effect::RecordEvent{Severity::info, l.group->name, r.name, "tried again after it stayed failed", EventKind::retried});
+    } else if (now.mono >= l.restarts.retry_at()) {
+        if (l.restarts.retry()) out.push_back(effect::RecordEvent{Severity::info, l.group->name, r.name, "tried again after it stayed failed", EventKind::retried});
     }
 }
 
-void Reconciler::look_at_all() {
-    for (std::size_t i = 0; i < groups_.size(); ++i) due_.insert(due_.end(), i), untold_.insert(untold_.end(), i);
-}
+void Reconciler::look_at_all() { agenda_.mark_all_changed(); }
 
 void Reconciler::let_go(std::set<std::string> const& groups) {
     std::unordered_set<std::string_view> news;  // mostly one, of a thousand
     std::set_symmetric_difference(groups.begin(), groups.end(), let_go_.begin(), let_go_.end(), std::inserter(news, news.end()));
     for (std::size_t i = 0; i < groups_.size() && !news.empty(); ++i)
-        if (news.erase(groups_[i].spec->name) != 0) due_.insert(i), untold_.insert(i);
+        if (news.erase(groups_[i].spec->name) != 0) agenda_.mark_changed(i);
     let_go_ = groups;
 }
 
@@ -128,7 +103,7 @@ void Reconciler::follow(Decision const& before, Decision const& next) {
     for (std::size_t i = 0; i < groups_.size(); ++i) {
         auto const was = before.groups.find(groups_[i].spec->name), is = next.groups.find(groups_[i].spec->name);
         bool const both = was != before.groups.end() && is != next.groups.end();
-        if (!both || was->second != is->second) due_.insert(i), untold_.insert(i);
+        if (!both || was->second != is->second) agenda_.mark_changed(i);
     }
     under_.decision = &next;
     under_.id = next.id;
@@ -138,19 +113,13 @@ void Reconciler::follow(Decision const& before, Decision const& next) {
 void Reconciler::find_due(Now now, Rights const& rights, Decision const* decision) {
     Under const under{decision, decision ? decision->id : DecisionId{}, rights.may_run, rights.may_start, rights.leaving_now, rights.peer_takes, rights.networks_down};
     if (under != std::exchange(under_, under)) look_at_all();
-    if (now.mono < look_at_) return;
-    look_at_ = forever;
-    for (std::size_t i = 0; i < glances_.size(); ++i)
-        if (glances_[i].look <= now.mono) due_.insert(i);
-        else look_at_ = std::min(look_at_, glances_[i].look);
+    agenda_.begin_round(now.mono);
 }
 
 void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out) {
     find_due(now, rights, decision);
-    due_.insert(staying_.begin(), staying_.end());
-    due_.insert(blocked_.begin(), blocked_.end());
     std::set<std::size_t> again;  // something was begun there, and what follows from that is seen by the next look
-    for (std::size_t const i : due_) {
+    for (std::size_t const i : agenda_.due()) {
         Group& g = groups_[i];
         std::size_t const before = out.size();
         GroupDecision const* d = nullptr;
@@ -163,16 +132,15 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
             count_time(now, *l, d, out);
         }
         mark_wanted(now, g, rights, decision, d, making_way);
-        if (g.stays_until != forever && g.stays_until != long_ago) staying_.insert(i);
-        else staying_.erase(i);
+        bool const staying = g.stays_until != forever && g.stays_until != long_ago;
         for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, self_);
-        if (weigh_obstacles(now, g, rights, d, out)) blocked_.insert(i);
-        else blocked_.erase(i);
+        bool const blocked = weigh_obstacles(now, g, rights, d, out);
+        agenda_.set_watched(i, staying || blocked);
         if (ordered_) look_over(now, i);
         if (out.size() != before) again.insert(i);
     }
     if (ordered_) order_groups(now, rights, decision);
-    for (std::size_t const i : due_) {
+    for (std::size_t const i : agenda_.due()) {
         Group const& g = groups_[i];
         std::size_t const before = out.size();
         mark_founded(g);
@@ -180,8 +148,7 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         look_over(now, i);
         if (out.size() != before) again.insert(i);
     }
-    untold_.merge(due_);
-    due_ = std::move(again);
+    agenda_.finish_round(std::move(again));
 }
 
 // What takes everything away from a node also takes this: a permit that ends, a clean stop, a move.
@@ -191,13 +158,13 @@ bool Reconciler::hands_off(Rights const& rights, GroupDecision const* d, NodeInd
 
 void Reconciler::look_only(Now now, Local& l, Effects& out) {
     if (l.state == ResourceState::online) return run_checks(l, true, out);
-    if (now.mono < l.not_before) return;
-    l.not_before = now.mono + look_pace;
+    if (now.mono < l.attempts.not_before()) return;
+    l.attempts.hold_until(now.mono + look_pace);
     act(now, l, ActionKind::probe, out);
 }
 
 bool Reconciler::needs_met(Local const& l) const {
-    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || (l.ahead && !n.warm); });
+    return l.founded && fulfilled(l.needs, [&l](Local const& n) { return (n.state == ResourceState::online && !n.repair.pending()) || (l.warm.ahead() && !n.warm.is_warm()); });
 }
 
 // All that rests on what is gone, however far above it: the topmost goes first, so each must know, not only the next one.
@@ -210,7 +177,7 @@ void Reconciler::mark_founded(Group const& g) {
     for (bool shrank = !all_online; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            bool const stands = fulfilled(l->needs, [l](Local const& n) { return (l->warm && !n.warm) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown)); });
+            bool const stands = fulfilled(l->needs, [l](Local const& n) { return (l->warm.is_warm() && !n.warm.is_warm()) || (n.founded && (n.state == ResourceState::online || n.state == ResourceState::unknown)); });
             if (!l->founded || stands) continue;
             l->founded = false;
             shrank = true;
@@ -222,7 +189,7 @@ void Reconciler::mark_founded(Group const& g) {
 bool Reconciler::dependents_stopped(Local const& l) const {
     auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
     return std::none_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) {
-        return active(d->state) && !(d->warm && !l.warm) && !fulfilled(d->needs, still_there);  // one that isn't found out yet may be there
+        return active(d->state) && !(d->warm.is_warm() && !l.warm.is_warm()) && !fulfilled(d->needs, still_there);  // one that isn't found out yet may be there
     });
 }
 
@@ -230,8 +197,8 @@ bool Reconciler::dependents_stopped(Local const& l) const {
 // can't be killed, it never goes, and isn't waited for.
 bool Reconciler::bears_what_is_to_go(Local const& l) const {
     auto const still_there = [&l](Local const& n) { return &n != &l && n.state == ResourceState::online; };
-    return std::none_of(l.dependents.begin(), l.dependents.end(), [](Local const* d) { return d->kills > 1; }) &&
-           std::any_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) { return d->state == ResourceState::online && !(d->warm && !l.warm) && !fulfilled(d->needs, still_there); });
+    return std::none_of(l.dependents.begin(), l.dependents.end(), [](Local const* d) { return d->attempts.unstoppable(); }) &&
+           std::any_of(l.dependents.begin(), l.dependents.end(), [&](Local const* d) { return d->state == ResourceState::online && !(d->warm.is_warm() && !l.warm.is_warm()) && !fulfilled(d->needs, still_there); });
 }
 
 // One resource, one step towards what is wanted.
@@ -242,19 +209,19 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
     if (l.hands_off) return look_only(now, l, out);
     switch (l.state) {
     case ResourceState::unknown:
-        if (now.mono >= l.not_before) act(now, l, ActionKind::probe, out);
+        if (now.mono >= l.attempts.not_before()) act(now, l, ActionKind::probe, out);
         break;
     case ResourceState::online:
         if (!(l.wanted && l.founded) && dependents_stopped(l) && !outlives(l)) act(now, l, ActionKind::stop, out);
         else run_checks(l, is_to_be_checked(l), out);  // they run already, unless a new configuration has brought the first
         break;
     case ResourceState::failed:
-        if (now.mono < l.not_before || !dependents_stopped(l)) break;
-        act(now, l, l.kills > 0 ? ActionKind::kill : ActionKind::stop, out);
+        if (now.mono < l.attempts.not_before() || !dependents_stopped(l)) break;
+        act(now, l, l.attempts.needs_kill() ? ActionKind::kill : ActionKind::stop, out);
         break;
     case ResourceState::offline:
         l.waiting.holds_start = l.waiting.holds_start && needs_met(l);
-        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.ahead || l.waits.empty()) && needs_met(l) && rights.may_start && now.mono >= l.start_after && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
+        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.warm.ahead() || l.waits.empty()) && needs_met(l) && rights.may_start && now.mono >= l.restarts.start_after() && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
         else recheck_if_due(now, l, rights, out);
         break;
     case ResourceState::online_pending:
@@ -269,7 +236,7 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
     switch (kind) {
     case ActionKind::start:
         unseen_ = true;
-        l.begun_ahead = l.ahead;
+        l.warm.start_ordered();
         timeout = l.spec->online_timeout;
         set_state(now, l, ResourceState::online_pending, "", out);
         break;
@@ -290,11 +257,11 @@ void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
 
 void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string message, Effects&) {
     if (l.state != s) l.since_wall_ms = now.wall_ms;
-    if (l.state != s && s == ResourceState::online) l.online_since = now.mono;
+    if (l.state != s && s == ResourceState::online) l.restarts.came_online(now.mono);
     if (l.state != s) l.but.clear(), l.repair.cause.clear();
     if (l.state != s && s == ResourceState::online && l.state != ResourceState::unknown)
-        for (std::size_t i = 0; i < l.start_periods.size(); ++i) l.start_periods[i].begin(now.mono, l.spec->health[i]);
-    if (s == ResourceState::online || s == ResourceState::offline) l.kills = 0;  // it is known again, whoever did it
+        l.health.begin_start_periods(now.mono, l.spec->health);
+    if (s == ResourceState::online || s == ResourceState::offline) l.attempts.forget_failed_stops();  // it is known again, whoever did it
     l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
     l.state = s;
     l.message = std::move(message);
@@ -302,16 +269,11 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
 
 // By clients' way to it, so not without its address: they would find the peer, or nobody.
 bool Reconciler::is_to_be_checked(Local const& l) {
-    return !l.ahead && (!l.warm || fulfilled(l.needs, [](Local const& n) { return n.state == ResourceState::online; }));
+    return !l.warm.ahead() && (!l.warm.is_warm() || fulfilled(l.needs, [](Local const& n) { return n.state == ResourceState::online; }));
 }
 
 void Reconciler::run_checks(Local& l, bool run, Effects& out) {
-    if (l.checks_run == run || l.spec->health.empty()) return;
-    l.checks_run = run;
-    std::fill(l.failed_in_row.begin(), l.failed_in_row.end(), 0);
-    std::fill(l.unknown_in_row.begin(), l.unknown_in_row.end(), 0);
-    std::fill(l.health.begin(), l.health.end(), Health::none);
-    out.push_back(effect::Checks{l.spec->name, run});
+    if (l.health.set_running(run)) out.push_back(effect::Checks{l.spec->name, run});
 }
 
 }  // namespace clusterd

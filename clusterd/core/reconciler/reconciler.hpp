@@ -8,7 +8,14 @@
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/reconciler/attempts.hpp"
+#include "clusterd/core/reconciler/group_agenda.hpp"
+#include "clusterd/core/reconciler/health_counter.hpp"
+#include "clusterd/core/reconciler/operator_orders.hpp"
 #include "clusterd/core/reconciler/recovery.hpp"
+#include "clusterd/core/reconciler/report_builder.hpp"
+#include "clusterd/core/reconciler/restart_policy.hpp"
+#include "clusterd/core/reconciler/warm_state.hpp"
 #include "clusterd/core/model/status.hpp"
 
 #include <algorithm>
@@ -31,7 +38,7 @@ struct Rights {
 
 class Reconciler {
 public:
-    Reconciler(NodeIndex self, Incarnation incarnation) : self_(self), incarnation_(incarnation) {}
+    Reconciler(NodeIndex self, Incarnation incarnation) : self_(self), report_(self, incarnation) {}
     Reconciler(Reconciler const&) = delete;
     Reconciler& operator=(Reconciler const&) = delete;
 
@@ -66,22 +73,19 @@ public:
     void goes_on() { unseen_ = inherited_ = true; }  // a worker before this one, of the same incarnation, may have started things
     std::uint32_t groups_online() const { return static_cast<std::uint32_t>(sum_.online); }
     Instant next_wakeup(Now now) const;
-    Report const& report() const { return report_; }
+    Report const& report() const { return report_.report(); }
     // Of the group: a resource that was killed in vain, so that nothing proves that it has ended. Empty: none.
     std::string unstoppable(GroupSpec const& g) const;
     bool anything_unstoppable() const { return sum_.unstoppable != 0; }
     // For a forecast: so many restarts of it are used.
     void assume_restarts(Now now, std::string const& resource, int used);
     bool refresh_report(Now now, DecisionId under, bool leaving, bool giving_up);  // true: it changed
-    struct News {                  // what refresh_report() has changed
-        bool whole = false;        // other resources are in it than before
-        std::uint64_t after = 0;   // the sequence before
-        std::vector<std::string const*> resources;
-    };
-    News const& news() const { return news_; }
-    SyncMessage told() const;  // that, for the peer
+    using News = ReportNews;
+    News const& news() const { return report_.news(); }              // what refresh_report() has changed
+    SyncMessage told() const { return report_.message_for_peer(); }  // that, for the peer
     std::string const* group_of(std::string const& resource) const;  // null: it isn't known
     ResourceState state_of(std::string const& resource) const { return locals_.at(resource).state; }
+    BrokenInvariant broken_invariant() const;
 
 private:
     struct Local;
@@ -96,43 +100,40 @@ private:
         std::size_t place = 0;                 // in groups_
         Needs needs;
         std::vector<Local const*> dependents;  // everything that needs it, directly or not
-        ResourceReport* told = nullptr;        // its part of report_
+        ReportBuilder::Entry told;             // its part of report_
         ResourceState state = ResourceState::unknown;
         std::string message;
         std::string but;           // online, but: what its driver told since
         std::int64_t since_wall_ms = 0;
         std::uint64_t action = 0;  // under way; 0 = none
         ActionKind kind = ActionKind::probe;
-        std::vector<Instant> restarts;  // within spec->restart.period
-        Instant not_before = long_ago;   // pace of repeated probes and kills
-        Instant start_after = long_ago;  // restart delay
-        bool gave_up = false;           // restarts used up: failed until retry_at, reset, or another owner
-        Instant retry_at = forever;
-        std::int64_t retry_wall_ms = 0;
-        Duration backoff{0};           // of the retries; begins anew once it ran well for restart.period
-        Instant online_since = long_ago;
-        int kills = 0;                  // attempts to end it in a row, without success: a stop, then kills
-        int not_found_out = 0;          // probes in a row that didn't tell
-        bool checks_run = false;
-        std::vector<Health> health;
-        std::vector<int> failed_in_row, unknown_in_row;
-        std::uint64_t fail_order = 0, reset_order = 0;
-        bool orders_known = false;
         bool wanted = false;
         bool founded = true;      // what it needs, and what that needs, is online or being found out: else it is to go, and isn't started
         bool maintained = false;  // its group is in maintenance: it isn't started
         bool hands_off = false;   // and here, and it may stay: it is looked at and left alone
         std::string waits;  // for which group its own waits, for people; empty: it doesn't
-        bool warm = false;        // warm.hpp: it can be there without what it needs
-        bool ahead = false;       // and is wanted here before its group
-        bool begun_ahead = false;   // the start under way was ahead when it was ordered
-        bool failed_ahead = false;  // that didn't succeed: it starts with its group
-        bool stays = false;         // online, and its group is to go: stays_yet()
         bool was_used = false;      // It has been started or found online since everything was last proven stopped.
+        RestartPolicy restarts;
+        HealthCounter health;
+        WarmState warm;
+        Attempts attempts;
+        OperatorOrders orders;
         Waiting waiting;
         Repair repair;
-        std::vector<StartPeriod> start_periods;  // One for each check.
-        Instant gave_up_at = long_ago, logged_at = long_ago;  // The last failure without a restart left, and the last one logged.
+
+        BrokenInvariant broken_invariant() const {
+            bool const pending = state == ResourceState::online_pending || state == ResourceState::offline_pending;
+            CLUSTERD_INVARIANT(!pending || action != 0);
+            CLUSTERD_INVARIANT(!waiting.rechecking || (action != 0 && kind == ActionKind::probe));
+            CLUSTERD_INVARIANT(!repair.pending() || state == ResourceState::online);
+            CLUSTERD_INVARIANT(!health.running() || state == ResourceState::online);
+            CLUSTERD_INVARIANT(!attempts.needs_kill() || (state != ResourceState::online && state != ResourceState::offline));
+            CLUSTERD_INVARIANT(!hands_off || maintained);
+            CLUSTERD_INVARIANT(health.checks().size() == spec->health.size());
+            for (BrokenInvariant const broken : {restarts.broken_invariant(), health.broken_invariant(), warm.broken_invariant()})
+                if (broken != nullptr) return broken;
+            return nullptr;
+        }
     };
     using Locals = std::map<std::string, Local>;
 
@@ -151,9 +152,9 @@ private:
             std::size_t running = 0, known = 0, online = 0, unstoppable = 0;  // known: to be running
             void add(Sum const& s) { running += s.running, known += s.known, online += s.online, unstoppable += s.unstoppable; }
             void take(Sum const& s) { running -= s.running, known -= s.known, online -= s.online, unstoppable -= s.unstoppable; }
+            bool operator==(Sum const&) const = default;
         } sum;
         bool goes = false, begun = false;  // on_its_way(), begun()
-        Instant look = long_ago;  // it is looked at then, whatever else happens
     };
     // What counts for all groups.
     struct Under {
@@ -165,8 +166,6 @@ private:
     };
 
     static constexpr Duration look_pace = std::chrono::seconds(5);  // at what isn't online in maintenance: an operator may start it by hand
-
-    static std::string evidence(Now now, Local const& l);  // evidence.cpp
 
     // group_order.cpp: `after` and `priority`
     void order_groups(Now now, Rights const& rights, Decision const* decision);
@@ -203,6 +202,9 @@ private:
     void touched(Now now, Local const& l);
     void look_over(Now now, std::size_t place);
     static Instant wakeup(Now now, Group const& g);
+    static Health health_of(Local const& l);
+    static ResourceState shown_state(Local const& l);
+    static ResourceReport report_of(Local const& l);
 
     // reconciler_config.cpp
     void gather(Now now, Group& g, Locals& loose);
@@ -235,28 +237,18 @@ private:
     void failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out);
     void give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out);
     void forgive(Local& l);
-    Health health_of(Local const& l) const;
-    ResourceState shown_state(Local const& l) const;
 
     NodeIndex self_;
-    Incarnation incarnation_;
     Locals locals_;
     std::shared_ptr<Spec const> spec_;  // Local and Group point into it
     std::vector<Group> groups_;     // as in spec_
     std::vector<Glance> glances_;   // as groups_
-    std::map<std::size_t, Instant> wakes_;  // by place, of the few that wait for a time: for next_wakeup()
     Glance::Sum sum_;               // of them all
     bool ordered_ = false;          // some group waits for another, or has priority
-    std::set<std::size_t> due_;     // places in groups_: what reconcile() looks at
-    std::set<std::size_t> staying_; // likewise, of those that stay yet: what the peer says of them counts
-    std::set<std::size_t> blocked_; // Likewise for groups of which something is blocked on either node.
-    std::set<std::size_t> untold_;  // likewise: what refresh_report() does
-    Instant look_at_ = long_ago;    // the earliest Glance::look, or before it
+    GroupAgenda agenda_;            // by places in groups_
     Under under_;
     std::set<std::string> let_go_;  // by the peer
-    News news_;
-    Report report_;
-    bool reshaped_ = false;         // report_ lists other resources than it did when it was last told
+    ReportBuilder report_;
     std::uint64_t next_action_ = 1;
     bool unseen_ = false;
     bool inherited_ = false;  // An earlier worker may have started resources.

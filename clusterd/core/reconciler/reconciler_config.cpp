@@ -33,8 +33,8 @@ void Reconciler::configure(std::shared_ptr<Spec const> spec, Now now) {
         if (g.members.empty()) gather(now, g, loose);
         if (auto const after = places.find(g.spec->after); after != places.end()) g.after = after->second;
     }
-    for (auto const& [dropped, l] : loose) report_.resources.erase(dropped), reshaped_ = true;
-    std::erase_if(report_.failed_groups, [&](auto const& e) { return !places.contains(e.first); });
+    for (auto const& [dropped, l] : loose) report_.remove_resource(dropped);
+    report_.remove_failed_groups_unless([&](std::string const& group) { return places.contains(group); });
     take_places(now);
 }
 
@@ -56,18 +56,13 @@ Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec
     Local& l = goes_on ? locals_.insert(std::move(old)).position->second : locals_[r.name];
     if (!goes_on) {
         l.since_wall_ms = now.wall_ms;
-        l.told = &(report_.resources[r.name] = {});
-        reshaped_ = true;
+        l.told = report_.add_resource(r.name);
     }
     if (!goes_on || l.spec->health != r.health) {  // its checks begin anew; the shell tells the hosts of them by the configuration
-        l.health.assign(r.health.size(), Health::none);
-        l.failed_in_row.assign(r.health.size(), 0);
-        l.unknown_in_row.assign(r.health.size(), 0);
-        l.start_periods.assign(r.health.size(), {});
-        l.checks_run = l.checks_run && !r.health.empty();
+        l.health.configure(r.health.size());
     }
     l.spec = &r;
-    l.warm = is_warm(r);
+    l.warm.configure(is_warm(r));
     l.dependents.clear();
     return l;
 }
@@ -76,13 +71,8 @@ Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec
 void Reconciler::take_places(Now now) {
     ordered_ = std::any_of(groups_.begin(), groups_.end(), [this](Group const& g) { return g.after || g.spec->priority != groups_.front().spec->priority; });
     glances_.assign(groups_.size(), {});
-    wakes_.clear();
     sum_ = {};
-    due_.clear();
-    staying_.clear();
-    blocked_.clear();
-    untold_.clear();
-    look_at_all();
+    agenda_.reset(groups_.size());
     for (std::size_t place = 0; place < groups_.size(); ++place) {
         Group const& g = groups_[place];
         for (std::size_t i = 0; i < g.members.size(); ++i) {

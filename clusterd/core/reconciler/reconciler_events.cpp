@@ -1,6 +1,8 @@
 // What happens to resources: an action's outcome, a health check's, a failure; and what follows from it here. A part of the reconciler.
 #include "clusterd/core/reconciler/reconciler.hpp"
 
+#include "clusterd/core/reconciler/failure_evidence.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -8,9 +10,6 @@ namespace clusterd {
 
 namespace {
 constexpr Duration probe_pace = std::chrono::seconds(1);  // of a state that can't be found out
-constexpr int probes_in_vain = 5;                         // then it counts as failed: nothing waits for ever
-constexpr Duration kill_pace_most = std::chrono::seconds(30);
-constexpr Duration repeated_failures_logged_every = std::chrono::minutes(15);
 }  // namespace
 
 void Reconciler::on_changed(Now now, event::ResourceChanged const& e, Effects& out) {
@@ -35,7 +34,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     if (lost && begin_repair(now, l, e, out)) return;
     bool const refused = asked && kind == ActionKind::start && e.state != ResourceState::online;
     bool const found_failed = asked && kind == ActionKind::probe && e.state == ResourceState::failed;
-    if (!e.obstacle.empty() && (lost || refused || found_failed) && !l.ahead) return begin_waiting(now, l, refused && e.state == ResourceState::offline, out);
+    if (!e.obstacle.empty() && (lost || refused || found_failed) && !l.warm.ahead()) return begin_waiting(now, l, refused && e.state == ResourceState::offline, out);
     // Leftovers, such as a start job that systemd queued at boot or a unit that an emergency stop has killed, are cleaned up at no cost.
     if (found_failed && e.restart_here && !l.was_used && !inherited_ && !l.hands_off) return set_state(now, l, ResourceState::failed, why, out);
     if (asked && kind == ActionKind::start && (e.state == ResourceState::unknown || e.state == ResourceState::offline)) {
@@ -44,14 +43,12 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     }
     bool const known = l.state == ResourceState::failed || l.state == ResourceState::offline;
     if (!asked && known && (e.state == ResourceState::failed || e.state == ResourceState::offline)) return;  // one failure, told twice
-    if (asked && kind == ActionKind::probe) l.not_found_out = e.state == ResourceState::unknown ? l.not_found_out + 1 : 0;
-    if (l.not_found_out >= probes_in_vain) {
-        l.not_found_out = 0;
+    if (asked && kind == ActionKind::probe && l.attempts.count_probe(e.state != ResourceState::unknown)) {
         failed(now, l, "its state can't be found out: " + why, e.restart_here, out);
         return;
     }
     if (e.state == ResourceState::unknown) {
-        l.not_before = now.mono + (asked && kind == ActionKind::probe ? probe_pace : Duration{0});
+        l.attempts.hold_until(now.mono + (asked && kind == ActionKind::probe ? probe_pace : Duration{0}));
         bool const stop_failed = asked && (kind == ActionKind::stop || kind == ActionKind::kill);
         if (!stop_failed) {
             set_state(now, l, ResourceState::unknown, why, out);
@@ -61,29 +58,28 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     }
     if (asked && (kind == ActionKind::stop || kind == ActionKind::kill)) {
         if (e.state == ResourceState::offline) {
-            l.kills = 0;
-            set_state(now, l, ResourceState::offline, l.gave_up ? l.message : "", out);
+            l.attempts.forget_failed_stops();
+            set_state(now, l, ResourceState::offline, l.restarts.gave_up() ? l.message : "", out);
             if (!why.empty()) out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name, "offline, but: " + why, EventKind::offline_but});
             return;
         }
-        ++l.kills;
-        l.not_before = now.mono + (l.kills == 1 ? Duration{0} : std::min<Duration>(std::chrono::seconds(l.kills), kill_pace_most));
+        l.attempts.stop_failed(now.mono);
         set_state(now, l, ResourceState::failed, why, out);
-        out.push_back(effect::RecordEvent{l.kills > 1 ? Severity::critical : Severity::error, l.group->name, l.spec->name,
+        out.push_back(effect::RecordEvent{l.attempts.unstoppable() ? Severity::critical : Severity::error, l.group->name, l.spec->name,
                                           std::string(kind == ActionKind::stop ? "could not be taken offline: " : "could not be killed: ") + why,
                                           kind == ActionKind::stop ? EventKind::not_stopped : EventKind::not_killed});
         return;
     }
     switch (e.state) {
     case ResourceState::online:
-        l.begun_ahead = false;
-        if (l.hands_off && l.gave_up) forgive(l);  // repaired by hand, while its group is in maintenance
+        l.warm.start_ended();
+        if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
         if (l.state != ResourceState::online) set_state(now, l, ResourceState::online, why, out);
         else if (!asked) l.but = why;
         run_checks(l, is_to_be_checked(l), out);
         break;
     case ResourceState::offline:
-        if (asked || l.state == ResourceState::unknown) set_state(now, l, ResourceState::offline, l.gave_up ? l.message : "", out);
+        if (asked || l.state == ResourceState::unknown) set_state(now, l, ResourceState::offline, l.restarts.gave_up() ? l.message : "", out);
         else failed(now, l, why.empty() ? "went offline by itself" : why, e.restart_here, out);
         break;
     default: failed(now, l, why, e.restart_here, out); break;
@@ -92,77 +88,61 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
 
 void Reconciler::on_health(Now now, event::HealthResult const& e, Effects& out) {
     auto const it = locals_.find(e.resource);
-    if (it == locals_.end() || e.check < 0 || static_cast<std::size_t>(e.check) >= it->second.health.size()) return;
+    if (it == locals_.end() || e.check < 0 || static_cast<std::size_t>(e.check) >= it->second.health.checks().size()) return;
     take_health(now, it->second, e, out);
     touched(now, it->second);
 }
 
 void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Effects& out) {
-    if (!l.checks_run || l.state != ResourceState::online) return;
+    if (!l.health.running() || l.state != ResourceState::online) return;
     auto const i = static_cast<std::size_t>(e.check);
     HealthSpec const& check = l.spec->health[i];
-    l.health[i] = e.result;
-    // Unknown is neither: it doesn't end a row of failures, as only ok or degraded do.
-    bool const well = e.result == Health::ok || e.result == Health::degraded;
-    l.failed_in_row[i] = e.result == Health::failed ? l.failed_in_row[i] + 1 : well ? 0 : l.failed_in_row[i];
-    l.unknown_in_row[i] = e.result == Health::unknown ? l.unknown_in_row[i] + 1 : well ? 0 : l.unknown_in_row[i];
-    if (well) l.start_periods[i].passed(now.mono);
-    bool const starting = l.start_periods[i].lasts(now.mono);
-    bool const excused = !well && (starting || is_cut_off(l));
-    if (excused) l.failed_in_row[i] = l.unknown_in_row[i] = 0;
-    if (starting && e.result == Health::failed) l.health[i] = Health::degraded;
-    bool const all_ok = std::all_of(l.health.begin(), l.health.end(), [](Health h) { return h == Health::ok || h == Health::none; });
+    l.health.record(now.mono, i, e.result, !HealthCounter::passes(e.result) && is_cut_off(l));
+    HealthCounter::Check const& counted = l.health.checks()[i];
+    bool const starting = counted.start_period.lasts(now.mono);
+    bool const all_ok = l.health.worst() == Health::ok || l.health.worst() == Health::none;
     if (all_ok) l.message.clear();
     else if (e.result != Health::ok) l.message = (starting ? "starting; check " + check.type + " has not passed yet: " : "check " + check.type + ": ") + e.message;
     if (l.hands_off) return;  // shown
-    bool const too_often = l.failed_in_row[i] >= check.failures;
-    bool const unknown_too_often = check.unknown_failures > 0 && l.unknown_in_row[i] >= check.unknown_failures;
-    if (!too_often && !unknown_too_often) return;
+    HealthCounter::Verdict const verdict = l.health.verdict(i, check);
+    if (verdict == HealthCounter::Verdict::tolerated) return;
+    bool const too_often = verdict == HealthCounter::Verdict::failed_too_often;
     // A restart that did not help within a whole start period is not repeated, because the other node may be able to serve.
-    if (l.start_periods[i].never_passed()) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, !l.start_periods[i].ran_out_again() && l.restarts.empty(), out);
-    if (static_cast<int>(l.restarts.size()) < l.spec->restart.limit) l.start_periods[i].caused_restart();
-    int const times = too_often ? l.failed_in_row[i] : l.unknown_in_row[i];
+    if (verdict == HealthCounter::Verdict::start_period_ran_out) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, !l.health.note_start_period_ran_out(i) && l.restarts.used() == 0, out);
+    if (l.restarts.has_restart_left(l.spec->restart)) l.health.note_caused_restart(i);
+    int const times = too_often ? counted.failed_in_row : counted.unknown_in_row;
     failed(now, l, "check " + check.type + (too_often ? " failed " : " could not be run ") + std::to_string(times) + " times in a row: " + e.message, true, out);
 }
 
 // A real failure: restart here while the window allows it, else give up and let the leader move the group.
 void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out) {
-    std::string const seen = evidence(now, l);
+    std::string const seen = failure_evidence(now.mono, *l.spec, l.state, l.health, l.restarts);
     run_checks(l, false, out);
     bool const news = l.state != ResourceState::failed;
     set_state(now, l, ResourceState::failed, why, out);
-    l.kills = 0;
-    l.not_before = l.hands_off ? now.mono + look_pace : long_ago;
+    l.attempts.forget_failed_stops();
+    l.attempts.hold_until(l.hands_off ? now.mono + look_pace : long_ago);
     if (l.hands_off && news) out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name, "failed: " + why + "; left as it is, for its group is in maintenance", EventKind::left_alone, seen});
-    bool const ahead = l.ahead || std::exchange(l.begun_ahead, false);
-    if (!l.wanted || l.hands_off || l.stays || !l.founded) return;  // not founded: what it rests on has failed, and that counts
+    bool const ahead = l.warm.take_failure();
+    if (!l.wanted || l.hands_off || l.warm.staying() || !l.founded) return;  // not founded: what it rests on has failed, and that counts
     if (ahead) {
-        l.failed_ahead = true;
+        l.warm.early_start_failed();
         out.push_back(effect::RecordEvent{Severity::info, l.group->name, l.spec->name, "could not be started ahead of its group: " + why + "; it starts with it", EventKind::note, seen});
         return;
     }
     RestartSpec const& r = l.spec->restart;
-    if (restart_here && static_cast<int>(l.restarts.size()) < r.limit) {
-        l.restarts.push_back(now.mono);
-        l.start_after = now.mono + r.delay;
+    if (restart_here && l.restarts.has_restart_left(r)) {
+        l.restarts.restart(now.mono, r);
         out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name,
-                                          "failed: " + why + "; restarted here (" + std::to_string(l.restarts.size()) + " of " + std::to_string(r.limit) + ")", EventKind::restarted, seen});
+                                          "failed: " + why + "; restarted here (" + std::to_string(l.restarts.used()) + " of " + std::to_string(r.limit) + ")", EventKind::restarted, seen});
         return;
     }
     give_up(now, l, why + (restart_here ? "; its restarts here are used up" : "; a restart here can't help"), seen, out);
 }
 
-// Retries can be frequent, so a failure that keeps coming back is logged only now and then.
 void Reconciler::give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out) {
-    bool const repeated = l.backoff == l.spec->retry_at_most && now.mono - l.gave_up_at < 4 * l.backoff && now.mono - l.logged_at < repeated_failures_logged_every;
-    l.gave_up = true;
-    l.gave_up_at = now.mono;
-    l.backoff = l.backoff.count() == 0 ? l.spec->retry_after : std::min(2 * l.backoff, l.spec->retry_at_most);
-    l.retry_at = now.mono + l.backoff;
-    l.retry_wall_ms = now.wall_ms + to_ms(l.backoff);
-    if (repeated) return;
-    l.logged_at = now.mono;
-    out.push_back(effect::RecordEvent{Severity::error, l.group->name, l.spec->name, "failed: " + why + "; tried again in " + std::to_string(to_ms(l.backoff) / 1000) + " s if it stays here",
+    if (!l.restarts.give_up(now, *l.spec)) return;
+    out.push_back(effect::RecordEvent{Severity::error, l.group->name, l.spec->name, "failed: " + why + "; tried again in " + std::to_string(to_ms(l.restarts.retry_delay()) / 1000) + " s if it stays here",
                                       EventKind::restarts_used_up, evidence});
 }
 
@@ -174,9 +154,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.state = ResourceState::unknown;
         l.since_wall_ms = now.wall_ms;
         l.message = why;
-        l.not_before = long_ago;
-        l.kills = 0;
-        l.not_found_out = 0;
+        l.attempts = {};
         l.waiting.rechecking = l.was_used = false;
         l.repair.cause.clear();
     }
@@ -187,7 +165,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
 void Reconciler::assume_restarts(Now now, std::string const& resource, int used) {
     auto const it = locals_.find(resource);
     if (it == locals_.end()) return;
-    it->second.restarts.assign(static_cast<std::size_t>(std::max(used, 0)), now.mono);
+    it->second.restarts.assume_used(now.mono, used);
     touched(now, it->second);
 }
 

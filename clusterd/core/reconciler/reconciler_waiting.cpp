@@ -13,7 +13,7 @@ namespace clusterd {
 void Reconciler::hear(Report const& news) {
     for (auto const& [name, entry] : news.resources) {
         auto const it = entry.blocked ? locals_.find(name) : locals_.end();
-        if (it != locals_.end()) due_.insert(it->second.place);
+        if (it != locals_.end()) agenda_.make_due(it->second.place);
     }
 }
 
@@ -41,8 +41,8 @@ void Reconciler::note_obstacle(Now now, Local& l, event::ResourceChanged const& 
 void Reconciler::begin_waiting(Now now, Local& l, bool untouched, Effects& out) {
     run_checks(l, false, out);
     set_state(now, l, untouched ? ResourceState::offline : ResourceState::failed, "", out);
-    l.begun_ahead = false;
-    l.not_before = l.hands_off ? now.mono + look_pace : long_ago;
+    l.warm.start_ended();
+    l.attempts.hold_until(l.hands_off ? now.mono + look_pace : long_ago);
 }
 
 std::string const* Reconciler::shown_obstacle(Local const& l) {
@@ -109,7 +109,7 @@ bool Reconciler::weigh_obstacles(Now now, Group& g, Rights const& rights, GroupD
 // A resource that is blocked only on this node, provided that nothing else of the group is blocked only on the peer.
 Reconciler::Local const* Reconciler::better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const {
     NodeFacts const peer{rights.peer, rights.peer_networks_up};
-    if (blocked_only_on(*spec_, *g.spec, d, peer, {&report_, ~rights.networks_down}) != nullptr) return nullptr;
+    if (blocked_only_on(*spec_, *g.spec, d, peer, {&report(), ~rights.networks_down}) != nullptr) return nullptr;
     auto const found = std::find_if(g.members.begin(), g.members.end(), [&](Local const* l) {
         return l->wanted && l->spec->affects_group && shown_obstacle(*l) != nullptr && !is_blocked(*spec_, *l->spec, peer);
     });

@@ -19,16 +19,16 @@ bool Reconciler::stays_yet(Now now, Group& g, Rights const& rights, GroupDecisio
     if (g.stays_until == forever) {
         Duration longest{};
         for (Local const* l : g.members)
-            if (l->warm) longest = std::max(longest, l->spec->online_timeout);
+            if (l->warm.is_warm()) longest = std::max(longest, l->spec->online_timeout);
         g.stays_until = now.mono + longest;
     }
     auto const serves = [&](Local const* l) {
-        bool const asked_for = !l->warm && l->spec->possible[at(self_)] && !d->held_offline.contains(l->spec->name);
+        bool const asked_for = !l->warm.is_warm() && l->spec->possible[at(self_)] && !d->held_offline.contains(l->spec->name);
         return !asked_for || l->state == ResourceState::online || l->state == ResourceState::unknown;
     };
     bool const known = std::none_of(g.members.begin(), g.members.end(), [](Local const* l) { return l->state == ResourceState::unknown; });
-    bool const ready = rights.joined && rights.peer && known && warmed_up(*g.spec, report_, *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided
-    if (ready || report_.giving_up || now.mono >= g.stays_until || !std::all_of(g.members.begin(), g.members.end(), serves)) g.stays_until = long_ago;
+    bool const ready = rights.joined && rights.peer && known && warmed_up(*g.spec, report(), *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided
+    if (ready || report().giving_up || now.mono >= g.stays_until || !std::all_of(g.members.begin(), g.members.end(), serves)) g.stays_until = long_ago;
     return g.stays_until != long_ago;
 }
 
@@ -40,12 +40,12 @@ bool Reconciler::comes(GroupSpec const& g, Rights const& rights, Decision const*
 
 // It serves as long as the address is there that clients have for it.
 bool Reconciler::outlives(Local const& l) const {
-    if (!l.warm) return false;
+    if (!l.warm.is_warm()) return false;
     std::set<Local const*> needed;
     below(l.needs, needed);
     return std::any_of(needed.begin(), needed.end(), [](Local const* n) {
         bool const there = n->state != ResourceState::offline && n->state != ResourceState::failed;
-        return !n->warm && !n->wanted && there;
+        return !n->warm.is_warm() && !n->wanted && there;
     });
 }
 

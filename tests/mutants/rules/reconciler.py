@@ -19,9 +19,9 @@ mutant("stop-mark-while-not-found-out", "what isn't found out yet counts as not 
 mutant("started-while-draining", "a group is started though its decision says draining",
        (RECONCILER, "if (!owns(g.name, *d) || «d->draining_to.value_or(self_) != self_» || !d->wanted_online) return false;", "false"))
 mutant("unknown-reported-as-stopped", "a resource whose state isn't known is reported as stopped",
-       (REPORTED, "put(e.stopped, «l->state == ResourceState::offline» && is_idle(*l));", "(l->state == ResourceState::offline || l->state == ResourceState::unknown)"))
+       (REPORTED, ".stopped = «l.state == ResourceState::offline» && is_idle(l),", "(l.state == ResourceState::offline || l.state == ResourceState::unknown)"))
 mutant("started-while-something-ends", "a start asks only for the permit, not for a committed decision of this term",
-       (RECONCILER, "l.waits.empty()) && needs_met(l) && «rights.may_start» && now.mono >= l.start_after", "rights.may_run"))
+       (RECONCILER, "l.waits.empty()) && needs_met(l) && «rights.may_start» && now.mono >= l.restarts.start_after()", "rights.may_run"))
 mutant("started-before-what-it-needs", "a resource is started before what it depends on is online",
        (RECONCILER, "l.waits.empty()) && «needs_met(l)» && rights.may_start", "true"))
 mutant("stopped-under-its-dependents", "a resource is stopped before what depends on it",
@@ -32,7 +32,7 @@ mutant("chain-looks-one-down", "what fails at the bottom of a chain moves only w
 # ---- what can't be stopped -----------------------------------------------------------------------------------------------------
 
 mutant("killed-in-vain-counts-as-stopped", "what was killed and is still there counts as offline",
-       (HAPPENED, "if («e.state == ResourceState::offline») {\n            l.kills = 0;", "e.state == ResourceState::offline || kind == ActionKind::kill"))
+       (HAPPENED, "if («e.state == ResourceState::offline») {\n            l.attempts.forget_failed_stops();", "e.state == ResourceState::offline || kind == ActionKind::kill"))
 
 # ---- another configuration while the cluster runs -------------------------------------------------------------------------------
 
@@ -41,25 +41,25 @@ mutant("way-not-made", "what a new configuration drops or replaces is not taken 
 mutant("started-in-maintenance", "what is offline in maintenance is started as ever",
        (RECONCILER, "if («l.hands_off») return look_only(now, l, out);", "false"))
 mutant("fails-over-in-maintenance", "what fails in maintenance counts as a failure",
-       (HAPPENED, "if («!l.wanted || l.hands_off» || l.stays || !l.founded) return;", "!l.wanted"))
+       (HAPPENED, "if («!l.wanted || l.hands_off» || l.warm.staying() || !l.founded) return;", "!l.wanted"))
 mutant("started-under-what-stands", "what is offline is started while something still stands on an earlier run of it",
-       (RECONCILER, "now.mono >= l.start_after && «!bears_what_is_to_go(l)») act(", "true"))
+       (RECONCILER, "now.mono >= l.restarts.start_after() && «!bears_what_is_to_go(l)») act(", "true"))
 mutant("blamed-for-its-ground", "what fails because something it needs did counts as a failure of its own",
-       (HAPPENED, "l.stays || «!l.founded») return;", "false"))
+       (HAPPENED, "l.warm.staying() || «!l.founded») return;", "false"))
 mutant("killed-in-vain-for-ever", "what couldn't be killed, and runs well again, still counts as what can't be stopped",
-       (RECONCILER, "if («s == ResourceState::online || s == ResourceState::offline») l.kills = 0;", "false"))
+       (RECONCILER, "if («s == ResourceState::online || s == ResourceState::offline») l.attempts.forget_failed_stops();", "false"))
 mutant("warm-group-started-again", "a node that waits for what is warm to start on the next owner starts again what has stopped meanwhile",
-       (RECONCILER, "l->stays = stays && «(l->state == ResourceState::online || l->state == ResourceState::unknown)»;", "true"),
+       (RECONCILER, "else if (stays && «serves») l->warm.stay_for_peer();", "true"),
        (AHEAD, "now.mono >= g.stays_until || «!std::all_of(g.members.begin(), g.members.end(), serves)») g.stays_until", "false"))
 mutant("warm-not-waited-for", "a group that moves is stopped before what is warm of it runs on the next owner",
-       (AHEAD, "bool const ready = «rights.joined && rights.peer && known && warmed_up(*g.spec, report_, *rights.peer)»;", "true"))
+       (AHEAD, "bool const ready = «rights.joined && rights.peer && known && warmed_up(*g.spec, report(), *rights.peer)»;", "true"))
 mutant("all-is-warm", "everything is taken for warm",
        (WARM, "return «it != resource.attributes.end() && it->second == \"yes\"»;", "true"))
 
 # ---- a step costs what it touches ----------------------------------------------------------------------------------------------
 
 mutant("changed-group-not-looked-at", "what a new decision says of a group isn't looked at before something else happens there",
-       (RECONCILER, "if («!both || was->second != is->second») due_.insert(i)", "!both"))
+       (RECONCILER, "if («!both || was->second != is->second») agenda_.mark_changed(i)", "!both"))
 mutant("all-not-looked-at", "groups aren't looked at when this node may, or may no longer, run or start things",
        (RECONCILER, "if («under != std::exchange(under_, under)») look_at_all();", "under.id != std::exchange(under_, under).id"))
 

@@ -5,6 +5,8 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/reconciler/reconciler.hpp"
 
+#include <gtest/gtest.h>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -82,6 +84,7 @@ struct Bench {
         made_way = decision.making_way;
         Effects out;
         reconciler.reconcile(now(), rights, &decision, decision.making_way, out);
+        EXPECT_STREQ(reconciler.broken_invariant(), nullptr);
         take(out);
     }
     // Reconciles and answers until nothing is under way any more but what is held back.
