@@ -207,14 +207,14 @@ private:
     std::string why(GroupSpec const& g, NodeIndex n) const {
         std::string const here = name_of(spec_, n), there = name_of(spec_, other(n));
         for (auto const& r : g.resources)
-            if (r.affects_group && !r.possible[at(n)] && !g.possible[at(n)]) return r.name + " may run on " + there + " only (possible=\"" + there + "\"): let it run on " + here + ", too, or live with that";
-        if (!c_.permitted(n) && !spec_.quorum_disk) return here + " has one vote of two: a <quorum disk=\"...\"/> would be the third";
+            if (r.affects_group && !r.possible[at(n)] && !g.possible[at(n)]) return r.name + " may run only on " + there + " (possible=\"" + there + "\"). Allow it on " + here + " too, or accept the downtime";
+        if (!c_.permitted(n) && !spec_.quorum_disk) return here + " has only one of two votes, so it has no quorum. Add a third vote with <quorum disk=\"...\"/>";
         auto const& machine = c_.machine(n);
-        if (!machine.node) return "clusterd doesn't run on " + here;
+        if (!machine.node) return "clusterd is not running on " + here;
         Status const status = machine.node->status(c_.now_at(n));
-        if (status.permit == PermitSource::none) return here + " has no permit";
+        if (status.permit == PermitSource::none) return here + " has no permit, so it may not run any group";
         auto const state = std::find_if(status.groups.begin(), status.groups.end(), [&](GroupStatus const& x) { return x.name == g.name; });
-        if (state == status.groups.end()) return "the node doesn't know it";
+        if (state == status.groups.end()) return "the group is missing from the status of " + here;
         std::string failed;
         std::int64_t retry = 0;
         for (auto const& r : state->resources)
@@ -222,12 +222,12 @@ private:
                 failed = r.name;
                 retry = r.report.retry_wall_ms;
             }
-        std::string const again = retry == 0 ? "" : "; it is tried again only " + std::to_string(std::max<std::int64_t>(1, (retry - c_.now_at(n).wall_ms) / 60'000)) + " min later (retry-after)";
+        std::string const again = retry == 0 ? "" : "; the next attempt is in " + std::to_string(std::max<std::int64_t>(1, (retry - c_.now_at(n).wall_ms) / 60'000)) + " min (retry-after)";
         if (state->owner == other(n) && !g.failover_backoff && state->failovers_in_window >= g.failover_limit)
-            return (failed.empty() ? std::string("it") : failed) + " failed on " + there + ", and the group has used its failovers (failover-limit=\"" + std::to_string(g.failover_limit) + "\")" + again;
+            return (failed.empty() ? std::string("a resource") : failed) + " failed on " + there + ", and the group has reached its failover limit (failover-limit=\"" + std::to_string(g.failover_limit) + "\")" + again;
         if (!failed.empty()) return failed + " failed on " + node_name(spec_, state->owner) + again;
-        if (!g.after.empty() && !up(g.after)) return "it waits for " + g.after + " (after=\"" + g.after + "\")";
-        return state->cause.empty() ? "clusterd gives no reason" : "last change: " + state->cause;
+        if (!g.after.empty() && !up(g.after)) return "the group waits for group " + g.after + " (after=\"" + g.after + "\")";
+        return state->cause.empty() ? "clusterd reports no reason" : "last change: " + state->cause;
     }
     bool up(std::string const& group) const {
         GroupSpec const* const g = find_group(spec_, group);
@@ -247,14 +247,14 @@ private:
 std::string describe(Trouble const& t, Spec const& spec) {
     std::string const& node = node_name(spec, t.node);
     switch (t.kind) {
-    case Kind::power_lost: return node + " loses its power";
+    case Kind::power_lost: return node + " loses power";
     case Kind::power_back: return node + " has power again";
     case Kind::stopped: return "clusterd is stopped on " + node;
     case Kind::links_cut: return "all links between the nodes are cut";
     case Kind::disk_lost: return node + (t.node ? " loses" : " lose") + " the quorum disk";
     case Kind::network_down: return "network " + t.what + " is down on " + node;
-    case Kind::cannot_run: return t.what + " fails on " + node + " and can't be started there any more";
-    case Kind::dies: return t.what + " dies";
+    case Kind::cannot_run: return t.what + " fails on " + node + " and cannot be restarted there";
+    case Kind::dies: return t.what + " crashes";
     }
     return {};
 }

@@ -1,5 +1,6 @@
 #include "clusterd/core/model/obstacles.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
 
 namespace clusterd {
@@ -39,7 +40,7 @@ ResourceSpec const* blocked_only_on(Spec const& spec, GroupSpec const& group, Gr
 std::string describe_obstacle(Spec const& spec, ResourceSpec const& resource, NodeFacts const& node) {
     if (ResourceReport const* entry = blocked_entry(node.report, resource.name)) return resource.name + ": " + entry->message;
     NetworkSpec const* network = network_among(spec, resource, ~node.networks_up);
-    return network == nullptr ? resource.name : resource.name + ": network " + network->name + " is down";
+    return network == nullptr ? resource.name : resource.name + ": " + text_of(reasons::resource_network_down(network->name));
 }
 
 bool leaves_for_obstacle(Report const& report, GroupSpec const& group) {

@@ -2,6 +2,7 @@
 // refusal says why and what to do instead.
 #include "clusterd/core/placement/planner.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
@@ -17,24 +18,27 @@ public:
     CommandVerdict run() {
         if (c_.verb == Verb::pause || c_.verb == Verb::resume) {
             auto const node = find_node(view_.spec, c_.target);
-            if (!node) return refuse("there is no node '" + c_.target + "'; the nodes are " + view_.spec.nodes[0].name + " and " + view_.spec.nodes[1].name);
+            if (!node) return refuse_unknown_node(c_.target);
             return c_.verb == Verb::pause ? pause(*node) : resume(*node);
         }
         if (c_.verb == Verb::maintenance) return maintenance();
         if (c_.verb == Verb::confirm) return confirm();
         if (c_.verb == Verb::outdate) return outdate();
         Found const f = find_by_name(view_.spec, c_.target);
-        if (!f.group) return refuse("there is no group or resource '" + c_.target + "'; 'clusterctl status' lists them");
+        if (!f.group) return refuse(reasons::no_such_group_or_resource(c_.target));
         auto const it = d_.groups.find(f.group->name);
-        if (it == d_.groups.end()) return refuse("group " + f.group->name + " has no owner yet; try again");
+        if (it == d_.groups.end()) return refuse(reasons::group_not_placed(f.group->name));
         return on_group(*f.group, f.resource, it->second);
     }
 
 private:
-    static CommandVerdict refuse(std::string why) { return {false, false, std::move(why)}; }
-    static CommandVerdict nothing(std::string why) { return {true, false, std::move(why)}; }
+    static CommandVerdict refuse(Reason const& why) { return {false, false, text_of(why), why.code}; }
+    static CommandVerdict nothing(Reason const& why) { return {true, false, text_of(why), why.code}; }
     static CommandVerdict changed() { return {true, true, {}}; }
     std::string const& name(NodeIndex n) const { return name_of(view_.spec, n); }
+    CommandVerdict refuse_unknown_node(std::string const& node) const {
+        return refuse(reasons::no_such_node(node, name(NodeIndex::a), name(NodeIndex::b)));
+    }
 
     // Of a group, of all that a node owns, or of all.
     CommandVerdict maintenance() {
@@ -44,16 +48,16 @@ private:
         for (auto& [group, d] : d_.groups) {
             found = found || group == c_.target;
             if (!(c_.target.empty() || group == c_.target || (node && d.owner == *node)) || d.maintenance_until == until) continue;
-            if (c_.on && d.draining_to) return refuse("group " + group + " is on its way to " + name(*d.draining_to) + "; wait for it");
+            if (c_.on && d.draining_to) return refuse(reasons::maintenance_during_move(group, name(*d.draining_to)));
             d.maintenance_until = until;
             any = true;
         }
-        if (!found) return refuse("there is no group or node '" + c_.target + "'; 'clusterctl status' lists them");
-        return any ? changed() : nothing(c_.on ? "it is in maintenance already" : "it is not in maintenance");
+        if (!found) return refuse(reasons::no_such_group_or_node(c_.target));
+        return any ? changed() : nothing(c_.on ? reasons::already_in_maintenance() : reasons::not_in_maintenance());
     }
 
     CommandVerdict confirm() {
-        if (d_.unconfirmed.until_wall_ms == 0) return refuse("nothing waits to be confirmed: it was, or its time was over and the configuration before is back; see 'clusterctl events'");
+        if (d_.unconfirmed.until_wall_ms == 0) return refuse(reasons::nothing_to_confirm());
         d_.unconfirmed = {};
         return changed();
     }
@@ -62,27 +66,27 @@ private:
     CommandVerdict outdate() {
         auto const old = d_.old_copies.find(c_.target);
         if (!c_.on) {
-            if (old == d_.old_copies.end() || old->second.mark != c_.to) return nothing("that is over: no copy of " + c_.target + " counts as old, or one does for another reason");
+            if (old == d_.old_copies.end() || old->second.mark != c_.to) return nothing(reasons::outdated_mark_not_current(c_.target));
             d_.old_copies.erase(old);
             return changed();
         }
         GroupSpec const* const g = group_of_mirror(view_.spec, c_.target);
         auto const node = find_node(view_.spec, c_.to);
         auto const d = g ? d_.groups.find(g->name) : d_.groups.end();
-        if (!node || d == d_.groups.end()) return refuse("no group has a mirror of " + c_.target + ", or there is no node '" + c_.to + "'");
-        if (d->second.owner == *node || (d->second.draining_to && !may_stay(view_, *g, d->second))) return refuse("group " + g->name + " isn't " + name(other(*node)) + "'s: its copy may not go on alone");
-        if (old != d_.old_copies.end() && old->second.node != *node) return refuse("the copy of " + c_.target + " on " + name(old->second.node) + " is old itself");
+        if (!node || d == d_.groups.end()) return refuse(reasons::no_such_mirror_or_node(c_.target, c_.to));
+        if (d->second.owner == *node || (d->second.draining_to && !may_stay(view_, *g, d->second))) return refuse(reasons::outdate_needs_ownership(g->name, name(other(*node))));
+        if (old != d_.old_copies.end() && old->second.node != *node) return refuse(reasons::outdate_by_outdated_replica(c_.target, name(old->second.node)));
         std::int64_t const since = old == d_.old_copies.end() ? view_.now.wall_ms : old->second.since_wall_ms;
         d_.old_copies[c_.target] = {*node, since, c_.id};  // also where it is known: what was seen before this moment withdraws it no more
         return changed();
     }
 
     CommandVerdict refuse_old_copy(GroupSpec const& g, NodeIndex to) const {
-        return refuse("group " + g.name + " can't go to " + name(to) + ": the copy of " + *old_copy(g, d_, to) + " there is old; see 'clusterctl status'");
+        return refuse(reasons::move_to_outdated_replica(g.name, name(to), *old_copy(g, d_, to)));
     }
 
     CommandVerdict refuse_in_maintenance(std::string const& group) const {
-        return refuse("group " + group + " is in maintenance: end that first, with 'clusterctl maintenance off " + group + "'");
+        return refuse(reasons::group_in_maintenance(group));
     }
 
     CommandVerdict on_group(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
@@ -92,10 +96,10 @@ private:
         case Verb::online: return online(g, r, d);
         case Verb::offline: return offline(g, r, d);
         case Verb::move:
-            if (r) return refuse("'" + r->name + "' is a resource; groups are moved: clusterctl move " + g.name);
+            if (r) return refuse(reasons::move_needs_group(r->name, g.name));
             return move(g, d);
         case Verb::fail:
-            if (!r) return refuse("'" + g.name + "' is a group; name one of its resources");
+            if (!r) return refuse(reasons::fail_needs_resource(g.name));
             return fail(g, *r, d);
         case Verb::reset: return reset(g, r, d);
         case Verb::pause:
@@ -105,7 +109,7 @@ private:
         case Verb::confirm:
         case Verb::outdate: break;
         }
-        return refuse("not for groups");
+        return refuse(reasons::command_not_for_groups());
     }
 
     CommandVerdict online(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
@@ -131,28 +135,28 @@ private:
         } else {
             for (auto const& n : with_dependents(g, r->name)) d.held_offline.insert(n);
         }
-        return d == before ? nothing("") : changed();  // ordered already; it may still be on its way
+        return d == before ? nothing({}) : changed();  // ordered already; it may still be on its way
     }
 
     CommandVerdict move(GroupSpec const& g, GroupDecision& d) {
         NodeIndex to = other(d.owner);
         if (!c_.to.empty()) {
             auto const named = find_node(view_.spec, c_.to);
-            if (!named) return refuse("there is no node '" + c_.to + "'; the nodes are " + name(NodeIndex::a) + " and " + name(NodeIndex::b));
+            if (!named) return refuse_unknown_node(c_.to);
             to = *named;
         }
         if (to == d.owner) {
-            if (d.draining_to) return refuse("group " + g.name + " is on its way to " + name(*d.draining_to) + "; wait for it, then move it back");
-            return nothing("group " + g.name + " is on " + name(to) + " already");
+            if (d.draining_to) return refuse(reasons::move_back_during_move(g.name, name(*d.draining_to)));
+            return nothing(reasons::already_on_node(g.name, name(to)));
         }
-        if (!g.possible[at(to)]) return refuse("group " + g.name + " is not possible on " + name(to) + " (attribute possible)");
+        if (!g.possible[at(to)]) return refuse(reasons::move_not_possible(g.name, name(to)));
         if (old_copy(g, d_, to)) return refuse_old_copy(g, to);
-        if (!view_.member(to)) return refuse(name(to) + " is down: start clusterd there first");
-        if (d_.paused[at(to)]) return refuse(name(to) + " is paused: clusterctl resume " + name(to));
+        if (!view_.member(to)) return refuse(reasons::move_target_down(name(to)));
+        if (d_.paused[at(to)]) return refuse(reasons::move_target_paused(name(to)));
         if (ResourceSpec const* r = d.draining_to ? nullptr : blocked_only_on(view_.spec, g, d, view_.facts(to), view_.facts(d.owner)))
-            return refuse("group " + g.name + " cannot run on " + name(to) + " now. " + describe_obstacle(view_.spec, *r, view_.facts(to)));
-        if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return refuse(name(to) + " is being stopped");
-        if (view_.reports[at(to)] && view_.reports[at(to)]->giving_up) return refuse(name(to) + " can't stop something: see 'clusterctl status'");
+            return refuse(reasons::move_target_blocked(g.name, name(to), describe_obstacle(view_.spec, *r, view_.facts(to))));
+        if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return refuse(reasons::move_target_stopping(name(to)));
+        if (view_.reports[at(to)] && view_.reports[at(to)]->giving_up) return refuse(reasons::move_target_stepping_down(name(to)));
         d.away_by_failure = d.away_by_failure && g.preferred == to;  // until it is home: the move may be called off
         d.drained_from.reset();
         d.draining_to = to;
@@ -164,7 +168,7 @@ private:
         Report const* report = view_.reports[at(d.owner)];
         auto const it = report ? report->resources.find(r.name) : decltype(report->resources.find(r.name)){};
         if (!report || it == report->resources.end() || it->second.state != ResourceState::online)
-            return refuse(r.name + " is not online, so it can't be made to fail");
+            return refuse(reasons::fail_needs_online_resource(r.name));
         ++d.fail_orders[r.name];
         return changed();
     }
@@ -186,8 +190,9 @@ private:
         bool any = !was;
         NodeIndex const to = other(node);
         if (c_.drain) {
-            if (!view_.member(to) || d_.paused[at(to)]) return undo_pause(node, was, name(to) + " can't take the groups: it is " + (view_.member(to) ? "paused" : "down"));
-            if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return undo_pause(node, was, name(to) + " can't take the groups: it is being stopped");
+            if (!view_.member(to)) return undo_pause(node, was, reasons::drain_target_down(name(to)));
+            if (d_.paused[at(to)]) return undo_pause(node, was, reasons::drain_target_paused(name(to)));
+            if (view_.reports[at(to)] && view_.reports[at(to)]->leaving) return undo_pause(node, was, reasons::drain_target_stopping(name(to)));
             for (auto const& g : view_.spec.groups) {
                 auto const it = d_.groups.find(g.name);
                 if (it == d_.groups.end() || it->second.owner != node || it->second.draining_to || !g.possible[at(to)]) continue;
@@ -205,11 +210,11 @@ private:
                 any = true;
             }
         }
-        return any ? changed() : nothing(c_.drain ? "" : name(node) + " is paused already");  // what drains may still be on its way
+        return any ? changed() : nothing(c_.drain ? Reason{} : reasons::already_paused(name(node)));  // what drains may still be on its way
     }
-    CommandVerdict undo_pause(NodeIndex node, bool was, std::string why) {
+    CommandVerdict undo_pause(NodeIndex node, bool was, Reason const& why) {
         d_.paused[at(node)] = was;
-        return refuse(std::move(why));
+        return refuse(why);
     }
 
     CommandVerdict resume(NodeIndex node) {
@@ -217,8 +222,8 @@ private:
         d_.paused[at(node)] = false;
         d_.losses[at(node)].clear();
         if (c_.failback) {
-            if (!view_.member(node)) return refuse(name(node) + " is down: nothing can be moved back to it");
-            if (view_.reports[at(node)] && view_.reports[at(node)]->leaving) return refuse(name(node) + " is being stopped: nothing can be moved back to it");
+            if (!view_.member(node)) return refuse(reasons::failback_target_down(name(node)));
+            if (view_.reports[at(node)] && view_.reports[at(node)]->leaving) return refuse(reasons::failback_target_stopping(name(node)));
             for (auto& [group, d] : d_.groups) {
                 GroupSpec const* g = find_group(view_.spec, group);
                 if (d.drained_from != node || d.owner == node || d.draining_to || d.maintenance_until != 0 || !g || !possible_now(*g, d_, node)) continue;
@@ -227,7 +232,7 @@ private:
                 any = true;
             }
         }
-        return any ? changed() : nothing(c_.failback ? "" : name(node) + " is not paused");
+        return any ? changed() : nothing(c_.failback ? Reason{} : reasons::not_paused(name(node)));
     }
 
     PlanView const& view_;

@@ -16,7 +16,7 @@ namespace clusterd {
 struct GroupCause {
     // The comments name the fields that each kind uses.
     enum class Kind : std::uint8_t {
-        unknown,                  // detail: the stored text, which is empty or was written by a newer version
+        unknown,  // detail: the stored text, which is empty or was written by a newer version
         first_start,
         node_lost,                // node
         newest_replica_lost,      // node: the lost one; subject: the mirror; survivor
@@ -31,9 +31,9 @@ struct GroupCause {
         resource_failed,          // node; subject: the resource
         resource_failed_counted,  // node; subject: the resource; failovers; failover_limit
         moved,
-        moved_by_user,            // subject: the user
-        node_drained,             // node
-        node_resumed,             // node
+        moved_by_user,  // subject: the user
+        node_drained,   // node
+        node_resumed,   // node
     };
 
     Kind kind = Kind::unknown;

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 
@@ -13,13 +14,13 @@ void Operations::answered(sync::CommandAnswer const& answer, Effects& out) {
     auto const it = open_.find(answer.id);
     if (it == open_.end() || it->second.accepted) return;
     if (!answer.accepted) {
-        refuse(answer.id, answer.message, out);
+        refuse(answer.id, answer.message, out, answer.code);
         return;
     }
     it->second.accepted = true;
     it->second.under = answer.under;
     if (!answer.message.empty()) {  // nothing had to be done
-        out.push_back(effect::CommandUpdate{answer.id, Outcome::done, answer.message});
+        out.push_back(effect::CommandUpdate{answer.id, Outcome::done, answer.message, answer.code});
         open_.erase(it);
     }
 }
@@ -31,18 +32,18 @@ std::vector<Command> Operations::unsent() const {
     return all;
 }
 
-void Operations::refuse(std::string const& id, std::string why, Effects& out) {
-    if (open_.erase(id) != 0) out.push_back(effect::CommandUpdate{id, Outcome::refused, std::move(why)});
+void Operations::refuse(std::string const& id, std::string why, Effects& out, ReasonCode code) {
+    if (open_.erase(id) != 0) out.push_back(effect::CommandUpdate{id, Outcome::refused, std::move(why), code});
 }
 
-void Operations::fail(std::string const& id, std::string why, Effects& out) {
-    if (open_.erase(id) != 0) out.push_back(effect::CommandUpdate{id, Outcome::failed, std::move(why)});
+void Operations::fail(std::string const& id, std::string why, Effects& out, ReasonCode code) {
+    if (open_.erase(id) != 0) out.push_back(effect::CommandUpdate{id, Outcome::failed, std::move(why), code});
 }
 
 void Operations::leader_lost(Effects& out) {
     for (auto it = open_.begin(); it != open_.end();) {
         if (it->second.sent && !it->second.accepted) {
-            out.push_back(effect::CommandUpdate{it->first, Outcome::failed, "the leader was lost before it answered: look at 'clusterctl status' and give the command again if need be"});
+            out.push_back(update_of(it->first, Outcome::failed, reasons::command_leader_lost()));
             it = open_.erase(it);
         } else {
             ++it;
@@ -60,7 +61,7 @@ struct Looked {
     GroupDecision const* decision = nullptr;
     Report const* report = nullptr;  // the owner's
     bool could_move = false;         // the other node is there, and could have it
-    std::string held_back{};         // why its owner starts nothing of it, and it stays there; empty: no reason
+    Reason held_back{};              // why its owner starts nothing of it, and it stays there; empty: no reason
 };
 
 Looked look(Operations::View const& v, Found const& f) {
@@ -78,10 +79,10 @@ Looked look(Operations::View const& v, Found const& f) {
         auto const e = l.report ? l.report->resources.find(r.name) : decltype(l.report->resources.end()){};
         bool const waits = l.report && e != l.report->resources.end() && e->second.blocked && e->second.state == ResourceState::offline;
         bool const moves = r.affects_group && l.could_move && !is_blocked(v.spec, r, {there});
-        if (waits && !moves) l.held_back = r.name + " is waiting on " + name_of(v.spec, it->second.owner) + ", and starts automatically when this is fixed: " + e->second.message;
+        if (waits && !moves) l.held_back = reasons::command_resource_waiting(r.name, name_of(v.spec, it->second.owner), e->second.message);
     }
     if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move)
-        l.held_back = "group " + f.group->name + ": the copy of " + *mirror + " on " + name_of(v.spec, it->second.owner) + " is old, and " + name_of(v.spec, elsewhere) + " can't take it now; see 'clusterctl status'";
+        l.held_back = reasons::command_replica_outdated(f.group->name, *mirror, name_of(v.spec, it->second.owner), name_of(v.spec, elsewhere));
     return l;
 }
 
@@ -93,22 +94,23 @@ ResourceReport const* report_of(Looked const& l, std::string const& name) {
     return it == l.report->resources.end() ? nullptr : &it->second;
 }
 
-constexpr char in_maintenance_now[] = "its group is in maintenance now, and left as it is";
 constexpr Duration owner_awaited = std::chrono::seconds(10);  // that says nothing: it may have joined just now, or its group is about to be taken over
 
 // Everything of the group that isn't held offline, nor needs what is, is online; `stuck` names what has given up.
-bool group_online(Looked const& l, std::string* stuck) {
+bool group_online(Looked const& l, Reason* stuck) {
     bool all = true;
     auto const down = with_dependents(*l.group, l.decision->held_offline);
     for (auto const& r : l.group->resources) {
         if (down.contains(r.name) || (l.group->possible[at(l.decision->owner)] && !r.possible[at(l.decision->owner)])) continue;
         auto const* e = report_of(l, r.name);
         all = all && e && e->state == ResourceState::online;
-        if (stuck && e && e->state == ResourceState::failed && e->retry_wall_ms != 0) *stuck = r.name + ": " + e->message;
+        if (stuck && e && e->state == ResourceState::failed && e->retry_wall_ms != 0) *stuck = reasons::command_resource_failed(r.name, e->message);
     }
-    if (stuck && !all && !l.held_back.empty()) *stuck = l.held_back;
+    if (stuck && !all && l.held_back) *stuck = l.held_back;
     return all;
 }
+
+Reason confirmation_reminder(Command const& apply) { return reasons::apply_awaits_confirmation((apply.confirm_ms + 999) / 1000); }
 
 }  // namespace
 
@@ -120,32 +122,32 @@ bool Operations::owner_is_away(View const& view, Report const* owners, Open& o) 
 
 Operations::Verdict Operations::judge_online(View const& view, Open& o) const {
     Looked const l = look(view, o.command.target);
-    if (!l.decision) return {Outcome::failed, "it is gone from the configuration"};
-    std::string stuck = l.held_back;
+    if (!l.decision) return {Outcome::failed, reasons::command_target_removed(o.command.target)};
+    Reason stuck = l.held_back;
     bool done = false;
     if (l.resource) {
         auto const* e = report_of(l, l.resource->name);
         done = e && e->state == ResourceState::online;
         for (auto const& n : with_dependencies(*l.group, l.resource->name)) {
             auto const* d = report_of(l, n);
-            if (d && d->state == ResourceState::failed && d->retry_wall_ms != 0) stuck = n + ": " + d->message;
+            if (d && d->state == ResourceState::failed && d->retry_wall_ms != 0) stuck = reasons::command_resource_failed(n, d->message);
         }
     } else {
         done = group_online(l, &stuck);
     }
-    if (done) return {Outcome::done, o.command.target + " is online on " + name_of(view.spec, l.decision->owner)};
-    if (l.decision->maintenance_until != 0) return {Outcome::failed, in_maintenance_now};
+    if (done) return {Outcome::done, reasons::online_done(o.command.target, name_of(view.spec, l.decision->owner))};
+    if (l.decision->maintenance_until != 0) return {Outcome::failed, reasons::command_interrupted_by_maintenance()};
     bool const current = l.report && l.report->under >= o.under;
     bool const moves_yet = l.report && l.could_move && may_fail_over(*l.group, *l.decision, *l.report, view.now.wall_ms);
-    if (current && !stuck.empty() && !l.decision->draining_to && !moves_yet) return {Outcome::failed, stuck};
-    if (current && !l.decision->wanted_online) return {Outcome::failed, "it was ordered offline meanwhile"};
-    if (owner_is_away(view, l.report, o)) return {Outcome::failed, "it belongs to " + name_of(view.spec, l.decision->owner) + ", which isn't there; it comes online once that is back, or the other node can take it"};
+    if (current && stuck && !l.decision->draining_to && !moves_yet) return {Outcome::failed, stuck};
+    if (current && !l.decision->wanted_online) return {Outcome::failed, reasons::online_overridden()};
+    if (owner_is_away(view, l.report, o)) return {Outcome::failed, reasons::online_owner_unreachable(name_of(view.spec, l.decision->owner))};
     return {};
 }
 
 Operations::Verdict Operations::judge_offline(View const& view, Open& o) const {
     Looked const l = look(view, o.command.target);
-    if (!l.decision) return {Outcome::done, "it is gone from the configuration"};
+    if (!l.decision) return {Outcome::done, reasons::command_target_removed(o.command.target)};
     auto const stopped = [&](std::string const& n) {
         auto const* e = report_of(l, n);
         return e && e->stopped;
@@ -156,37 +158,35 @@ Operations::Verdict Operations::judge_offline(View const& view, Open& o) const {
     } else {
         for (auto const& r : l.group->resources) done = done && stopped(r.name);
     }
-    if (done) return {Outcome::done, o.command.target + " is offline"};
-    if (l.decision->maintenance_until != 0) return {Outcome::failed, in_maintenance_now};
+    if (done) return {Outcome::done, reasons::offline_done(o.command.target)};
+    if (l.decision->maintenance_until != 0) return {Outcome::failed, reasons::command_interrupted_by_maintenance()};
     bool const reversed = l.decision->wanted_online && (!l.resource || !l.decision->held_offline.contains(l.resource->name));
-    if (reversed) return {Outcome::failed, "it was ordered online meanwhile"};
+    if (reversed) return {Outcome::failed, reasons::offline_overridden()};
     if (owner_is_away(view, l.report, o)) {
         std::string const& owner = name_of(view.spec, l.decision->owner);
-        if (!view.quorum) return {Outcome::failed, "it is to be offline, but whether " + owner + " has stopped it isn't known here: this node has no quorum"};
-        return {Outcome::done, "it is to be offline; " + owner + ", which had it, isn't there"};
+        if (!view.quorum) return {Outcome::failed, reasons::offline_unconfirmed(owner)};
+        return {Outcome::done, reasons::offline_owner_unreachable(owner)};
     }
     return {};
 }
 
 Operations::Verdict Operations::judge_move(View const& view, Open& o) const {
     Looked const l = look(view, o.command.target);
-    if (!l.decision) return {Outcome::failed, "it is gone from the configuration"};
+    if (!l.decision) return {Outcome::failed, reasons::command_target_removed(o.command.target)};
     auto const to = find_node(view.spec, o.command.to);
-    std::string stuck;
+    Reason stuck;
     bool const online = group_online(l, &stuck);
     if (!online && !o.away) o.away = view.now.mono;
     if (l.decision->owner == to && !l.decision->draining_to) {
-        if (!l.decision->wanted_online) return {Outcome::done, o.command.target + " is owned by " + o.command.to + " now, and stays offline"};
-        if (online) {
-            std::string const away = o.away ? std::to_string(to_ms(view.now.mono - *o.away)) + " ms" : "no measurable time";
-            return {Outcome::done, o.command.target + " is online on " + o.command.to + ": the service was away for " + away};
-        }
-        if (l.report && l.report->under >= o.under && !stuck.empty()) return {Outcome::failed, stuck};
-        if (l.decision->maintenance_until != 0) return {Outcome::failed, in_maintenance_now};
-        if (owner_is_away(view, l.report, o)) return {Outcome::failed, "it belongs to " + o.command.to + ", which isn't there any more"};
+        if (!l.decision->wanted_online) return {Outcome::done, reasons::move_done_offline(o.command.target, o.command.to)};
+        if (online && !o.away) return {Outcome::done, reasons::move_done_without_downtime(o.command.target, o.command.to)};
+        if (online) return {Outcome::done, reasons::move_done(o.command.target, o.command.to, to_ms(view.now.mono - *o.away))};
+        if (l.report && l.report->under >= o.under && stuck) return {Outcome::failed, stuck};
+        if (l.decision->maintenance_until != 0) return {Outcome::failed, reasons::command_interrupted_by_maintenance()};
+        if (owner_is_away(view, l.report, o)) return {Outcome::failed, reasons::move_owner_unreachable(o.command.to)};
         return {};
     }
-    if (l.decision->draining_to != to) return {Outcome::failed, "the move was called off: " + describe_cause(l.decision->cause)};
+    if (l.decision->draining_to != to) return {Outcome::failed, reasons::move_cancelled(describe_cause(l.decision->cause))};
     return {};
 }
 
@@ -205,12 +205,11 @@ bool Operations::any_group(View const& view, Open& o, Is const& is) {
 Operations::Verdict Operations::judge_drained(View const& view, Open& o) const {
     auto const node = find_node(view.spec, o.command.target);
     bool const pausing = o.command.verb == Verb::pause;
-    if (!node) return {Outcome::failed, "it is gone from the configuration"};
-    std::string const said = o.command.target + (pausing ? " is paused" : " is resumed");
+    if (!node) return {Outcome::failed, reasons::command_target_removed(o.command.target)};
     bool const moves = pausing ? o.command.drain : o.command.failback;
-    if (!moves) return {Outcome::done, said};
+    if (!moves) return {Outcome::done, pausing ? reasons::pause_done(o.command.target) : reasons::resume_done(o.command.target)};
     NodeIndex const to = pausing ? other(*node) : *node;
-    if (owner_is_away(view, view.reports[at(to)], o)) return {Outcome::failed, name_of(view.spec, to) + ", where the groups were to go, isn't there any more; see clusterctl status"};
+    if (owner_is_away(view, view.reports[at(to)], o)) return {Outcome::failed, reasons::drain_target_unreachable(name_of(view.spec, to))};
     if (!view.reports[at(to)]) return {};
     Verdict stays;
     bool const wait = any_group(view, o, [&](GroupSpec const& g) {
@@ -219,40 +218,40 @@ Operations::Verdict Operations::judge_drained(View const& view, Open& o) const {
         GroupDecision const& d = it->second;
         if (d.draining_to) return true;
         if (pausing ? d.owner == node && possible_now(g, *view.acting, other(*node)) : d.drained_from == node && d.owner != node && possible_now(g, *view.acting, *node)) {
-            stays = {Outcome::failed, "group " + g.name + " stays on " + name_of(view.spec, d.owner) + ": " + describe_cause(d.cause)};
+            stays = {Outcome::failed, reasons::group_did_not_move(g.name, name_of(view.spec, d.owner), describe_cause(d.cause))};
             return true;
         }
-        std::string stuck;
+        Reason stuck;
         bool const moved = d.drained_from == node || (!pausing && d.owner == node);
-        return moved && d.wanted_online && d.maintenance_until == 0 && !group_online(look(view, Found{&g, nullptr}), &stuck) && stuck.empty();
+        return moved && d.wanted_online && d.maintenance_until == 0 && !group_online(look(view, Found{&g, nullptr}), &stuck) && !stuck;
     });
     if (wait) return stays;
-    return {Outcome::done, said + (pausing ? " and drained" : ", and its groups are home")};
+    return {Outcome::done, pausing ? reasons::drain_done(o.command.target) : reasons::resume_with_failback_done(o.command.target)};
 }
 
 // Both nodes act on it, and what it changes has found its place: is online, or has failed, or isn't wanted.
 Operations::Verdict Operations::judge_applied(View const& view, Open& o) const {
-    if (view.acting->config->hash != o.command.config->hash) return {Outcome::done, "the configuration counted, and was changed again meanwhile"};
+    if (view.acting->config->hash != o.command.config->hash) return {Outcome::done, reasons::apply_superseded()};
     if (view.config->hash != o.command.config->hash) return {};
     for (auto n : {NodeIndex::a, NodeIndex::b})
         if (view.reports[at(n)] && view.reports[at(n)]->under < o.under) return {};
-    auto const at_rest = [&](GroupSpec const& g, std::string& stuck) {
+    auto const at_rest = [&](GroupSpec const& g, Reason& stuck) {
         if (!o.groups.contains(g.name)) return true;
         Looked const l = look(view, Found{&g, nullptr});
         if (!l.decision) return false;  // about to be placed
         if (!l.decision->wanted_online || l.decision->maintenance_until != 0 || !l.report) return true;  // no report: its owner is gone, and nobody can take it
-        return group_online(l, &stuck) || (!stuck.empty() && !l.decision->draining_to);
+        return group_online(l, &stuck) || (stuck && !l.decision->draining_to);
     };
-    if (any_group(view, o, [&](GroupSpec const& g) { std::string stuck; return !at_rest(g, stuck); })) return {};
+    if (any_group(view, o, [&](GroupSpec const& g) { Reason stuck; return !at_rest(g, stuck); })) return {};
     std::string failed;
     for (auto const& g : view.spec.groups) {
-        std::string stuck;
-        if (at_rest(g, stuck) && !stuck.empty()) failed += (failed.empty() ? "" : "; ") + stuck;
+        Reason stuck;
+        if (at_rest(g, stuck) && stuck) failed += (failed.empty() ? "" : "; ") + text_of(stuck);
     }
-    if (!failed.empty()) return {Outcome::failed, "the configuration counts now, and not all is online: " + failed};
+    if (!failed.empty()) return {Outcome::failed, reasons::apply_left_resources_offline(failed)};
     if (view.acting->unconfirmed.until_wall_ms != 0)
-        return {Outcome::done, "the configuration counts now, and is taken back " + std::to_string((o.command.confirm_ms + 999) / 1000) + " s after it was decided, unless you say: clusterctl confirm"};
-    return {Outcome::done, "the configuration counts now"};
+        return {Outcome::done, confirmation_reminder(o.command)};
+    return {Outcome::done, reasons::apply_done()};
 }
 
 Operations::Verdict Operations::judge(View const& view, Open& o) const {
@@ -264,16 +263,18 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
     case Verb::reset: {
         Looked const l = look(view, o.command.target);
         if (l.report && l.report->under < o.under) return {};
-        return {Outcome::done, o.command.target + (o.command.verb == Verb::fail ? " was made to fail; 'clusterctl status' shows what follows" : ": failures are forgotten")};
+        return {Outcome::done, o.command.verb == Verb::fail ? reasons::fail_done(o.command.target) : reasons::reset_done(o.command.target)};
     }
     case Verb::pause:
     case Verb::resume: return judge_drained(view, o);
     case Verb::apply: return judge_applied(view, o);
-    case Verb::confirm: return {Outcome::done, "confirmed: the configuration stays"};
-    case Verb::outdate: return {Outcome::done, o.command.on ? "the copy of " + o.command.target + " on " + o.command.to + " counts as old" : "no copy of " + o.command.target + " counts as old any more"};
+    case Verb::confirm: return {Outcome::done, reasons::confirm_done()};
+    case Verb::outdate:
+        if (o.command.on) return {Outcome::done, reasons::outdate_done(o.command.target, o.command.to)};
+        return {Outcome::done, reasons::outdate_clear_done(o.command.target)};
     case Verb::maintenance: {
         std::string const what = o.command.target.empty() ? "every group" : o.command.target;
-        return {Outcome::done, what + (o.command.on ? " is in maintenance: what fails is shown and left alone" : " is in maintenance no more")};
+        return {Outcome::done, o.command.on ? reasons::maintenance_on_done(what) : reasons::maintenance_off_done(what)};
     }
     }
     return {};
@@ -295,9 +296,10 @@ void Operations::tell_progress(View const& view, Open& o, Effects& out) const {
                 told = state;
             } else if (told != state) {
                 told = state;
-                std::string text = r.name + " " + state + " on " + name_of(view.spec, n);
-                if (!it->second.message.empty()) text += ": " + it->second.message;
-                out.push_back(effect::CommandUpdate{o.command.id, Outcome::running, text});
+                std::string const &node = name_of(view.spec, n), &message = it->second.message;
+                Reason const progress = message.empty() ? reasons::command_progress(r.name, state, node)
+                                                        : reasons::command_progress_with_message(r.name, state, node, message);
+                out.push_back(update_of(o.command.id, Outcome::running, progress));
             }
         }
     }
@@ -310,13 +312,13 @@ void Operations::observe(View const& view, Effects& out) {
         bool const visible = o.accepted && view.acting->id >= o.under;
         if (o.sent) tell_progress(view, o, out);
         if (visible && o.command.confirm_ms > 0 && view.acting->unconfirmed.until_wall_ms != 0 && !std::exchange(o.told_to_confirm, true))  // not only once all is online: that may be too late
-            out.push_back(effect::CommandUpdate{it->first, Outcome::running, "the configuration counts, and is taken back " + std::to_string((o.command.confirm_ms + 999) / 1000) + " s after it was decided, unless you say: clusterctl confirm"});
+            out.push_back(update_of(it->first, Outcome::running, confirmation_reminder(o.command)));
         Verdict const v = visible ? judge(view, o) : Verdict{};
         if (v.outcome == Outcome::running) {
             ++it;
             continue;
         }
-        out.push_back(effect::CommandUpdate{it->first, v.outcome, v.message});
+        out.push_back(update_of(it->first, v.outcome, v.reason));
         it = open_.erase(it);
     }
 }

@@ -27,8 +27,8 @@ public:
     // Those that nobody was asked about yet: the caller sends them to the leader or refuses them.
     std::vector<Command> unsent() const;
     void sent(std::string const& id) { open_.at(id).sent = true; }
-    void refuse(std::string const& id, std::string why, Effects& out);
-    void fail(std::string const& id, std::string why, Effects& out);
+    void refuse(std::string const& id, std::string why, Effects& out, ReasonCode code = {});
+    void fail(std::string const& id, std::string why, Effects& out, ReasonCode code = {});
     // The leader that was asked isn't any more: what has no answer may or may not be decided.
     void leader_lost(Effects& out);
     void observe(View const& view, Effects& out);
@@ -48,7 +48,7 @@ private:
     };
     struct Verdict {
         Outcome outcome = Outcome::running;
-        std::string message;
+        Reason reason = {};
     };
     Verdict judge(View const& view, Open& o) const;
     static bool owner_is_away(View const& view, Report const* owners, Open& o);

@@ -78,6 +78,7 @@ struct CommandVerdict {
     bool accepted = true;
     bool changed = false;
     std::string message;  // refused: why and what to do
+    ReasonCode code = {};  // The reason that `message` was made from.
 };
 [[nodiscard]] CommandVerdict apply_command(PlanView const& view, Command const& command, Decision& decision);
 

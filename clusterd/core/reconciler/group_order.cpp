@@ -4,6 +4,7 @@
 // come: a group ordered offline, failed, with something that can't be killed, or on a node from which it can't be taken.
 #include "clusterd/core/reconciler/reconciler.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
@@ -43,7 +44,7 @@ void Reconciler::order_groups(Now now, Rights const& rights, Decision const* dec
         Group const& g = groups_[i];
         bool const goes = glances_[i].goes;  // not in maintenance
         GroupSpec const* const first = decision && goes && !glances_[i].begun ? waited_for(g, rights, *decision) : nullptr;
-        let_wait(i, first ? "waits for group " + first->name + " to be online" : std::string());
+        let_wait(i, first ? reasons::group_waits_for_group(first->name) : Reason{});
         if (goes && !first && (!foremost || g.spec->priority > foremost->priority)) foremost = g.spec;
     }
     for (std::size_t i = 0; i < groups_.size(); ++i) {
@@ -53,17 +54,17 @@ void Reconciler::order_groups(Now now, Rights const& rights, Decision const* dec
             g.yields_until = forever;
         } else {
             if (g.yields_until == forever) g.yields_until = now.mono + yields_at_most;
-            bool const waits_already = std::any_of(g.members.begin(), g.members.end(), [](Local const* l) { return !l->waits.empty(); });
-            if (now.mono < g.yields_until && !waits_already) let_wait(i, "waits for group " + foremost->name + ", which has priority");
+            bool const waits_already = std::any_of(g.members.begin(), g.members.end(), [](Local const* l) { return static_cast<bool>(l->waits); });
+            if (now.mono < g.yields_until && !waits_already) let_wait(i, reasons::group_waits_for_priority(foremost->name));
         }
     }
 }
 
-void Reconciler::let_wait(std::size_t place, std::string const& why) {
+void Reconciler::let_wait(std::size_t place, Reason const& why) {
     for (Local* l : groups_[place].members) {
-        bool const concerned = !why.empty() && l->wanted && l->state == ResourceState::offline;
-        if (!(concerned ? l->waits != why : !l->waits.empty())) continue;
-        l->waits = concerned ? why : std::string();
+        bool const concerned = why && l->wanted && l->state == ResourceState::offline;
+        if (concerned ? l->waits == why : !l->waits) continue;
+        l->waits = concerned ? why : Reason{};
         agenda_.make_due(place);
     }
 }

@@ -1,5 +1,6 @@
 #include "clusterd/core/reconciler/reconciler.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -71,7 +72,7 @@ void Reconciler::take_orders(Now now, Local& l, GroupDecision const& d, bool min
         forgive(l);
         if (l.state == ResourceState::offline) l.message.clear();
     }
-    if (due.fail && mine && l.state == ResourceState::online) failed(now, l, "made to fail by an operator", true, out);
+    if (due.fail && mine && l.state == ResourceState::online) failed(now, l, text_of(reasons::resource_failed_by_operator()), true, out);
 }
 
 // What leaves its window, and what is given up no longer.
@@ -84,7 +85,7 @@ void Reconciler::count_time(Now now, Local& l, GroupDecision const* d, Effects& 
         l.restarts.cancel_retry();
         if (l.state == ResourceState::offline) l.message.clear();
     } else if (now.mono >= l.restarts.retry_at()) {
-        if (l.restarts.retry()) out.push_back(effect::RecordEvent{Severity::info, l.group->name, r.name, "tried again after it stayed failed", EventKind::retried});
+        if (l.restarts.retry()) out.push_back(record_of(Severity::info, EventKind::retried, reasons::resource_retried(), subject(l)));
     }
 }
 
@@ -221,7 +222,7 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
         break;
     case ResourceState::offline:
         l.waiting.holds_start = l.waiting.holds_start && needs_met(l);
-        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.warm.ahead() || l.waits.empty()) && needs_met(l) && rights.may_start && now.mono >= l.restarts.start_after() && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
+        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.warm.ahead() || !l.waits) && needs_met(l) && rights.may_start && now.mono >= l.restarts.start_after() && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
         else recheck_if_due(now, l, rights, out);
         break;
     case ResourceState::online_pending:

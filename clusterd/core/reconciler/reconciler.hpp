@@ -111,7 +111,7 @@ private:
         bool founded = true;      // what it needs, and what that needs, is online or being found out: else it is to go, and isn't started
         bool maintained = false;  // its group is in maintenance: it isn't started
         bool hands_off = false;   // and here, and it may stay: it is looked at and left alone
-        std::string waits;  // for which group its own waits, for people; empty: it doesn't
+        Reason waits;  // for which group its own waits; none: it doesn't
         bool was_used = false;      // It has been started or found online since everything was last proven stopped.
         RestartPolicy restarts;
         HealthCounter health;
@@ -169,7 +169,7 @@ private:
 
     // group_order.cpp: `after` and `priority`
     void order_groups(Now now, Rights const& rights, Decision const* decision);
-    void let_wait(std::size_t place, std::string const& why);
+    void let_wait(std::size_t place, Reason const& why);
     GroupSpec const* waited_for(Group const& g, Rights const& rights, Decision const& decision) const;
     bool comes_online(std::size_t place, Rights const& rights, Decision const& decision) const;
     static bool on_its_way(Group const& g);
@@ -235,7 +235,8 @@ private:
     void set_state(Now now, Local& l, ResourceState s, std::string message, Effects& out);
     void run_checks(Local& l, bool run, Effects& out);
     void failed(Now now, Local& l, std::string const& why, bool restart_here, Effects& out);
-    void give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out);
+    void give_up(Now now, Local& l, std::string const& why, bool restart_here, std::string const& evidence, Effects& out);
+    static EventSubject subject(Local const& l, std::string evidence = {}) { return {l.group->name, l.spec->name, std::move(evidence)}; }
     void forgive(Local& l);
 
     NodeIndex self_;

@@ -80,7 +80,7 @@ void Reconciler::take_places(Now now) {
             l.spec = &g.spec->resources[i];
             l.group = g.spec;
             l.place = place;
-            if (!ordered_) l.waits.clear();
+            if (!ordered_) l.waits = {};
         }
         look_over(now, place);
     }

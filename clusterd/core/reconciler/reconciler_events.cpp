@@ -1,6 +1,7 @@
 // What happens to resources: an action's outcome, a health check's, a failure; and what follows from it here. A part of the reconciler.
 #include "clusterd/core/reconciler/reconciler.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/reconciler/failure_evidence.hpp"
 
 #include <algorithm>
@@ -38,13 +39,13 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     // Leftovers, such as a start job that systemd queued at boot or a unit that an emergency stop has killed, are cleaned up at no cost.
     if (found_failed && e.restart_here && !l.was_used && !inherited_ && !l.hands_off) return set_state(now, l, ResourceState::failed, why, out);
     if (asked && kind == ActionKind::start && (e.state == ResourceState::unknown || e.state == ResourceState::offline)) {
-        failed(now, l, why.empty() ? "did not come online" : why, e.restart_here, out);  // what is left of it is cleaned up as of any failure
+        failed(now, l, why.empty() ? text_of(reasons::resource_did_not_start()) : why, e.restart_here, out);  // what is left of it is cleaned up as of any failure
         return;
     }
     bool const known = l.state == ResourceState::failed || l.state == ResourceState::offline;
     if (!asked && known && (e.state == ResourceState::failed || e.state == ResourceState::offline)) return;  // one failure, told twice
     if (asked && kind == ActionKind::probe && l.attempts.count_probe(e.state != ResourceState::unknown)) {
-        failed(now, l, "its state can't be found out: " + why, e.restart_here, out);
+        failed(now, l, text_of(reasons::resource_state_undetermined(why)), e.restart_here, out);
         return;
     }
     if (e.state == ResourceState::unknown) {
@@ -60,14 +61,14 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
         if (e.state == ResourceState::offline) {
             l.attempts.forget_failed_stops();
             set_state(now, l, ResourceState::offline, l.restarts.gave_up() ? l.message : "", out);
-            if (!why.empty()) out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name, "offline, but: " + why, EventKind::offline_but});
+            if (!why.empty()) out.push_back(record_of(Severity::warning, EventKind::offline_but, reasons::resource_stopped_with_warning(why), subject(l)));
             return;
         }
         l.attempts.stop_failed(now.mono);
         set_state(now, l, ResourceState::failed, why, out);
-        out.push_back(effect::RecordEvent{l.attempts.unstoppable() ? Severity::critical : Severity::error, l.group->name, l.spec->name,
-                                          std::string(kind == ActionKind::stop ? "could not be taken offline: " : "could not be killed: ") + why,
-                                          kind == ActionKind::stop ? EventKind::not_stopped : EventKind::not_killed});
+        Severity const severity = l.attempts.unstoppable() ? Severity::critical : Severity::error;
+        if (kind == ActionKind::stop) out.push_back(record_of(severity, EventKind::not_stopped, reasons::resource_stop_failed(why), subject(l)));
+        else out.push_back(record_of(severity, EventKind::not_killed, reasons::resource_kill_failed(why), subject(l)));
         return;
     }
     switch (e.state) {
@@ -80,7 +81,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
         break;
     case ResourceState::offline:
         if (asked || l.state == ResourceState::unknown) set_state(now, l, ResourceState::offline, l.restarts.gave_up() ? l.message : "", out);
-        else failed(now, l, why.empty() ? "went offline by itself" : why, e.restart_here, out);
+        else failed(now, l, why.empty() ? text_of(reasons::resource_stopped_unexpectedly()) : why, e.restart_here, out);
         break;
     default: failed(now, l, why, e.restart_here, out); break;
     }
@@ -102,16 +103,17 @@ void Reconciler::take_health(Now now, Local& l, event::HealthResult const& e, Ef
     bool const starting = counted.start_period.lasts(now.mono);
     bool const all_ok = l.health.worst() == Health::ok || l.health.worst() == Health::none;
     if (all_ok) l.message.clear();
-    else if (e.result != Health::ok) l.message = (starting ? "starting; check " + check.type + " has not passed yet: " : "check " + check.type + ": ") + e.message;
+    else if (e.result != Health::ok) l.message = text_of((starting ? reasons::health_check_starting : reasons::health_check_result)(check.type, e.message));
     if (l.hands_off) return;  // shown
     HealthCounter::Verdict const verdict = l.health.verdict(i, check);
     if (verdict == HealthCounter::Verdict::tolerated) return;
     bool const too_often = verdict == HealthCounter::Verdict::failed_too_often;
     // A restart that did not help within a whole start period is not repeated, because the other node may be able to serve.
-    if (verdict == HealthCounter::Verdict::start_period_ran_out) return failed(now, l, "check " + check.type + " did not pass within its start period: " + e.message, !l.health.note_start_period_ran_out(i) && l.restarts.used() == 0, out);
+    if (verdict == HealthCounter::Verdict::start_period_ran_out) return failed(now, l, text_of(reasons::health_check_start_period_expired(check.type, e.message)), !l.health.note_start_period_ran_out(i) && l.restarts.used() == 0, out);
     if (l.restarts.has_restart_left(l.spec->restart)) l.health.note_caused_restart(i);
     int const times = too_often ? counted.failed_in_row : counted.unknown_in_row;
-    failed(now, l, "check " + check.type + (too_often ? " failed " : " could not be run ") + std::to_string(times) + " times in a row: " + e.message, true, out);
+    auto const reason = too_often ? reasons::health_check_failed : reasons::health_check_not_runnable;
+    failed(now, l, text_of(reason(check.type, times, e.message)), true, out);
 }
 
 // A real failure: restart here while the window allows it, else give up and let the leader move the group.
@@ -122,28 +124,29 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
     set_state(now, l, ResourceState::failed, why, out);
     l.attempts.forget_failed_stops();
     l.attempts.hold_until(l.hands_off ? now.mono + look_pace : long_ago);
-    if (l.hands_off && news) out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name, "failed: " + why + "; left as it is, for its group is in maintenance", EventKind::left_alone, seen});
+    if (l.hands_off && news) out.push_back(record_of(Severity::warning, EventKind::left_alone, reasons::resource_failed_in_maintenance(why), subject(l, seen)));
     bool const ahead = l.warm.take_failure();
     if (!l.wanted || l.hands_off || l.warm.staying() || !l.founded) return;  // not founded: what it rests on has failed, and that counts
     if (ahead) {
         l.warm.early_start_failed();
-        out.push_back(effect::RecordEvent{Severity::info, l.group->name, l.spec->name, "could not be started ahead of its group: " + why + "; it starts with it", EventKind::note, seen});
+        out.push_back(record_of(Severity::info, EventKind::note, reasons::warm_start_failed(why), subject(l, seen)));
         return;
     }
     RestartSpec const& r = l.spec->restart;
     if (restart_here && l.restarts.has_restart_left(r)) {
         l.restarts.restart(now.mono, r);
-        out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name,
-                                          "failed: " + why + "; restarted here (" + std::to_string(l.restarts.used()) + " of " + std::to_string(r.limit) + ")", EventKind::restarted, seen});
+        Reason const reason = reasons::resource_restarted(why, l.restarts.used(), r.limit);
+        out.push_back(record_of(Severity::warning, EventKind::restarted, reason, subject(l, seen)));
         return;
     }
-    give_up(now, l, why + (restart_here ? "; its restarts here are used up" : "; a restart here can't help"), seen, out);
+    give_up(now, l, why, restart_here, seen, out);
 }
 
-void Reconciler::give_up(Now now, Local& l, std::string const& why, std::string const& evidence, Effects& out) {
+void Reconciler::give_up(Now now, Local& l, std::string const& why, bool restart_here, std::string const& evidence, Effects& out) {
     if (!l.restarts.give_up(now, *l.spec)) return;
-    out.push_back(effect::RecordEvent{Severity::error, l.group->name, l.spec->name, "failed: " + why + "; tried again in " + std::to_string(to_ms(l.restarts.retry_delay()) / 1000) + " s if it stays here",
-                                      EventKind::restarts_used_up, evidence});
+    auto const reason = restart_here ? reasons::resource_restart_limit_reached : reasons::resource_not_restartable;
+    std::int64_t const seconds = to_ms(l.restarts.retry_delay()) / 1000;
+    out.push_back(record_of(Severity::error, EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence)));
 }
 
 void Reconciler::forget_states(Now now, bool proven, std::string const& why, Effects& out) {

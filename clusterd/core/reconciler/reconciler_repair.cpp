@@ -3,6 +3,7 @@
 // An address, a route or an export that another program has removed is started again while it still counts as online, so nothing
 // that depends on it is stopped. A repair is an ordinary start and needs the same rights: a valid permit, a committed decision, and
 // a group that is wanted here and is not moving.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/reconciler/reconciler.hpp"
 
 namespace clusterd {
@@ -16,10 +17,10 @@ bool Reconciler::begin_repair(Now now, Local& l, event::ResourceChanged const& e
     if (!is_repairable(l) || (!e.restart_here && e.obstacle.empty())) return false;
     Repair& r = l.repair;
     if (r.pending()) return true;
-    std::string const cause = e.message.empty() ? "it went offline" : e.message;
+    std::string const cause = e.message.empty() ? text_of(reasons::resource_stopped_unexpectedly()) : e.message;
     std::erase_if(r.recent, [&](Instant at) { return now.mono - at >= repair_window; });
     if (e.obstacle.empty() && r.recent.size() >= repairs_allowed) {
-        failed(now, l, cause + "; it has been repaired " + std::to_string(r.recent.size()) + " times within a minute", true, out);
+        failed(now, l, text_of(reasons::repair_limit_reached(cause, r.recent.size())), true, out);
         return true;
     }
     if (e.obstacle.empty()) r.recent.push_back(now.mono);
@@ -44,15 +45,14 @@ void Reconciler::drive_repair(Now now, Local& l, Rights const& rights, Effects& 
 void Reconciler::take_repair_result(Now now, Local& l, event::ResourceChanged const& e, Effects& out) {
     Repair& r = l.repair;
     if (e.state == ResourceState::online) {
-        out.push_back(effect::RecordEvent{Severity::warning, l.group->name, l.spec->name,
-                                          "was repaired in place, and nothing was restarted: " + r.cause, EventKind::repaired});
+        out.push_back(record_of(Severity::warning, EventKind::repaired, reasons::resource_repaired(r.cause), subject(l)));
         r.cause.clear();
     } else if (!e.obstacle.empty()) {
         r.due = now.mono + recheck_when_urgent;
     } else if (e.state == ResourceState::failed && e.restart_here && ++r.failed_attempts < repair_attempts) {
         r.due = now.mono + r.failed_attempts * repair_retry_delay;
     } else {
-        failed(now, l, r.cause + "; it could not be repaired: " + e.message, e.restart_here, out);
+        failed(now, l, text_of(reasons::repair_failed(r.cause, e.message)), e.restart_here, out);
     }
 }
 

@@ -89,7 +89,7 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .since_wall_ms = l.since_wall_ms,
             .restarts_in_window = l.restarts.used(),
             .retry_wall_ms = l.restarts.retry_wall_ms(),
-            .message = obstacle ? *obstacle : l.repair.pending() ? l.repair.cause : !l.waits.empty() ? l.waits : own_message,
+            .message = obstacle ? *obstacle : l.repair.pending() ? l.repair.cause : l.waits ? text_of(l.waits) : own_message,
             .blocked = obstacle != nullptr};
 }
 

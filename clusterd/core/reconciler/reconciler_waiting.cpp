@@ -3,6 +3,7 @@
 // A resource whose precondition is missing is "blocked". If it is offline, it starts when the obstacle is gone. If it is online, as
 // an address without carrier is, it stays online. Neither costs a restart. The owner asks the planner for a move once the peer has
 // been the better node for the whole of the group's ride-out time.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/obstacles.hpp"
 #include "clusterd/core/reconciler/reconciler.hpp"
 
@@ -78,8 +79,8 @@ void Reconciler::log_waiting(Local& l, Effects& out) {
     if (waits == w.logged) return;
     w.logged = waits;
     if (!waits && !w.obstacle.empty()) return;  // It is no longer wanted here.
-    out.push_back(effect::RecordEvent{waits ? Severity::warning : Severity::info, l.group->name, l.spec->name,
-                                      waits ? "is waiting: " + w.obstacle : "is no longer waiting", EventKind::waiting});
+    Reason const reason = waits ? reasons::resource_waits_for_precondition(w.obstacle) : reasons::resource_wait_ended();
+    out.push_back(record_of(waits ? Severity::warning : Severity::info, EventKind::waiting, reason, subject(l)));
 }
 
 // Returns whether anything of the group is blocked on either node.
@@ -89,7 +90,7 @@ bool Reconciler::weigh_obstacles(Now now, Group& g, Rights const& rights, GroupD
     for (Local* l : g.members) {
         Waiting& w = l->waiting;
         NetworkSpec const* const down = network_among(*spec_, *l->spec, rights.networks_down);
-        w.network = down == nullptr ? "" : "network " + down->name + " is down";
+        w.network = down == nullptr ? "" : text_of(reasons::resource_network_down(down->name));
         w.on_peer = is_blocked(*spec_, *l->spec, {rights.peer});
         w.standby = d != nullptr && !owner && d->wanted_online && l->spec->possible[at(self_)];
         w.holds_start = w.holds_start && l->wanted;

@@ -21,9 +21,9 @@ mutant("started-while-draining", "a group is started though its decision says dr
 mutant("unknown-reported-as-stopped", "a resource whose state isn't known is reported as stopped",
        (REPORTED, ".stopped = «l.state == ResourceState::offline» && is_idle(l),", "(l.state == ResourceState::offline || l.state == ResourceState::unknown)"))
 mutant("started-while-something-ends", "a start asks only for the permit, not for a committed decision of this term",
-       (RECONCILER, "l.waits.empty()) && needs_met(l) && «rights.may_start» && now.mono >= l.restarts.start_after()", "rights.may_run"))
+       (RECONCILER, "!l.waits) && needs_met(l) && «rights.may_start» && now.mono >= l.restarts.start_after()", "rights.may_run"))
 mutant("started-before-what-it-needs", "a resource is started before what it depends on is online",
-       (RECONCILER, "l.waits.empty()) && «needs_met(l)» && rights.may_start", "true"))
+       (RECONCILER, "!l.waits) && «needs_met(l)» && rights.may_start", "true"))
 mutant("stopped-under-its-dependents", "a resource is stopped before what depends on it",
        (RECONCILER, "if (!(l.wanted && l.founded) && «dependents_stopped(l)» && !outlives(l)) act", "true"))
 mutant("chain-looks-one-down", "what fails at the bottom of a chain moves only what rests on it directly",

@@ -128,6 +128,7 @@ TEST(Commands, MoveToANodeThatIsDownIsRefused) {
     Office o;
     o.joined = false;
     EXPECT_REFUSED(o.order(Verb::move, "web"), "beta is down");
+    EXPECT_EQ(reason_name(o.order(Verb::move, "web").code), "move-target-down");
 }
 
 TEST(Commands, MoveToAPausedNodeIsRefused) {
@@ -139,7 +140,7 @@ TEST(Commands, MoveToAPausedNodeIsRefused) {
 TEST(Commands, MoveToWhereItIsNotPossibleIsRefused) {
     Office o;
     o.spec.groups[0].possible = {true, false};
-    EXPECT_REFUSED(o.order(Verb::move, "web"), "not possible on beta");
+    EXPECT_REFUSED(o.order(Verb::move, "web"), "not allowed on beta");
 }
 
 TEST(Commands, MoveToANodeThatIsBeingStoppedIsRefused) {
@@ -169,7 +170,7 @@ TEST(Commands, AMovedGroupIsNotBroughtHomeByItself) {
 TEST(Commands, MoveBackOfAGroupOnItsWayIsRefused) {
     Office o;
     o.web().draining_to = b;
-    EXPECT_REFUSED(o.order(Verb::move, "web", "alpha"), "on its way to beta");
+    EXPECT_REFUSED(o.order(Verb::move, "web", "alpha"), "is moving to beta");
 }
 
 // ---- fail, reset ----------------------------------------------------------------------------------------------------------------------
@@ -192,7 +193,7 @@ TEST(Commands, FailOfWhatIsNotOnlineIsRefused) {
     EXPECT_REFUSED(o.order(Verb::fail, "ip"), "not online");
 }
 
-TEST(Commands, FailOfAGroupIsRefused) { EXPECT_REFUSED(Office().order(Verb::fail, "web"), "name one of its resources"); }
+TEST(Commands, FailOfAGroupIsRefused) { EXPECT_REFUSED(Office().order(Verb::fail, "web"), "Name one of its resources"); }
 
 TEST(Commands, ResetForgetsTheFailoversToo) {
     Office o;

@@ -210,7 +210,7 @@ TEST(Priority, TheHigherComesOnlineFirst) {
     bench.slow = {"engine"};
     bench.settle();
     EXPECT_THAT(bench.done(), ElementsAre("start data", "start engine"));
-    EXPECT_THAT(bench.of("server").message, HasSubstr("waits for group db, which has priority"));
+    EXPECT_THAT(bench.of("server").message, HasSubstr("waits for group db, which has a higher priority"));
     bench.slow.clear();
     bench.settle();
     EXPECT_THAT(bench.done(), ElementsAre("start server"));

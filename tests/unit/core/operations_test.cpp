@@ -98,10 +98,11 @@ TEST(Operations, ARefusalIsToldWithItsReason) {
     w.operations.given({"1", Verb::move, "web", "beta"});
     w.operations.sent("1");
     Effects out;
-    w.operations.answered({"1", false, {}, "beta is down"}, out);
+    w.operations.answered({"1", false, {}, "beta is down", *reason_named("move-target-down")}, out);
     ASSERT_EQ(out.size(), 1U);
     EXPECT_EQ(std::get<effect::CommandUpdate>(out[0]).outcome, Outcome::refused);
     EXPECT_EQ(std::get<effect::CommandUpdate>(out[0]).message, "beta is down");
+    EXPECT_EQ(reason_name(std::get<effect::CommandUpdate>(out[0]).code), "move-target-down");
     EXPECT_FALSE(w.operations.any());
 }
 
@@ -298,7 +299,8 @@ TEST(Operations, MoveEndsWithWhatTheClientWouldHaveSeen) {
     w.say(b, ResourceState::online);
     auto const last = w.look();
     EXPECT_EQ(last.outcome, Outcome::done);
-    EXPECT_THAT(last.message, HasSubstr("away for 700 ms"));
+    EXPECT_THAT(last.message, HasSubstr("down for 700 ms"));
+    EXPECT_EQ(reason_name(last.code), "move-done");
 }
 
 TEST(Operations, MoveOfAnOfflineGroupIsDoneWithItsOwner) {
@@ -449,7 +451,7 @@ TEST(Operations, AnOwnerThatIsSilentForAMomentIsAwaited) {
         w.now = at_time(41s);
         effect::CommandUpdate const last = w.look();
         EXPECT_EQ(last.outcome, verb == Verb::offline ? Outcome::done : Outcome::failed);
-        EXPECT_THAT(last.message, HasSubstr("isn't there"));
+        EXPECT_THAT(last.message, HasSubstr("is unreachable"));
     }
 }
 
@@ -483,7 +485,7 @@ TEST(Operations, NobodyWaitsForAGroupWhoseOwnerHasAnOldCopy) {
         w.heard[1] = false;
         effect::CommandUpdate const last = w.look();
         EXPECT_EQ(last.outcome, Outcome::failed);
-        EXPECT_THAT(last.message, HasSubstr("the copy of r0 on alpha is old"));
+        EXPECT_THAT(last.message, HasSubstr("the replica of r0 on alpha is outdated"));
     }
 }
 

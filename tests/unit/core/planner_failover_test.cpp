@@ -25,6 +25,7 @@ TEST(PlannerFailover, AGroupThatFailedHereMovesAndIsCounted) {
     ASSERT_THAT(t.reasons, SizeIs(1));
     EXPECT_EQ(t.reasons[0].severity, Severity::error);
     EXPECT_THAT(t.reasons[0].text, HasSubstr("server failed on alpha (failover 1 of 2)"));
+    EXPECT_EQ(reason_name(t.reasons[0].code), "group-moves");
 }
 
 TEST(PlannerFailover, AReportOfAnOlderDecisionMovesNothing) {

@@ -59,9 +59,9 @@ TEST(Rehearsal, AGroupWithOnePossibleNodeIsFoundByTheLossOfThatNode) {
     ASSERT_EQ(found.size(), 1U);
     Finding const& f = found.at("web");
     EXPECT_EQ(f.schedule.size(), 1U);
-    EXPECT_THAT(told(f, config->spec), HasSubstr("alpha loses its power"));
+    EXPECT_THAT(told(f, config->spec), HasSubstr("alpha loses power"));
     EXPECT_EQ(f.healthy, NodeIndex::b);
-    EXPECT_THAT(f.because, HasSubstr("web-server may run on alpha only"));
+    EXPECT_THAT(f.because, HasSubstr("web-server may run only on alpha"));
 }
 
 TEST(Rehearsal, AGroupWithAnAddressForEachSiteSurvives) {
@@ -75,7 +75,7 @@ TEST(Rehearsal, APairWithoutAQuorumDiskIsFoundByTheLossOfEitherNode) {
     auto const found = findings(config, 20);
     ASSERT_EQ(found.size(), 1U);
     EXPECT_EQ(found.at("web").schedule.size(), 1U);
-    EXPECT_THAT(found.at("web").because, HasSubstr("one vote of two"));
+    EXPECT_THAT(found.at("web").because, HasSubstr("only one of two votes"));
 }
 
 TEST(Rehearsal, AGroupThatMayNeverFailOverIsFoundByItsResourcesFailure) {
