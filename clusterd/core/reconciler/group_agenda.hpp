@@ -4,7 +4,7 @@
 // is identified by its place in the configuration.
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/time.hpp"
 
 #include <map>

@@ -1,7 +1,7 @@
 // Counts the results of one resource's health checks, and decides when they amount to a failure.
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/report.hpp"
 #include "clusterd/core/reconciler/recovery.hpp"
 

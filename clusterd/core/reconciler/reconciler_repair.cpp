@@ -9,7 +9,8 @@
 namespace clusterd {
 
 bool Reconciler::is_repairable(Local const& l) {
-    return l.spec->repairable && l.state == ResourceState::online && l.wanted && l.founded && !l.warm.staying() && !l.warm.ahead() && !l.maintained;
+    return l.spec->repairable && l.state == ResourceState::online && l.wanted && l.founded && !l.warm.staying() &&
+           !l.warm.ahead() && !l.maintained;
 }
 
 // Returns false if the loss is not one that can be repaired.

@@ -4,7 +4,7 @@
 // delay that doubles each time.
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/spec.hpp"
 
 #include <optional>

@@ -2,7 +2,7 @@
 // group, and the group keeps running on the present owner until then.
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 
 #include <cstdint>
 #include <utility>
