@@ -23,7 +23,7 @@ struct GroupDecision {
     bool wanted_online = true;
     std::set<std::string> held_offline;       // resources an operator took offline; lasts over failovers
     std::optional<NodeIndex> draining_to;     // the owner takes the group offline; then this node becomes owner
-    std::string cause;                        // why the last change was made, for people
+    std::string cause;                        // why the last change was made, encoded: placement/group_cause.hpp
     bool away_by_failure = false;             // on this node only because the other failed: failback may bring it home
     std::optional<NodeIndex> drained_from;    // moved by `pause --drain`: `resume --failback` brings it home
     std::vector<LedgerEntry> failovers;       // within failover_period
