@@ -4,6 +4,7 @@
 #include "clusterd/adapters/gate/netlink.hpp"
 #include "clusterd/adapters/gate/nft.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -24,12 +25,7 @@ using gate::ElementChange;
 
 namespace {
 
-// Read here and now, not the loop's: a timeout counted from an instant that has passed would end too late.
-Instant clock_now() {
-    timespec now{};
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return {now.tv_sec * 1'000'000'000 + now.tv_nsec};
-}
+// Times are read with boot_now(), not taken from the loop: a timeout counted from an instant that has passed would end too late.
 
 constexpr Duration slow_batch = std::chrono::milliseconds(5);
 constexpr std::uint64_t longest_timeout_ms = 24 * 3600 * 1000;
@@ -58,11 +54,11 @@ template <class End, class Send>
 Instant tell_in_time(End end, Duration margin, Send send) {
     Duration allowed{0};
     for (int attempt = 1;; ++attempt) {
-        Instant const before = clock_now(), until = end();
+        Instant const before = boot_now(), until = end();
         std::int64_t const left_ms = until <= before || attempt > tries_in_time ? 0 : to_ms(until - before - margin - allowed);
         bool const open = left_ms > 0;
         bool const sent = send(open, std::min<std::uint64_t>(open ? static_cast<std::uint64_t>(left_ms) : 0, longest_timeout_ms));
-        Duration const took = clock_now() - before;
+        Duration const took = boot_now() - before;
         if (!open || !sent || took < allowed + slow_batch) return open ? until : long_ago;
         allowed = 2 * took;
         std::this_thread::sleep_for(std::chrono::milliseconds(1));  // a real-time thread that never sleeps is ended
@@ -170,7 +166,7 @@ struct Gate::Impl {
     // Tells the kernel until when the allowed addresses may be heard, and waits for it.
     void push() {
         if (!usable()) return;
-        pushed_at = clock_now();
+        pushed_at = boot_now();
         pushed_end = tell_in_time([this] { return end; }, options.margin, [this](bool open, std::uint64_t timeout_ms) {
             std::vector<ElementChange> changes;
             for (auto const& address : allowed) add_change(changes, "allowed", address, open, timeout_ms);
@@ -187,7 +183,7 @@ struct Gate::Impl {
         for (auto const& address : allowed) add_change(changes, "allowed", address, true, 0);
         if (changes.empty()) return;
         renewing = true;
-        pushed_at = clock_now();
+        pushed_at = boot_now();
         thread.run([this, to = renewer, back = thread.back(), changes, those = allowed]() mutable {
             int error = 0;
             Instant const told = to->tell(changes, error);
@@ -205,7 +201,7 @@ struct Gate::Impl {
         if (!closed.empty()) send(closed);
         bool const earlier = end < told;
         pushed_end = told == long_ago ? told : std::max(pushed_end, told);
-        bool const later = told == long_ago && end - options.margin > clock_now();  // renewed just then
+        bool const later = told == long_ago && end - options.margin > boot_now();  // renewed just then
         if (earlier || later) push();
     }
 
@@ -213,7 +209,7 @@ struct Gate::Impl {
         end = new_end;
         renewer->end = end.ns;
         if (!usable() || allowed.empty()) return;  // what is allowed next is told with it
-        Instant const now = clock_now();
+        Instant const now = boot_now();
         if (end - options.margin <= now) {
             if (pushed_end != long_ago) push();
             return;
@@ -259,7 +255,7 @@ struct Gate::Impl {
     void restore() {
         if (state != State::active) return;
         ++restored;
-        Instant const now = clock_now();
+        Instant const now = boot_now();
         in_a_row = now - restored_at < quiet_moment ? in_a_row + 1 : 1;
         restored_at = now;
         state = State::restoring;
@@ -294,7 +290,7 @@ struct Gate::Impl {
         auto started = run.start(options.nft, ruleset(next));
         if (!started) return failed(started.error());
         run_watch = loop.on_readable(run.pidfd(), [this] { run_ended(); });
-        run_deadline = loop.at(clock_now() + options.nft_deadline, [this] { run_ended(); });
+        run_deadline = loop.at(boot_now() + options.nft_deadline, [this] { run_ended(); });
     }
 
     // Sets, then their elements, then the rules: at no moment is anything closed that may be open. The elements never come from nft:
@@ -331,7 +327,7 @@ struct Gate::Impl {
     void retry_later() {
         state = State::restoring;
         retire(retry_timer);
-        retry_timer = loop.at(clock_now() + retry, [this] {
+        retry_timer = loop.at(boot_now() + retry, [this] {
             if (state == State::restoring && !run.running()) start_run(Part::sets);
         });
         retry = std::min(retry * 2, longest_retry);

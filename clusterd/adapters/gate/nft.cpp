@@ -1,19 +1,10 @@
 // See nft.hpp.
 #include "clusterd/adapters/gate/nft.hpp"
 
-#include "clusterd/platform/os/ordinary.hpp"
+#include "clusterd/platform/os/files.hpp"
 
-#include <cerrno>
-#include <csignal>
-#include <cstring>
-#include <fcntl.h>
 #include <fmt/core.h>
 #include <fmt/ranges.h>
-#include <poll.h>
-#include <spawn.h>
-#include <sys/mman.h>
-#include <sys/syscall.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 namespace clusterd::gate {
@@ -80,29 +71,9 @@ std::string except_link_local_of_others(RulesetInput const& in, std::string cons
     return others.empty() ? std::string() : fmt::format(" ip6 saddr != {{ {} }}", fmt::join(others, ", "));
 }
 
-int memory_file(char const* name, std::string const& content) {
-    int const fd = memfd_create(name, MFD_CLOEXEC);
-    if (fd < 0) return -1;
-    std::size_t done = 0;
-    while (done < content.size()) {
-        ssize_t const wrote = write(fd, content.data() + done, content.size() - done);
-        if (wrote < 0 && errno == EINTR) continue;
-        if (wrote <= 0) {
-            close(fd);
-            return -1;
-        }
-        done += static_cast<std::size_t>(wrote);
-    }
-    lseek(fd, 0, SEEK_SET);
-    return fd;
-}
-
-std::string read_all(int fd) {
-    std::string text(2000, '\0');
-    ssize_t const got = pread(fd, text.data(), text.size(), 0);
-    text.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
-    if (auto const line = text.find('\n'); line != std::string::npos) text.resize(line);  // the first line says it
-    return text;
+std::string first_line_in(int fd) {
+    auto const text = lseek(fd, 0, SEEK_SET) == 0 ? os::read_up_to(fd, 2000) : std::string();
+    return text ? text->substr(0, text->find('\n')) : std::string();
 }
 
 }  // namespace
@@ -149,80 +120,32 @@ std::string removal(std::string const& table, std::initializer_list<char const*>
     return out;
 }
 
-NftRun::~NftRun() {
-    if (running()) (void)finish();
-}
-
-void NftRun::drop() {
-    if (pidfd_ >= 0) close(pidfd_);
-    if (output_ >= 0) close(output_);
-    pid_ = pidfd_ = output_ = -1;
-}
-
 Result<Done> NftRun::start(std::string const& nft, std::string const& ruleset) {
-    int const input = memory_file("ruleset", ruleset);
-    output_ = memory_file("nft-output", "");
-    if (input < 0 || output_ < 0) {
-        int const error = errno;
-        if (input >= 0) close(input);
-        drop();
-        return Error{fmt::format("can't make a memory file for nft: {}", std::strerror(error))};
-    }
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, input, 0);
-    posix_spawn_file_actions_adddup2(&actions, output_, 1);
-    posix_spawn_file_actions_adddup2(&actions, output_, 2);
-    posix_spawn_file_actions_addclosefrom_np(&actions, 3);
-    posix_spawnattr_t attributes;
-    posix_spawnattr_init(&attributes);
-    sigset_t none, all;
-    sigemptyset(&none);
-    sigfillset(&all);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setsigdefault(&attributes, &all);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    auto const input = os::memory_file("ruleset", ruleset);
+    auto output = os::memory_file("nft-output");
+    if (!input || !output) return Error{fmt::format("can't make a memory file for nft: {}", (input ? output : input).error())};
     // A fixed environment: what nft does must not depend on ours. sbin is not in everybody's PATH.
-    std::string const path = "PATH=/usr/sbin:/sbin:/usr/bin:/bin";
-    char* const environment[] = {const_cast<char*>(path.c_str()), nullptr};
     std::string const program = nft.find('/') == std::string::npos && access(("/usr/sbin/" + nft).c_str(), X_OK) == 0 ? "/usr/sbin/" + nft : nft;
-    char* const arguments[] = {const_cast<char*>(program.c_str()), const_cast<char*>("-f"), const_cast<char*>("-"), nullptr};
-    int const error = posix_spawnp(&pid_, program.c_str(), &actions, &attributes, arguments, environment);
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
-    close(input);
-    if (error != 0) {
-        drop();
-        return Error{fmt::format("can't run {}: {}; install the package nftables", program, std::strerror(error))};
-    }
-    pidfd_ = static_cast<int>(syscall(SYS_pidfd_open, pid_, 0));
-    if (pidfd_ < 0) {
-        std::string const why = std::strerror(errno);
-        (void)finish();
-        return Error{fmt::format("can't watch nft (pidfd_open): {}", why)};
-    }
+    auto started = os::ChildProcess::start({.argv = {program, "-f", "-"},
+                                            .environment = std::vector<std::string>{"PATH=/usr/sbin:/sbin:/usr/bin:/bin"},
+                                            .descriptors = {{0, input->get()}, {1, output->get()}, {2, output->get()}}});
+    if (!started) return Error{fmt::format("can't run {}: {}; install the package nftables", program, started.error())};
+    if (started->exit_fd() < 0) return Error{"cannot monitor the nft process, because pidfd_open failed"};
+    process_ = std::move(*started);
+    output_ = std::move(*output);
     return Done{};
 }
 
-bool NftRun::wait(Duration at_most) {
-    pollfd poll_for{pidfd_, POLLIN, 0};
-    int result = 0;
-    do result = poll(&poll_for, 1, static_cast<int>(to_ms(at_most)));
-    while (result < 0 && errno == EINTR);
-    return result > 0;
-}
+bool NftRun::wait(Duration at_most) { return process_.wait_for(at_most); }
 
 Result<Done> NftRun::finish() {
-    bool const ended = pidfd_ >= 0 && wait(Duration{0});
-    if (!ended) kill(pid_, SIGKILL);
-    int status = 0;
-    guard::OrdinaryScheduling const ordinary;
-    while (waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-    }
-    std::string const said = read_all(output_);
-    drop();
+    bool const ended = wait(Duration{0});
+    if (!ended) process_.kill();
+    os::ExitStatus const status = process_.reap();
+    std::string const said = first_line_in(output_.get());
+    output_.reset();
     if (!ended) return Error{"nft didn't end in time and was killed"};
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return Done{};
+    if (status.success()) return Done{};
     return Error{fmt::format("nft failed: {}", said.empty() ? "without a message" : said)};
 }
 

@@ -3,12 +3,12 @@
 
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/time.hpp"
+#include "clusterd/platform/os/child_process.hpp"
 
 #include <cstdint>
 #include <initializer_list>
 #include <set>
 #include <string>
-#include <sys/types.h>
 #include <vector>
 
 namespace clusterd::gate {
@@ -32,24 +32,18 @@ inline constexpr int main_inet_rules = 21, main_arp_rules = 1, egress_rules_per_
 inline constexpr int link_local_inet_rules = 2;   // in addition, if there are link-local addresses
 inline constexpr int inet_rules_without_nat = 6;  // in the table that version 0.1.0 installs
 
-// Started, then waited for (by its pidfd) or killed. Its output is kept for the message.
+// Started, then waited for (by its pidfd) or killed, at the latest with this object. Its output is kept for the message.
 class NftRun {
 public:
-    NftRun() = default;
-    ~NftRun();  // kills it where it still runs
-    NftRun(NftRun const&) = delete;
-    NftRun& operator=(NftRun const&) = delete;
-
     Result<Done> start(std::string const& nft, std::string const& ruleset);
-    bool running() const { return pid_ > 0; }
-    int pidfd() const { return pidfd_; }
+    bool running() const { return bool(process_); }
+    int pidfd() const { return process_.exit_fd(); }
     bool wait(Duration at_most);  // true: it has ended
     Result<Done> finish();        // after pidfd became readable, or too late: reaps (kills) it and says how it went
 
 private:
-    void drop();
-    pid_t pid_ = -1;
-    int pidfd_ = -1, output_ = -1;
+    os::ChildProcess process_;
+    UniqueFd output_;
 };
 
 }  // namespace clusterd::gate

@@ -52,9 +52,4 @@ std::string to_text(SocketAddress const& a) {
     return "[" + std::string(text) + "]:" + std::to_string(port_of(a));
 }
 
-void Fd::reset(int fd) {
-    if (fd_ >= 0) ::close(fd_);
-    fd_ = fd;
-}
-
 }  // namespace clusterd

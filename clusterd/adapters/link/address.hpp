@@ -1,6 +1,8 @@
 // A socket address made of a literal of the configuration. For the rooms that open sockets; knows nothing of names or DNS.
 #pragma once
 
+#include "clusterd/platform/os/unique_fd.hpp"
+
 #include <sys/socket.h>
 #include <cstdint>
 #include <optional>
@@ -21,29 +23,5 @@ std::optional<SocketAddress> socket_address(std::string const& literal,
 bool same_host(SocketAddress const& a, SocketAddress const& b);   // ports aside
 std::uint16_t port_of(SocketAddress const& a);
 std::string to_text(SocketAddress const& a);  // 10.0.0.1:7780, [fd00::1]:7780
-
-// An fd that closes itself.
-class Fd {
-public:
-    Fd() = default;
-    explicit Fd(int fd) : fd_(fd) {}
-    ~Fd() { reset(); }
-    Fd(Fd&& o) noexcept : fd_(o.release()) {}
-    Fd& operator=(Fd&& o) noexcept {
-        if (this != &o) reset(o.release());
-        return *this;
-    }
-    int get() const { return fd_; }
-    explicit operator bool() const { return fd_ >= 0; }
-    int release() {
-        int const fd = fd_;
-        fd_ = -1;
-        return fd;
-    }
-    void reset(int fd = -1);
-
-private:
-    int fd_ = -1;
-};
 
 }  // namespace clusterd

@@ -5,7 +5,6 @@
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <utility>
 
@@ -71,7 +70,7 @@ std::optional<Interface> Interfaces::find(int index) const {
 }
 
 bool Interfaces::refresh() {
-    if (fd_ && !retry_ && read_pending()) notify_ = loop_.at(loop_.now().mono, [this] { if (complete_) changed_(); });
+    if (monitor_ && !retry_ && read_pending()) notify_ = loop_.at(loop_.now().mono, [this] { if (complete_) changed_(); });
     return complete_;
 }
 
@@ -81,47 +80,26 @@ void Interfaces::open() {
     by_index_.clear();
     addresses_.clear();
     links_complete_ = complete_ = false;
-    fd_.reset(::socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE));
-    sockaddr_nl address{};
-    address.nl_family = AF_NETLINK;
-    address.nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
-    if (!fd_ || ::bind(fd_.get(), reinterpret_cast<sockaddr const*>(&address), sizeof address) != 0) {
-        failed_("the state of network interfaces can't be watched: " + std::string(std::strerror(errno)) + "; trying again");
+    monitor_.reset();
+    auto opened = net::NetlinkMonitor::open({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR});
+    if (!opened) {
+        failed_("the state of network interfaces can't be watched: " + opened.error() + "; trying again");
         retry_ = loop_.at(loop_.now().mono + retry_after, [this] { open(); });
         return;
     }
-    watch_ = loop_.on_readable(fd_.get(), [this] { if (read_pending() && complete_) changed_(); });
-    ask_for_all(RTM_GETLINK);
-}
-
-void Interfaces::ask_for_all(std::uint16_t type) {
-    struct {
-        nlmsghdr header;
-        ifinfomsg info;
-    } request{};
-    request.header.nlmsg_len = NLMSG_LENGTH(type == RTM_GETLINK ? sizeof(ifinfomsg) : sizeof(ifaddrmsg));  // all zero in both
-    request.header.nlmsg_type = type;
-    request.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
-    request.header.nlmsg_seq = 1;
-    (void)::send(fd_.get(), &request, request.header.nlmsg_len, 0);
+    monitor_ = std::move(*opened);
+    watch_ = loop_.on_readable(monitor_->fd(), [this] { if (read_pending() && complete_) changed_(); });
+    monitor_->request_dump(RTM_GETLINK);
 }
 
 // True: something changed.
 bool Interfaces::read_pending() {
+    using Received = net::NetlinkMonitor::Received;
     bool news = false;
-    for (int i = 0; i < 64; ++i) {
-        alignas(nlmsghdr) char buffer[32 << 10];
-        ssize_t const n = ::recv(fd_.get(), buffer, sizeof buffer, MSG_DONTWAIT);
-        if (n > 0) {
-            news = take(buffer, static_cast<std::size_t>(n)) || news;
-            continue;
-        }
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) break;
-        open();  // ENOBUFS: events were lost; begin with a list again
-        return false;
-    }
-    return news;
+    Received const received = monitor_->receive([&](nlmsghdr const& message) { news = take(&message) || news; });
+    if (received == Received::all || received == Received::some) return news;
+    open();  // events were lost; begin with a list again
+    return false;
 }
 
 bool Interfaces::take_address(nlmsghdr const* header) {
@@ -134,30 +112,21 @@ bool Interfaces::take_address(nlmsghdr const* header) {
 }
 
 // True: something changed.
-bool Interfaces::take(char const* data, std::size_t size) {
-    bool news = false;
-    auto left = static_cast<unsigned>(size);
-    for (auto const* h = reinterpret_cast<nlmsghdr const*>(data); NLMSG_OK(h, left); h = NLMSG_NEXT(h, left)) {
-        if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
-            news = news || !complete_;
-            complete_ = std::exchange(links_complete_, true);
-            if (!complete_) ask_for_all(RTM_GETADDR);
-        }
-        if (h->nlmsg_type == RTM_NEWADDR || h->nlmsg_type == RTM_DELADDR) news = take_address(h) || news;
-        bool const link = h->nlmsg_type == RTM_NEWLINK || h->nlmsg_type == RTM_DELLINK;
-        if (!link || h->nlmsg_len < NLMSG_LENGTH(sizeof(ifinfomsg))) continue;
-        auto const* info = static_cast<ifinfomsg const*>(NLMSG_DATA(h));
-        if (info->ifi_family != AF_UNSPEC) continue;  // a bridge's ports are told of once more under AF_BRIDGE
-        if (h->nlmsg_type == RTM_DELLINK) {
-            news = by_index_.erase(info->ifi_index) > 0 || news;
-            continue;
-        }
-        Interface const now = describe(h);
-        Interface& known = by_index_[now.index];
-        news = news || known != now;
-        known = now;
+bool Interfaces::take(nlmsghdr const* h) {
+    if (h->nlmsg_type == NLMSG_DONE || h->nlmsg_type == NLMSG_ERROR) {
+        bool const news = !complete_;
+        complete_ = std::exchange(links_complete_, true);
+        if (!complete_) monitor_->request_dump(RTM_GETADDR);
+        return news;
     }
-    return news;
+    if (h->nlmsg_type == RTM_NEWADDR || h->nlmsg_type == RTM_DELADDR) return take_address(h);
+    bool const link = h->nlmsg_type == RTM_NEWLINK || h->nlmsg_type == RTM_DELLINK;
+    if (!link || h->nlmsg_len < NLMSG_LENGTH(sizeof(ifinfomsg))) return false;
+    auto const* info = static_cast<ifinfomsg const*>(NLMSG_DATA(h));
+    if (info->ifi_family != AF_UNSPEC) return false;  // a bridge's ports are told of once more under AF_BRIDGE
+    if (h->nlmsg_type == RTM_DELLINK) return by_index_.erase(info->ifi_index) > 0;
+    Interface const now = describe(h);
+    return std::exchange(by_index_[now.index], now) != now;
 }
 
 }  // namespace clusterd

@@ -5,13 +5,12 @@
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/adapters/link/address.hpp"
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/platform/net/netlink_monitor.hpp"
 
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-
-struct nlmsghdr;
 
 namespace clusterd {
 
@@ -37,15 +36,14 @@ public:
 
 private:
     void open();
-    void ask_for_all(std::uint16_t type);
     bool read_pending();
-    bool take(char const* data, std::size_t size);
+    bool take(nlmsghdr const* header);
     bool take_address(nlmsghdr const* header);
 
     Loop& loop_;
     std::function<void()> changed_;
     std::function<void(std::string)> failed_;
-    Fd fd_;
+    std::optional<net::NetlinkMonitor> monitor_;
     Loop::HandlePtr watch_, retry_, notify_;
     bool links_complete_ = false, complete_ = false;
     std::vector<net::AddressOnLink> addresses_;

@@ -44,8 +44,8 @@ void tune(int fd, int family) {
 }
 
 // A socket bound to `own`, or the errno why not.
-int open_bound(SocketAddress const& own, Fd& out) {
-    Fd fd(::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+int open_bound(SocketAddress const& own, UniqueFd& out) {
+    UniqueFd fd(::socket(own.family(), SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!fd) return errno;
     tune(fd.get(), own.family());
     if (::bind(fd.get(), own.get(), own.length) != 0) return errno;
@@ -65,7 +65,7 @@ struct Drops {
 
 struct Link {
     SocketAddress own, peer;
-    Fd fd;
+    UniqueFd fd;
     Loop::HandlePtr watch, retry;
     int told_errno = 0;
     Instant noted = long_ago;

@@ -33,7 +33,7 @@ struct Network {
 std::optional<SocketAddress> source_for(std::string const& target) {
     auto const to = socket_address(target, 9);
     if (!to) return {};
-    Fd const fd(::socket(to->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    UniqueFd const fd(::socket(to->family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
     SocketAddress source;
     source.length = sizeof source.storage;
     if (!fd || ::connect(fd.get(), to->get(), to->length) != 0 || ::getsockname(fd.get(), source.get(), &source.length) != 0) return {};

@@ -41,7 +41,7 @@ private:
         bool waiting = false, has_answered = false;
     };
     struct Socket {
-        Fd fd;
+        UniqueFd fd;
         bool raw = false;
         Loop::HandlePtr watch;
     };

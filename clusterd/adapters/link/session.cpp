@@ -49,7 +49,7 @@ void compact(std::string& buffer, std::size_t& at) {
 
 }  // namespace
 
-Session::Session(Loop& loop, Fd fd, int link, bool connecting, SessionIdentity const& identity, Duration dead, Owner& owner)
+Session::Session(Loop& loop, UniqueFd fd, int link, bool connecting, SessionIdentity const& identity, Duration dead, Owner& owner)
     : loop_(loop),
       fd_(std::move(fd)),
       link_(link),

@@ -40,7 +40,7 @@ public:
 
     // `dead`: sent data not acknowledged for so long ends it; so does hearing nothing for twice that. `connecting`: the fd's
     // connect is still under way.
-    Session(Loop& loop, Fd fd, int link, bool connecting, SessionIdentity const& identity, Duration dead, Owner& owner);
+    Session(Loop& loop, UniqueFd fd, int link, bool connecting, SessionIdentity const& identity, Duration dead, Owner& owner);
     ~Session();
     void start();
 
@@ -74,7 +74,7 @@ private:
     void drop_watches();
 
     Loop& loop_;
-    Fd fd_;
+    UniqueFd fd_;
     int link_;
     SessionIdentity identity_;
     Duration dead_;

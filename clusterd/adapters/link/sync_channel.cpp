@@ -23,14 +23,14 @@ constexpr int stalls_that_tell = 2;     // One early end of a session can have m
 
 struct End {  // a link, as the channel sees it
     SocketAddress own, peer;
-    Fd listener;
+    UniqueFd listener;
     Loop::HandlePtr watch, retry;
     int told_errno = 0;
     int mtu = 0;
 };
 
-Fd tcp_socket(int family) {
-    Fd fd(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+UniqueFd tcp_socket(int family) {
+    UniqueFd fd(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     int const one = 1;
     if (fd) (void)::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
     if (fd && family == AF_INET6) (void)::setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &one, sizeof one);
@@ -148,7 +148,7 @@ struct SyncChannel::Impl : Session::Owner {
         End& end = ends[i];
         end.retry.reset();
         if (end.own.length == 0) return;  // Links has said why
-        Fd fd = tcp_socket(end.own.family());
+        UniqueFd fd = tcp_socket(end.own.family());
         bool const good = fd && ::bind(fd.get(), end.own.get(), end.own.length) == 0 && ::listen(fd.get(), 8) == 0;
         if (!good) {
             if (end.told_errno != errno && errno != EADDRNOTAVAIL)
@@ -173,7 +173,7 @@ struct SyncChannel::Impl : Session::Owner {
         for (int n = 0; n < accepts_at_once; ++n) {
             SocketAddress source;
             source.length = sizeof source.storage;
-            Fd fd(::accept4(end.listener.get(), source.get(), &source.length, SOCK_NONBLOCK | SOCK_CLOEXEC));
+            UniqueFd fd(::accept4(end.listener.get(), source.get(), &source.length, SOCK_NONBLOCK | SOCK_CLOEXEC));
             if (!fd) {
                 if (errno == EAGAIN || errno == EWOULDBLOCK) return;
                 if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
@@ -195,7 +195,7 @@ struct SyncChannel::Impl : Session::Owner {
         }
     }
 
-    void begin(Fd fd, int link, bool connecting) {
+    void begin(UniqueFd fd, int link, bool connecting) {
         // The newest is the likeliest: a peer that starts anew leaves its old attempts behind.
         if (pending.size() >= max_pending) {
             ++info.refused;
@@ -235,7 +235,7 @@ struct SyncChannel::Impl : Session::Owner {
         next_link = (i + 1) % ends.size();
         End const& end = ends[i];
         if (end.own.length == 0) return connect_later();
-        Fd fd = tcp_socket(end.own.family());
+        UniqueFd fd = tcp_socket(end.own.family());
         SocketAddress from = end.own;  // any port of the link's own address: the peer knows the link by it
         reinterpret_cast<sockaddr_in&>(from.storage).sin_port = 0;
         bool const bound = fd && ::bind(fd.get(), from.get(), from.length) == 0;

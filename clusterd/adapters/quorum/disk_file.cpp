@@ -1,5 +1,8 @@
 #include "clusterd/adapters/quorum/disk_file.hpp"
 
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/mount_table.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/wire/disk.hpp"
 
 #include <algorithm>
@@ -19,18 +22,15 @@ namespace clusterd {
 
 namespace {
 
-std::string reason() { return std::strerror(errno); }
-
 class RealDisk : public DiskFile {
 public:
-    RealDisk(std::string path, int fd, Facts facts) : path_(std::move(path)), fd_(fd) { facts_ = std::move(facts); }
-    ~RealDisk() override { ::close(fd_); }
+    RealDisk(std::string path, UniqueFd fd, Facts facts) : path_(std::move(path)), fd_(std::move(fd)) { facts_ = std::move(facts); }
 
     Result<Done> read(std::uint64_t offset, BlockBuffer& into) override {
         for (std::size_t done = 0; done < into.size();) {
-            ssize_t const n = ::pread(fd_, into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
+            ssize_t const n = ::pread(fd_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return Error{path_ + " can't be read at " + std::to_string(offset) + ": " + reason()};
+            if (n < 0) return Error{path_ + " can't be read at " + std::to_string(offset) + ": " + errno_text()};
             if (n == 0) return Error{path_ + " ends at " + std::to_string(offset + done) + ": it was made shorter"};
             done += static_cast<std::size_t>(n);
         }
@@ -38,9 +38,9 @@ public:
     }
     Result<Done> write(std::uint64_t offset, BlockBuffer const& from) override {
         for (std::size_t done = 0; done < from.size();) {
-            ssize_t const n = ::pwrite(fd_, from.view().data() + done, from.size() - done, static_cast<off_t>(offset + done));
+            ssize_t const n = ::pwrite(fd_.get(), from.view().data() + done, from.size() - done, static_cast<off_t>(offset + done));
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return Error{path_ + " can't be written at " + std::to_string(offset) + ": " + reason()};
+            if (n < 0) return Error{path_ + " can't be written at " + std::to_string(offset) + ": " + errno_text()};
             if (n == 0) return Error{path_ + " can't be written at " + std::to_string(offset) + ": it took nothing"};
             done += static_cast<std::size_t>(n);
         }
@@ -49,7 +49,7 @@ public:
 
 private:
     std::string path_;
-    int fd_;
+    UniqueFd fd_;
 };
 
 constexpr long nfs = 0x6969, cifs = 0xff534d42, smb2 = 0xfe534d42;
@@ -70,22 +70,20 @@ bool shared_filesystem(int fd) {
 bool mounted_soft(int fd) {
     struct stat st {};
     if (::fstat(fd, &st) != 0) return true;
-    std::string const device = " " + std::to_string(major(st.st_dev)) + ":" + std::to_string(minor(st.st_dev)) + " ";
-    std::ifstream mounts("/proc/self/mountinfo");
-    for (std::string line; std::getline(mounts, line);)
-        if (line.find(device) != std::string::npos) return ("," + line.substr(line.rfind(' ') + 1) + ",").find(",soft") != std::string::npos;
+    auto const mounts = os::read_mount_table();
+    if (!mounts) return false;
+    for (os::MountEntry const& mount : *mounts)
+        if (mount.device == st.st_dev) return ("," + mount.filesystem_options).find(",soft") != std::string::npos;
     return false;
 }
 
 // A process that is killed leaves its write on the way to an NFS server: it was seen to land seconds after its process was gone, so the lock that
 // says so of a disk (quorum.cpp) doesn't here. A read by way of the page cache waits until all direct I/O of this machine on the file is over.
 Result<Done> end_earlier_writes(std::string const& path) {
-    int const fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    UniqueFd const fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     char byte = 0;
-    bool const over = fd >= 0 && ::pread(fd, &byte, 1, 0) >= 0;
-    std::string const why = over ? "" : reason();
-    if (fd >= 0) ::close(fd);
-    return over ? Result<Done>(Done{}) : Error{path + " can't be read: " + why};
+    if (!fd || ::pread(fd.get(), &byte, 1, 0) < 0) return Error{path + " can't be read: " + errno_text()};
+    return Done{};
 }
 
 // What a file on another machine's disk must be to be written.
@@ -116,13 +114,13 @@ Duration command_time_of(std::string const& sysfs, int depth = 0) {
 
 Result<DiskFile::Facts> facts_of(int fd, std::string const& path) {
     struct stat st {};
-    if (::fstat(fd, &st) != 0) return Error{path + ": " + reason()};
+    if (::fstat(fd, &st) != 0) return Error{path + ": " + errno_text()};
     DiskFile::Facts facts;
     if (S_ISREG(st.st_mode)) {
         facts.bytes = static_cast<std::uint64_t>(st.st_size);
     } else if (S_ISBLK(st.st_mode)) {
         facts.block_device = true;
-        if (::ioctl(fd, BLKGETSIZE64, &facts.bytes) != 0) return Error{path + ": its size can't be found out: " + reason()};
+        if (::ioctl(fd, BLKGETSIZE64, &facts.bytes) != 0) return Error{path + ": its size can't be found out: " + errno_text()};
         facts.command_time = command_time_of("/sys/dev/block/" + std::to_string(major(st.st_rdev)) + ":" + std::to_string(minor(st.st_rdev)));
     } else {
         return Error{path + " is neither a block device nor a regular file"};
@@ -147,37 +145,26 @@ BlockBuffer::BlockBuffer(std::string_view content) : BlockBuffer(content.size())
 
 Result<std::unique_ptr<DiskFile>> open_disk(std::string const& path, DiskAccess access) {
     int const flags = (access == DiskAccess::read ? O_RDONLY : O_RDWR | O_DSYNC) | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
-    int fd = ::open(path.c_str(), flags | O_DIRECT);
-    bool direct = fd >= 0;
-    if (fd < 0 && errno == EINVAL) fd = ::open(path.c_str(), flags);
-    if (fd < 0) return Error{path + " can't be opened: " + reason()};
-    auto facts = facts_of(fd, path);
-    if (!facts) {
-        ::close(fd);
-        return Error{facts.error()};
-    }
-    if (direct && !direct_works(fd)) {
+    UniqueFd fd(::open(path.c_str(), flags | O_DIRECT));
+    bool direct = bool(fd);
+    if (!fd && errno == EINVAL) fd.reset(::open(path.c_str(), flags));
+    if (!fd) return Error{path + " can't be opened: " + errno_text()};
+    auto facts = facts_of(fd.get(), path);
+    if (!facts) return Error{facts.error()};
+    if (direct && !direct_works(fd.get())) {
         direct = false;
-        int const plain = ::open(path.c_str(), flags);
-        int const err = errno;
-        ::close(fd);
-        fd = plain;
-        if (fd < 0) return Error{path + " can't be opened: " + std::strerror(err)};
+        fd.reset(::open(path.c_str(), flags));
+        if (!fd) return Error{path + " can't be opened: " + errno_text()};
     }
     facts->direct = direct;
     if (!direct) {
-        if (facts->block_device || shared_filesystem(fd)) {
-            ::close(fd);
+        if (facts->block_device || shared_filesystem(fd.get()))
             return Error{path + " can't do O_DIRECT, so the other node's writes might not be seen: use another device"};
-        }
         facts->warning = path + " is on a filesystem without O_DIRECT: fit for tests on one machine, not as a shared disk";
     }
     if (access == DiskAccess::read_write && !facts->block_device)
-        if (auto const fit = fit_to_write(path, fd); !fit) {
-            ::close(fd);
-            return Error{fit.error()};
-        }
-    return std::unique_ptr<DiskFile>(new RealDisk(path, fd, std::move(*facts)));
+        if (auto const fit = fit_to_write(path, fd.get()); !fit) return Error{fit.error()};
+    return std::unique_ptr<DiskFile>(new RealDisk(path, std::move(fd), std::move(*facts)));
 }
 
 }  // namespace clusterd

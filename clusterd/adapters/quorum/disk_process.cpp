@@ -1,16 +1,14 @@
 #include "clusterd/adapters/quorum/disk_process.hpp"
 
-#include "clusterd/platform/os/ordinary.hpp"
+#include "clusterd/platform/os/child_process.hpp"
 
 #include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <fcntl.h>
 #include <map>
-#include <spawn.h>
 #include <sys/file.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <thread>
 #include <unistd.h>
 
@@ -65,12 +63,11 @@ bool receive_text(int socket, std::string& text, std::uint64_t size) {
 
 class Process {
 public:
-    Process(pid_t pid, int socket) : pid_(pid), socket_(socket) {}
+    Process(os::ChildProcess child, UniqueFd socket) : child_(std::move(child)), socket_(std::move(socket)) {}
     // Waits for the request under way, if there is one: the thread that asks has nothing else to do.
     ~Process() {
-        ::close(socket_);
-        guard::OrdinaryScheduling const ordinary;
-        while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {}
+        socket_.reset();
+        child_.reap();
     }
     Process(Process const&) = delete;
     Process& operator=(Process const&) = delete;
@@ -78,13 +75,13 @@ public:
     // `in`: what is sent with it; `out`: what comes back where it was done, as long as asked for.
     Result<Answer> ask(Ask const& ask, std::string_view in, char* out, std::string* text = nullptr) {
         Answer answer;
-        if (ended_ || !send_all(socket_, &ask, sizeof ask) || !send_all(socket_, in.data(), in.size()) || !receive_all(socket_, &answer, sizeof answer)) return gone();
+        if (ended_ || !send_all(socket_.get(), &ask, sizeof ask) || !send_all(socket_.get(), in.data(), in.size()) || !receive_all(socket_.get(), &answer, sizeof answer)) return gone();
         if (answer.done && out) {
-            if (answer.size != ask.size || !receive_all(socket_, out, ask.size)) return gone();
+            if (answer.size != ask.size || !receive_all(socket_.get(), out, ask.size)) return gone();
             return answer;
         }
         std::string said;
-        if (!receive_text(socket_, said, answer.size)) return gone();
+        if (!receive_text(socket_.get(), said, answer.size)) return gone();
         if (!answer.done) return Error{said};
         if (text) *text = std::move(said);
         return answer;
@@ -94,10 +91,10 @@ public:
 private:
     Error gone() {
         ended_ = true;
-        return Error{"the process that reads and writes the quorum disk (pid " + std::to_string(pid_) + ") has ended; another one is started"};
+        return Error{"the process that reads and writes the quorum disk (pid " + std::to_string(child_.pid()) + ") has ended; another one is started"};
     }
-    pid_t pid_;
-    int socket_;
+    os::ChildProcess child_;
+    UniqueFd socket_;
     bool ended_ = false;
 };
 
@@ -114,30 +111,19 @@ private:
     std::shared_ptr<Process> process_;
 };
 
-// Above the numbers that they get in the new process, where one would overwrite the other. -1: none, or no room.
-int lifted(int fd) { return fd < 0 ? -1 : ::fcntl(fd, F_DUPFD_CLOEXEC, 64); }
-
 // The signals stay blocked: it ends when nobody asks any more, not when somebody presses Ctrl-C.
 Result<std::shared_ptr<Process>> start(std::string const& program, int lock) {
-    auto const failed = [&program](int error) { return Error{program + " can't be started, which reads and writes the quorum disk: " + std::strerror(error)}; };
+    auto const failed = [&program](std::string const& why) { return Error{program + " can't be started, which reads and writes the quorum disk: " + why}; };
     int ends[2];
-    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return failed(errno);
-    int const theirs = lifted(ends[1]), held = lifted(lock);
-    posix_spawn_file_actions_t files;
-    posix_spawn_file_actions_init(&files);
-    posix_spawn_file_actions_adddup2(&files, theirs, socket_there);
-    if (held >= 0) posix_spawn_file_actions_adddup2(&files, held, lock_there);
-    posix_spawn_file_actions_addclosefrom_np(&files, held >= 0 ? lock_there + 1 : lock_there);
-    char name[] = "clusterd-disk", word[] = "3";
-    char* const words[] = {name, word, nullptr};
-    pid_t pid = 0;
-    int const error = theirs < 0 || (lock >= 0 && held < 0) ? EMFILE : ::posix_spawn(&pid, program.c_str(), &files, nullptr, words, environ);
-    posix_spawn_file_actions_destroy(&files);
-    for (int const fd : {ends[1], theirs, held})
-        if (fd >= 0) ::close(fd);
-    if (error == 0) return std::make_shared<Process>(pid, ends[0]);
-    ::close(ends[0]);
-    return failed(error);
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return failed(std::strerror(errno));
+    UniqueFd ours(ends[0]);
+    UniqueFd const theirs(ends[1]);
+    os::ChildOptions options{.argv = {"clusterd-disk", std::to_string(socket_there)}, .program = program, .inherit_signals = true};
+    options.descriptors[socket_there] = theirs.get();
+    if (lock >= 0) options.descriptors[lock_there] = lock;
+    auto child = os::ChildProcess::start(options);
+    if (!child) return failed(child.error());
+    return std::make_shared<Process>(std::move(*child), std::move(ours));
 }
 
 Answer opened(Ask const& ask, std::string const& path, std::unique_ptr<DiskFile>& file, std::string& text) {

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/http_store.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/curl_library.hpp"
 #include "clusterd/adapters/quorum/s3_error.hpp"
 #include "clusterd/adapters/quorum/witness_answer.hpp"
@@ -17,11 +18,6 @@ namespace clusterd {
 namespace {
 
 constexpr long wait_for_continue_ms = 200;  // a server that doesn't know "Expect: 100-continue" gets the body all the same
-
-struct Free {
-    void operator()(CURL* c) const { curl().easy_cleanup(c); }
-    void operator()(curl_slist* l) const { curl().slist_free_all(l); }
-};
 
 curl_socket_t open_socket(void*, curlsocktype, curl_sockaddr* to) {
     int const fd = ::socket(to->family, to->socktype | SOCK_CLOEXEC, to->protocol);
@@ -43,10 +39,7 @@ std::string without_quotes(std::string text) {
 std::string sha256_in_hex(std::string const& bytes) {
     unsigned char hash[crypto_hash_sha256_BYTES];
     crypto_hash_sha256(hash, reinterpret_cast<unsigned char const*>(bytes.data()), bytes.size());
-    std::string hex(2 * sizeof hash + 1, '\0');
-    sodium_bin2hex(hex.data(), hex.size(), hash, sizeof hash);
-    hex.pop_back();
-    return hex;
+    return hex_text(hash);
 }
 
 }  // namespace
@@ -61,7 +54,7 @@ struct HttpStore::Curl {
 struct HttpStore::Request {
     explicit Request(std::size_t most) : answer(most) {}
     WitnessAnswer answer;
-    std::unique_ptr<curl_slist, Free> headers;
+    CurlList headers;
     char error[CURL_ERROR_SIZE] = "";
     std::string url;
     std::string bytes;       // to be sent
@@ -71,14 +64,9 @@ struct HttpStore::Request {
     bool ended = false;
     CURLcode code = CURLE_OK;
     long status = 0;
-    std::unique_ptr<CURL, Free> easy;  // the last: cleaned up before what it refers to
+    CurlHandle easy;  // the last: cleaned up before what it refers to
 
-    void header(std::string const& line) {
-        if (curl_slist* longer = curl().slist_append(headers.get(), line.c_str())) {
-            [[maybe_unused]] auto* const same = headers.release();
-            headers.reset(longer);
-        }
-    }
+    void header(std::string const& line) { append(headers, line); }
     static std::size_t on_header(char* data, std::size_t size, std::size_t n, void* self) {
         return static_cast<Request*>(self)->answer.header_line({data, size * n}) ? size * n : 0;
     }
@@ -145,12 +133,8 @@ std::unique_ptr<HttpStore::Request> HttpStore::request(std::string const& name, 
         curl().easy_setopt(easy, CURLOPT_USERPWD, s3_key_.c_str());
     }
     curl().easy_setopt(easy, CURLOPT_PRIVATE, r.get());
-    curl().easy_setopt(easy, CURLOPT_ERRORBUFFER, r->error);
-    curl().easy_setopt(easy, CURLOPT_URL, r->url.c_str());
-    allow_only_http(easy);
+    set_up_request(easy, r->url, r->error);
     curl().easy_setopt(easy, CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-    curl().easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    abandon_resolver_on_timeout(easy);
     curl().easy_setopt(easy, CURLOPT_PROXY, "");       // also none from the environment: it might answer for the server
     curl().easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl().easy_setopt(easy, CURLOPT_USERAGENT, "clusterd");
@@ -225,7 +209,7 @@ Result<Done> HttpStore::run(Requests& all, Instant until, bool side_by_side) {
             curl().easy_getinfo(m->easy_handle, CURLINFO_RESPONSE_CODE, &r->status);
         }
         if (side_by_side) let_go();
-        left = static_cast<int>(to_ms(until - boottime_now()));
+        left = static_cast<int>(to_ms(until - boot_now()));
         if (running > 0 && left > 0) curl().multi_poll(multi, nullptr, 0, std::min(left, 1000), nullptr);
     }
     for (auto const& r : all) curl().multi_remove_handle(multi, r->easy.get());  // closes the connections of those that hadn't ended
@@ -256,7 +240,7 @@ Error refused(std::string const& url, long status, std::string const& body, bool
 
 Result<HttpStore::Requests> HttpStore::run_with_retries(std::function<Requests()> const& make, bool repeatable) {
     if (auto const ready = prepare(); !ready) return Error{ready.error()};
-    Instant const until = boottime_now() + patience_;
+    Instant const until = boot_now() + patience_;
     for (auto pause = std::chrono::milliseconds(10);;) {
         Requests all = make();
         auto const done = run(all, until);
@@ -264,7 +248,7 @@ Result<HttpStore::Requests> HttpStore::run_with_retries(std::function<Requests()
         if (untrusted && access_.ca_file.empty() && !std::exchange(use_bundle_, true)) continue;
         if (!done) return Error{done.error()};
         bool const passing = std::any_of(all.begin(), all.end(), [](auto const& r) { return is_passing(r->status); });
-        if (!passing || !repeatable || pause > std::chrono::milliseconds(40) || boottime_now() + patience_ / 2 > until) return all;
+        if (!passing || !repeatable || pause > std::chrono::milliseconds(40) || boot_now() + patience_ / 2 > until) return all;
         std::this_thread::sleep_for(std::exchange(pause, 2 * pause));
     }
 }
@@ -318,7 +302,7 @@ Result<std::array<HttpStore::Answer, 2>> HttpStore::put_both(std::string const& 
         both.push_back(upload(name, b, condition, "Expect: 100-continue"));
         if (both.back()->easy) curl().easy_setopt(both.back()->easy.get(), CURLOPT_EXPECT_100_TIMEOUT_MS, wait_for_continue_ms);
     }
-    if (auto const done = run(both, boottime_now() + patience_, true); !done) return Error{done.error()};
+    if (auto const done = run(both, boot_now() + patience_, true); !done) return Error{done.error()};
     std::array<Answer, 2> answers;
     // A write that the server was too busy for has raced with nothing, so this round proves nothing.
     if (std::any_of(both.begin(), both.end(), [](auto const& r) { return r->status == 429 || r->status == 503; })) return answers;

@@ -4,6 +4,9 @@
 #include "clusterd/adapters/quorum/http_store.hpp"
 #include "clusterd/adapters/quorum/signatures.hpp"
 #include "clusterd/adapters/quorum/witness.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/mount_table.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -11,33 +14,14 @@
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
-#include <fstream>
 #include <sodium.h>
-#include <sstream>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <time.h>
 #include <unistd.h>
 
 namespace clusterd {
 
 namespace {
-
-std::string reason() { return std::strerror(errno); }
-
-class Fd {
-public:
-    explicit Fd(int fd) : fd_(fd) {}
-    Fd(Fd const&) = delete;
-    Fd& operator=(Fd const&) = delete;
-    ~Fd() {
-        if (fd_ >= 0) ::close(fd_);
-    }
-    int get() const { return fd_; }
-
-private:
-    int fd_;
-};
 
 bool names_the_same(std::string const& a, std::string const& b) {
     if (a == b) return true;
@@ -47,13 +31,10 @@ bool names_the_same(std::string const& a, std::string const& b) {
 
 // Where a device of this number is mounted, as this mount namespace sees it.
 std::string mounted_at(dev_t device) {
-    std::ifstream mounts("/proc/self/mountinfo");
-    std::string const number = std::to_string(major(device)) + ":" + std::to_string(minor(device));
-    for (std::string line; std::getline(mounts, line);) {
-        std::istringstream fields(line);
-        std::string id, parent, dev, root, point;
-        if (fields >> id >> parent >> dev >> root >> point && dev == number) return point;
-    }
+    auto const mounts = os::read_mount_table();
+    if (!mounts) return {};
+    for (os::MountEntry const& mount : *mounts)
+        if (mount.device == device) return mount.mount_point;
     return {};
 }
 
@@ -61,30 +42,22 @@ std::string mounted_at(dev_t device) {
 Result<Done> refuse_if_in_use(std::string const& path, struct stat const& st, int fd) {
     if (std::string const point = mounted_at(st.st_rdev); !point.empty()) return Error{path + " is mounted at " + point + ": unmount it, or name another device"};
     if (fd < 0 && errno == EBUSY) return Error{path + " is in use (mounted, swap, RAID, LVM, or part of it is): name another device"};
-    if (fd < 0) return Error{path + " can't be opened: " + reason()};
-    return Done{};
-}
-
-Result<Done> sync_directory_of(std::string const& path) {
-    auto const slash = path.rfind('/');
-    std::string const dir = slash == std::string::npos ? "." : slash == 0 ? "/" : path.substr(0, slash);
-    Fd const fd(::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (fd.get() < 0 || ::fsync(fd.get()) != 0) return Error{"the directory " + dir + " can't be made durable: " + reason()};
+    if (fd < 0) return Error{path + " can't be opened: " + errno_text()};
     return Done{};
 }
 
 Result<Done> create_file(std::string const& path) {
-    Fd const fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (fd.get() < 0) return Error{path + " can't be made: " + reason()};
-    return sync_directory_of(path);
+    UniqueFd const fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+    if (fd.get() < 0) return Error{path + " can't be made: " + errno_text()};
+    return os::sync_directory_of(path);
 }
 
 Result<Done> grow(std::string const& path) {
-    Fd const fd(::open(path.c_str(), O_RDWR | O_CLOEXEC));
-    if (fd.get() < 0) return Error{path + " can't be opened: " + reason()};
+    UniqueFd const fd(::open(path.c_str(), O_RDWR | O_CLOEXEC));
+    if (fd.get() < 0) return Error{path + " can't be opened: " + errno_text()};
     if (int const err = ::posix_fallocate(fd.get(), 0, static_cast<off_t>(min_disk_bytes)); err != 0)
         return Error{path + " can't be grown to " + std::to_string(min_disk_bytes) + " bytes: " + std::strerror(err)};
-    return ::fsync(fd.get()) == 0 ? Result<Done>(Done{}) : Error{path + " can't be made durable: " + reason()};
+    return ::fsync(fd.get()) == 0 ? Result<Done>(Done{}) : Error{path + " can't be made durable: " + errno_text()};
 }
 
 // What the device carries, in words; empty: nothing.
@@ -201,15 +174,15 @@ Result<InitReport> quorum_init(InitRequest const& request) {
     InitReport report;
     struct stat st {};
     if (::stat(path.c_str(), &st) != 0) {
-        if (errno != ENOENT) return Error{path + ": " + reason()};
+        if (errno != ENOENT) return Error{path + ": " + errno_text()};
         if (path.rfind("/dev/", 0) == 0 && path.rfind("/dev/shm/", 0) != 0) return Error{path + " doesn't exist: name an existing device, or a file outside /dev"};
         if (auto const made = create_file(path); !made) return Error{made.error()};
         report.created = true;
-        if (::stat(path.c_str(), &st) != 0) return Error{path + ": " + reason()};
+        if (::stat(path.c_str(), &st) != 0) return Error{path + ": " + errno_text()};
     }
     bool const device = S_ISBLK(st.st_mode);
     if (!device && !S_ISREG(st.st_mode)) return Error{path + " is neither a block device nor a regular file"};
-    Fd const held(device ? ::open(path.c_str(), O_RDWR | O_EXCL | O_CLOEXEC) : -1);  // until all is written
+    UniqueFd const held(device ? ::open(path.c_str(), O_RDWR | O_EXCL | O_CLOEXEC) : -1);  // until all is written
     if (device)
         if (auto const free = refuse_if_in_use(path, st, held.get()); !free) return Error{free.error()};
 

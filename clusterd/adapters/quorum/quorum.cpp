@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/quorum/disk_process.hpp"
 #include "clusterd/adapters/quorum/witness.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <atomic>
 #include <cerrno>
@@ -29,24 +30,19 @@ class QuorumDisk::Lock {
 public:
     // Shared: a process at the disk keeps a lock for each disk (disk_process.hpp), and only an older version's worker is to be waited for.
     Lock(std::string path, bool shared) : path_(std::move(path)), kind_(shared ? LOCK_SH : LOCK_EX) {}
-    ~Lock() {
-        if (fd_ >= 0) ::close(fd_);
-    }
-    Lock(Lock const&) = delete;
-    Lock& operator=(Lock const&) = delete;
 
     Result<Done> hold(std::function<bool()> const& give_up) {
         std::lock_guard const guard(mutex_);
         if (held_) return Done{};
-        if (fd_ < 0) fd_ = ::open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-        if (fd_ < 0) return Error{"the lock " + path_ + " can't be opened: " + std::strerror(errno)};
-        for (Instant const until = boottime_now() + lock_patience;;) {
-            if (::flock(fd_, kind_ | LOCK_NB) == 0) {
+        if (!fd_) fd_.reset(::open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+        if (!fd_) return Error{"the lock " + path_ + " can't be opened: " + std::strerror(errno)};
+        for (Instant const until = boot_now() + lock_patience;;) {
+            if (::flock(fd_.get(), kind_ | LOCK_NB) == 0) {
                 held_ = true;
                 return Done{};
             }
             if (errno != EWOULDBLOCK && errno != EINTR) return Error{"the lock " + path_ + " can't be taken: " + std::strerror(errno)};
-            if (give_up() || boottime_now() >= until) break;
+            if (give_up() || boot_now() >= until) break;
             std::this_thread::sleep_for(std::chrono::milliseconds(5));
         }
         return Error{"the quorum disk waits: an older clusterd-worker of this node still holds " + path_ + ", so I/O of it may be pending"};
@@ -54,7 +50,7 @@ public:
 
     int descriptor() {
         std::lock_guard const guard(mutex_);
-        return fd_;
+        return fd_.get();
     }
 
     // One thread at a time at each disk, by whatever name it is reached.
@@ -74,7 +70,7 @@ private:
     std::string path_;
     int const kind_;
     std::mutex mutex_;
-    int fd_ = -1;
+    UniqueFd fd_;
     bool held_ = false;
     std::map<void const*, StoreId> inside_;
 };
@@ -136,10 +132,10 @@ struct QuorumDisk::State {
             session.expect(expected);
         }
         if (session.is_open()) return Done{};
-        if (boottime_now() < next_open) return Error{last_open_error};
+        if (boot_now() < next_open) return Error{last_open_error};
         auto const opened = session.open();
         if (!opened) {
-            next_open = boottime_now() + reopen_every;
+            next_open = boot_now() + reopen_every;
             last_open_error = opened.error();
             return opened;
         }
@@ -281,7 +277,7 @@ void QuorumDisk::reseal(int part) {
 
 QuorumHealth QuorumDisk::health() const {
     QuorumHealth health;
-    if (auto const since = thread_.busy_since()) health.in_flight = boottime_now() - *since;
+    if (auto const since = thread_.busy_since()) health.in_flight = boot_now() - *since;
     std::lock_guard const guard(state_->mutex);
     health.state = state_->result;
     health.message = state_->message;

@@ -33,7 +33,7 @@ public:
         Duration hung = std::chrono::milliseconds(1000); // is under way for longer: state failed
         DiskOpener opener = open_disk;
         std::string io_program;  // clusterd-disk, which makes a disk's system calls instead of `opener` (disk_process.hpp). Empty: none
-        std::function<Instant()> clock = boottime_now;
+        std::function<Instant()> clock = boot_now;
         bool only_look = false;  // it is to be read, no more, before use(): it may be the very disk that is used under another name
     };
     QuorumDisk(Options options, Loop& loop);

@@ -28,7 +28,7 @@ public:
         Key key;  // the cluster's; the disk's own is derived
         ParseConfig parse_config;
         DiskOpener opener = open_disk;
-        std::function<Instant()> clock = boottime_now;
+        std::function<Instant()> clock = boot_now;
         std::string lock_dir;     // for DiskFile::lock; empty: it isn't asked
         bool read_first = false;  // in another disk's place: nothing is written before read_slots() has told which one this is
         bool only_look = false;   // nothing is written, and the lock isn't asked, before use()

@@ -1,6 +1,7 @@
 #include "clusterd/adapters/quorum/admin.hpp"
 #include "clusterd/adapters/quorum/witness.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/decision.hpp"
 
@@ -73,12 +74,6 @@ std::string time_text(std::int64_t wall_ms) {
     return text;
 }
 
-std::string hex(std::uint64_t v) {
-    char text[20];
-    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(v));
-    return text;
-}
-
 std::string id_text(DecisionId id) { return "term " + std::to_string(id.term) + ", index " + std::to_string(id.index); }
 
 std::string slot_text(SlotView const& view) {
@@ -91,7 +86,7 @@ std::string slot_text(SlotView const& view) {
     Slot const& s = view.slot;
     std::string text = s.state == Role::alone ? "alone" : "seeking";
     if (view.state == SlotView::State::unchecked) text += " (not authenticated: no key given)";
-    text += "\n    incarnation " + hex(s.incarnation) + ", beat " + std::to_string(s.beat) + ", written " + time_text(s.wall_ms);
+    text += "\n    incarnation " + hex_text(s.incarnation) + ", beat " + std::to_string(s.beat) + ", written " + time_text(s.wall_ms);
     text += "\n    alone-term " + std::to_string(s.alone_term) + ", stopped-term " + std::to_string(s.stopped_term) + "\n";
     return text;
 }
@@ -145,7 +140,7 @@ std::string to_text(DiskView const& view) {
     std::string const kind = view.block_device ? "block device" : "file";
     std::string text = view.path + (is_witness(view.path) ? ": HTTP witness of the cluster '" + view.header.cluster + "'\n"
                                                           : ": quorum disk of the cluster '" + view.header.cluster + "', " + std::to_string(view.bytes >> 20) + " MiB, " + kind + "\n");
-    text += "  cluster uuid " + uuid_text(view.header.uuid) + ", disk id " + hex(view.header.disk) + ", made " + time_text(view.header.created_wall_ms) + "\n";
+    text += "  cluster uuid " + uuid_text(view.header.uuid) + ", disk id " + hex_text(view.header.disk) + ", made " + time_text(view.header.created_wall_ms) + "\n";
     for (auto const node : both_nodes) {
         text += std::string("  node ") + (node == NodeIndex::a ? "1" : "2") + ": " + slot_text(view.slots[at(node)]);
         auto const state = view.slots[at(node)].state;

@@ -1,18 +1,16 @@
 #include "clusterd/adapters/quorum/witness_answer.hpp"
 
+#include "clusterd/core/model/text.hpp"
+
 #include <algorithm>
 
 namespace clusterd {
 
 namespace {
 
-constexpr std::size_t most_headers = 64u << 10, longest_etag = 256;
+constexpr std::string_view header_blanks = " \t\r\n";
 
-std::string_view trimmed(std::string_view text) {
-    constexpr char blanks[] = " \t\r\n";
-    auto const first = text.find_first_not_of(blanks);
-    return first == std::string_view::npos ? std::string_view() : text.substr(first, text.find_last_not_of(blanks) - first + 1);
-}
+constexpr std::size_t most_headers = 64u << 10, longest_etag = 256;
 
 char small(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 
@@ -39,7 +37,7 @@ bool WitnessAnswer::header_line(std::string_view line) {
     }
     auto const colon = line.find(':');
     if (colon == std::string_view::npos) return true;
-    auto const name = line.substr(0, colon), value = trimmed(line.substr(colon + 1));
+    auto const name = line.substr(0, colon), value = trim(line.substr(colon + 1), header_blanks);
     if (named(name, "etag")) {
         weak_ = value.starts_with("W/");
         etag_ = strong_etag(value) ? std::string(value) : "";

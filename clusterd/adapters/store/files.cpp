@@ -1,8 +1,10 @@
 #include "clusterd/adapters/store/files.hpp"
 
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/files.hpp"
+
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <dirent.h>
 #include <fcntl.h>
 #include <sys/file.h>
@@ -14,23 +16,11 @@ namespace clusterd::store {
 
 namespace {
 
-std::string reason() { return std::strerror(errno); }
-
-Result<Done> write_all(int fd, std::string_view content, std::string const& path) {
-    for (std::size_t done = 0; done < content.size();) {
-        ssize_t const n = ::pwrite(fd, content.data() + done, content.size() - done, static_cast<off_t>(done));
-        if (n < 0 && errno == EINTR) continue;
-        if (n <= 0) return Error{path + " can't be written: " + (n < 0 ? reason() : "it took nothing")};
-        done += static_cast<std::size_t>(n);
-    }
-    return Done{};
-}
-
 Result<Done> make_directories(std::string const& path) {
     for (std::size_t at = 1; at != std::string::npos;) {
         at = path.find('/', at);
         std::string const part = path.substr(0, at);
-        if (::mkdir(part.c_str(), at == std::string::npos ? 0700 : 0755) != 0 && errno != EEXIST) return Error{"the directory " + part + " can't be made: " + reason()};
+        if (::mkdir(part.c_str(), at == std::string::npos ? 0700 : 0755) != 0 && errno != EEXIST) return Error{"the directory " + part + " can't be made: " + errno_text()};
         if (at != std::string::npos) ++at;
     }
     return Done{};
@@ -38,36 +28,25 @@ Result<Done> make_directories(std::string const& path) {
 
 }  // namespace
 
-Fd& Fd::operator=(Fd&& o) noexcept {
-    if (this == &o) return *this;
-    if (fd_ >= 0) ::close(fd_);
-    fd_ = o.fd_;
-    o.fd_ = -1;
-    return *this;
-}
-Fd::~Fd() {
-    if (fd_ >= 0) ::close(fd_);
-}
-
 Result<Directory> Directory::open(std::string const& path) {
     if (auto const made = make_directories(path); !made) return Error{made.error()};
     Directory d;
     d.path_ = path;
-    d.fd_ = Fd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!d.fd_) return Error{"the directory " + path + " can't be opened: " + reason()};
+    d.fd_ = UniqueFd(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!d.fd_) return Error{"the directory " + path + " can't be opened: " + errno_text()};
     struct stat st {};
-    if (::fstat(d.fd_.get(), &st) != 0) return Error{"the directory " + path + ": " + reason()};
+    if (::fstat(d.fd_.get(), &st) != 0) return Error{"the directory " + path + ": " + errno_text()};
     if ((st.st_mode & 022) != 0) return Error{"the directory " + path + " can be written by others; run: chmod 700 " + path};
     return d;
 }
 
-Result<Fd> Directory::lock(std::string const& name, std::int64_t patience_ms) const {
-    Fd fd(::open(path(name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-    if (!fd) return Error{path(name) + " can't be opened: " + reason()};
+Result<UniqueFd> Directory::lock(std::string const& name, std::int64_t patience_ms) const {
+    UniqueFd fd(::open(path(name).c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+    if (!fd) return Error{path(name) + " can't be opened: " + errno_text()};
     constexpr int step_ms = 10;
     for (;; patience_ms -= step_ms) {
         if (::flock(fd.get(), LOCK_EX | LOCK_NB) == 0) break;
-        if (errno != EWOULDBLOCK && errno != EINTR) return Error{path(name) + " can't be locked: " + reason()};
+        if (errno != EWOULDBLOCK && errno != EINTR) return Error{path(name) + " can't be locked: " + errno_text()};
         if (patience_ms <= 0) {
             char pid[32] = {};
             ssize_t const n = ::pread(fd.get(), pid, sizeof pid - 1, 0);
@@ -102,60 +81,42 @@ std::vector<std::string> Directory::names() const {
 }
 
 Result<std::string> Directory::read(std::string const& name, std::size_t max) const {
-    Fd const fd(::openat(fd_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-    if (!fd) return Error{path(name) + " can't be opened: " + reason()};
+    UniqueFd const fd(::openat(fd_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+    if (!fd) return Error{path(name) + " can't be opened: " + errno_text()};
     struct stat st {};
     if (::fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode)) return Error{path(name) + " isn't a regular file"};
     if (static_cast<std::uint64_t>(st.st_size) > max) return Error{path(name) + " has " + std::to_string(st.st_size) + " bytes, at most " + std::to_string(max) + " are expected"};
-    std::string out(static_cast<std::size_t>(st.st_size), '\0');
-    for (std::size_t done = 0; done < out.size();) {
-        ssize_t const n = ::pread(fd.get(), out.data() + done, out.size() - done, static_cast<off_t>(done));
-        if (n < 0 && errno == EINTR) continue;
-        if (n < 0) return Error{path(name) + " can't be read: " + reason()};
-        if (n == 0) out.resize(done);
-        done += static_cast<std::size_t>(n);
-    }
-    return out;
+    auto bytes = os::read_up_to(fd.get(), static_cast<std::size_t>(st.st_size));
+    if (!bytes) return Error{path(name) + " can't be read: " + bytes.error()};
+    return bytes;
 }
 
-Result<Fd> Directory::open_for_writing(std::string const& name) const {
-    Fd fd(::openat(fd_.get(), name.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
-    if (!fd) return Error{path(name) + " can't be opened: " + reason()};
+Result<UniqueFd> Directory::open_for_writing(std::string const& name) const {
+    UniqueFd fd(::openat(fd_.get(), name.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+    if (!fd) return Error{path(name) + " can't be opened: " + errno_text()};
     return fd;
 }
 
 Result<Done> Directory::replace(std::string const& name, std::string_view content, Sync const& sync) const {
-    std::string const tmp = name + ".tmp";
-    Fd const fd(::openat(fd_.get(), tmp.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
-    if (!fd) return Error{path(tmp) + " can't be made: " + reason()};
-    if (auto const written = overwrite(fd, content, path(tmp), sync); !written) {
-        remove(tmp);
-        return written;
-    }
-    if (::renameat(fd_.get(), tmp.c_str(), fd_.get(), name.c_str()) != 0) {
-        Error const error{path(tmp) + " can't be renamed: " + reason()};
-        remove(tmp);
-        return error;
-    }
-    return sync_self();
+    return os::replace_file_in(fd_.get(), path_, name, content, {.sync = sync});
 }
 
 void Directory::remove(std::string const& name) const { ::unlinkat(fd_.get(), name.c_str(), 0); }
 
 Result<Done> Directory::sync(std::string const& name) const {
-    Fd const fd(::openat(fd_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-    if (!fd || ::fsync(fd.get()) != 0) return Error{path(name) + " can't be made durable: " + reason()};
+    UniqueFd const fd(::openat(fd_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+    if (!fd || ::fsync(fd.get()) != 0) return Error{path(name) + " can't be made durable: " + errno_text()};
     return Done{};
 }
 
 Result<Done> Directory::sync_self() const {
-    if (::fsync(fd_.get()) != 0) return Error{"the directory " + path_ + " can't be made durable: " + reason()};
+    if (::fsync(fd_.get()) != 0) return Error{"the directory " + path_ + " can't be made durable: " + errno_text()};
     return Done{};
 }
 
-Result<Done> overwrite(Fd const& fd, std::string_view content, std::string const& path, Sync const& sync) {
-    if (auto const written = write_all(fd.get(), content, path); !written) return written;
-    if (sync(fd.get()) != 0) return Error{path + " can't be made durable: " + reason()};
+Result<Done> overwrite(UniqueFd const& fd, std::string_view content, std::string const& path, Sync const& sync) {
+    if (::lseek(fd.get(), 0, SEEK_SET) != 0 || !os::write_all(fd.get(), content)) return Error{path + " can't be written: " + errno_text()};
+    if (sync(fd.get()) != 0) return Error{path + " can't be made durable: " + errno_text()};
     return Done{};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -11,20 +12,6 @@
 
 namespace clusterd::store {
 
-// A descriptor, closed with its owner.
-class Fd {
-public:
-    explicit Fd(int fd = -1) : fd_(fd) {}
-    Fd(Fd&& o) noexcept : fd_(o.fd_) { o.fd_ = -1; }
-    Fd& operator=(Fd&& o) noexcept;
-    ~Fd();
-    int get() const { return fd_; }
-    explicit operator bool() const { return fd_ >= 0; }
-
-private:
-    int fd_;
-};
-
 using Sync = std::function<int(int fd)>;
 
 class Directory {
@@ -33,11 +20,11 @@ public:
     static Result<Directory> open(std::string const& path);
     std::string path(std::string const& name) const { return path_ + "/" + name; }
 
-    Result<Fd> lock(std::string const& name, std::int64_t patience_ms) const;
+    Result<UniqueFd> lock(std::string const& name, std::int64_t patience_ms) const;
     bool has(std::string const& name) const;
     std::vector<std::string> names() const;  // of regular files, newest change first
     Result<std::string> read(std::string const& name, std::size_t max) const;
-    Result<Fd> open_for_writing(std::string const& name) const;  // an existing file
+    Result<UniqueFd> open_for_writing(std::string const& name) const;  // an existing file
     // Whole, by tmp + fsync + rename + fsync of the directory.
     Result<Done> replace(std::string const& name, std::string_view content, Sync const& sync) const;
     void remove(std::string const& name) const;
@@ -46,10 +33,10 @@ public:
 
 private:
     std::string path_;
-    Fd fd_;
+    UniqueFd fd_;
 };
 
 // In place, from the beginning; durable when it returns.
-Result<Done> overwrite(Fd const& fd, std::string_view content, std::string const& path, Sync const& sync);
+Result<Done> overwrite(UniqueFd const& fd, std::string_view content, std::string const& path, Sync const& sync);
 
 }  // namespace clusterd::store

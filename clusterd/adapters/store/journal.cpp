@@ -1,6 +1,6 @@
 #include "clusterd/adapters/store/journal.hpp"
 
-#include "clusterd/adapters/store/files.hpp"
+#include "clusterd/platform/os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -15,20 +15,13 @@ namespace clusterd {
 namespace {
 
 std::string read_whole(std::string const& path, std::uint64_t max) {
-    store::Fd const fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
+    UniqueFd const fd(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
     struct stat st {};
     if (!fd || ::fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode)) return {};
     auto const size = std::min<std::uint64_t>(static_cast<std::uint64_t>(st.st_size), max);
-    std::string out(size, '\0');
-    std::size_t have = 0;
-    while (have < out.size()) {
-        ssize_t const n = ::pread(fd.get(), out.data() + have, out.size() - have, static_cast<off_t>(static_cast<std::uint64_t>(st.st_size) - size + have));
-        if (n < 0 && errno == EINTR) continue;
-        if (n <= 0) break;
-        have += static_cast<std::size_t>(n);
-    }
-    out.resize(have);
-    return out;
+    if (::lseek(fd.get(), st.st_size - static_cast<off_t>(size), SEEK_SET) < 0) return {};
+    auto tail = os::read_up_to(fd.get(), size);
+    return tail ? std::move(*tail) : std::string();
 }
 
 // The last whole lines of `text`, newest first, until `lines` has `count`.
@@ -68,7 +61,7 @@ Result<Done> Journal::append(std::string_view line) {
     text += '\n';
     std::lock_guard const guard(mutex_);
     for (bool rotated = false;; rotated = true) {
-        store::Fd const fd(::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600));
+        UniqueFd const fd(::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600));
         struct stat st {};
         if (!fd || ::fstat(fd.get(), &st) != 0) return Error{"the journal " + path_ + " can't be opened: " + std::strerror(errno)};
         auto const size = static_cast<std::uint64_t>(st.st_size);

@@ -42,8 +42,8 @@ std::string advice(std::string const& dir, std::string_view why = {}) {
 struct StateStore::State {
     Options options;
     store::Directory dir;
-    store::Fd lock;
-    std::array<store::Fd, 2> terms, decisions;
+    UniqueFd lock;
+    std::array<UniqueFd, 2> terms, decisions;
     std::shared_ptr<IoThread::Back> back;
 
     // The I/O thread's (and open()'s, before it):
@@ -61,11 +61,11 @@ struct StateStore::State {
     std::string error;
 
     int timed_sync(int fd) {
-        Instant const began = boottime_now();
+        Instant const began = boot_now();
         int const result = options.sync ? options.sync(fd) : ::fdatasync(fd);
         if (result != 0) return result;
         std::lock_guard const guard(mutex);
-        syncs.add(boottime_now() - began);
+        syncs.add(boot_now() - began);
         return result;
     }
     store::Sync sync() {
@@ -324,7 +324,7 @@ LatencyStats StateStore::sync_latency() const {
 }
 std::optional<Duration> StateStore::in_flight() const {
     auto const since = thread_->busy_since();
-    return since ? std::optional<Duration>(boottime_now() - *since) : std::nullopt;
+    return since ? std::optional<Duration>(boot_now() - *since) : std::nullopt;
 }
 std::string StateStore::last_error() const {
     std::lock_guard const guard(state_->mutex);

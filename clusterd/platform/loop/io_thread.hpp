@@ -7,6 +7,7 @@
 
 #include "clusterd/platform/loop/breather.hpp"
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -21,12 +22,6 @@
 #include <time.h>
 
 namespace clusterd {
-
-inline Instant boottime_now() {
-    timespec t{};
-    clock_gettime(CLOCK_BOOTTIME, &t);
-    return Instant{std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec};
-}
 
 // What computes for long must not do so with the rights of what must not be late.
 inline void as_any_thread() {
@@ -140,7 +135,7 @@ private:
             if (in.stop) break;
             Work job = std::move(in.jobs.front());
             in.jobs.pop_front();
-            in.busy_since = boottime_now();
+            in.busy_since = boot_now();
             lock.unlock();
             job();
             job = nullptr;  // what it owns ends here, not under the lock

@@ -6,6 +6,7 @@
 #include "clusterd/platform/loop/loop_asio.hpp"
 
 #include "clusterd/platform/loop/breather.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -28,9 +29,9 @@ namespace {
 namespace asio = boost::asio;
 using asio::posix::stream_descriptor;
 
-std::int64_t clock_ns(clockid_t clock) {
+std::int64_t wall_clock_ns() {
     timespec t{};
-    clock_gettime(clock, &t);
+    clock_gettime(CLOCK_REALTIME, &t);
     return std::int64_t{t.tv_sec} * 1'000'000'000 + t.tv_nsec;
 }
 
@@ -142,7 +143,7 @@ public:
 private:
     void run_due() {
         // Those added by a callback wait for the next round, so a timer that re-arms itself in the past can't starve the sockets.
-        Key const limit{Instant{clock_ns(CLOCK_BOOTTIME)}, last_};
+        Key const limit{boot_now(), last_};
         running_ = true;
         while (!due_.empty() && due_.begin()->first <= limit) {
             if (due_.begin()->first.second > limit.second) break;
@@ -192,8 +193,8 @@ public:
     }
     void post(std::function<void()> work) override { asio::post(io_, std::move(work)); }
     Now now() const override {
-        std::int64_t const wall_ms = clock_ns(CLOCK_REALTIME) / 1'000'000;
-        return {Instant{clock_ns(CLOCK_BOOTTIME)}, wall_ms, local_minute(wall_ms)};
+        std::int64_t const wall_ms = wall_clock_ns() / 1'000'000;
+        return {boot_now(), wall_ms, local_minute(wall_ms)};
     }
 
     void run() override {

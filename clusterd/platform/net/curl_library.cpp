@@ -52,6 +52,21 @@ Result<Done> load_curl() {
 
 CurlLibrary const& curl() { return library; }
 
+void append(CurlList& list, std::string const& line) {
+    if (curl_slist* const longer = library.slist_append(list.get(), line.c_str())) {
+        [[maybe_unused]] curl_slist* const same = list.release();
+        list.reset(longer);
+    }
+}
+
+void set_up_request(CURL* easy, std::string const& url, char* error) {
+    library.easy_setopt(easy, CURLOPT_ERRORBUFFER, error);
+    library.easy_setopt(easy, CURLOPT_URL, url.c_str());
+    library.easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
+    allow_only_http(easy);
+    abandon_resolver_on_timeout(easy);
+}
+
 void allow_only_http(CURL* easy) {
 #if CURL_AT_LEAST_VERSION(7, 85, 0)
     library.easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");

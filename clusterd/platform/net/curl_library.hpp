@@ -6,6 +6,9 @@
 
 #include <curl/curl.h>
 
+#include <memory>
+#include <string>
+
 namespace clusterd {
 
 struct CurlLibrary {
@@ -32,6 +35,18 @@ struct CurlLibrary {
 
 Result<Done> load_curl();   // any number of times, from any thread
 CurlLibrary const& curl();  // once that has worked
+
+struct CurlDeleter {
+    void operator()(CURL* easy) const { curl().easy_cleanup(easy); }
+    void operator()(curl_slist* list) const { curl().slist_free_all(list); }
+};
+using CurlHandle = std::unique_ptr<CURL, CurlDeleter>;
+using CurlList = std::unique_ptr<curl_slist, CurlDeleter>;
+void append(CurlList& list, std::string const& line);
+
+// Sets what every request of a daemon needs: the URL, only HTTP and HTTPS, no signals, and a timeout that also covers name resolution.
+// `error` has CURL_ERROR_SIZE bytes and must outlive the request.
+void set_up_request(CURL* easy, std::string const& url, char* error);
 
 void allow_only_http(CURL* easy);  // HTTP and HTTPS
 // Without this, a name server that does not respond holds a request past its timeout. It has no effect before libcurl 7.87.

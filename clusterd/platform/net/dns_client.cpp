@@ -2,6 +2,7 @@
 #include "clusterd/platform/net/dns_client.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <fmt/format.h>
 
@@ -20,22 +21,17 @@ CheckOutcome said(Endpoint const& to, DnsQuestion const& question, Health result
 }
 
 CheckOutcome by_udp(Endpoint const& to, std::string const& packet, DnsQuestion const& question, Instant deadline, DnsAnswer& answer) {
-    struct Socket {
-        int fd;
-        ~Socket() {
-            if (fd >= 0) close(fd);
-        }
-    } const s{socket(to.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+    UniqueFd const s(socket(to.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     auto const error = [&](int e) { return said(to, question, own_fault(e) ? Health::unknown : Health::failed, std::strerror(e)); };
-    if (s.fd < 0) return said(to, question, Health::unknown, fmt::format("no socket: {}", std::strerror(errno)));
-    if (connect(s.fd, reinterpret_cast<sockaddr const*>(&to.address), to.size) != 0) return error(errno);
+    if (!s) return said(to, question, Health::unknown, fmt::format("no socket: {}", std::strerror(errno)));
+    if (connect(s.get(), reinterpret_cast<sockaddr const*>(&to.address), to.size) != 0) return error(errno);
     Instant const begun = boot_now();
     Duration const third = (deadline - begun) / 3;
     for (int i = 1; i <= 3; ++i) {
-        if (send(s.fd, packet.data(), packet.size(), MSG_NOSIGNAL) < 0) return error(errno);
-        while (wait_for(s.fd, POLLIN, i < 3 ? std::min(deadline, begun + third * i) : deadline)) {
+        if (send(s.get(), packet.data(), packet.size(), MSG_NOSIGNAL) < 0) return error(errno);
+        while (wait_for(s.get(), POLLIN, i < 3 ? std::min(deadline, begun + third * i) : deadline)) {
             char buffer[4096];
-            ssize_t const n = recv(s.fd, buffer, sizeof buffer, 0);
+            ssize_t const n = recv(s.get(), buffer, sizeof buffer, 0);
             if (n < 0 && (errno == EAGAIN || errno == EINTR)) continue;
             if (n < 0) return error(errno);
             auto read = read_dns_answer({buffer, static_cast<std::size_t>(n)}, question);

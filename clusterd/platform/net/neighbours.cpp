@@ -39,12 +39,12 @@ void close_aside(int fd) {
     }
 }
 
-struct Fd {
+struct ClosedAside {
     int fd;
-    explicit Fd(int f) : fd(f) {}
-    Fd(Fd const&) = delete;
-    Fd& operator=(Fd const&) = delete;
-    ~Fd() {
+    explicit ClosedAside(int f) : fd(f) {}
+    ClosedAside(ClosedAside const&) = delete;
+    ClosedAside& operator=(ClosedAside const&) = delete;
+    ~ClosedAside() {
         if (fd >= 0) close_aside(fd);
     }
 };
@@ -264,7 +264,7 @@ bool forwards_ipv6(Link const& link) {
 }
 
 Result<Done> announce_v6(IpAddress const& address, Link const& link) {
-    Fd const s(socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6));
+    ClosedAside const s(socket(AF_INET6, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_ICMPV6));
     if (s.fd < 0) return failed("can't open a raw ICMPv6 socket (CAP_NET_RAW is needed)");
     int const hops = 255, loop = 0;
     setsockopt(s.fd, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, &hops, sizeof hops);
@@ -303,7 +303,7 @@ Result<std::optional<Mac>> who_else_has(IpAddress const& address, Link const& li
     if (!own) return Error{own.error()};
     auto const opened = packet_socket(link, address.v6 ? ETH_P_IPV6 : ETH_P_ARP);
     if (!opened) return Error{opened.error()};
-    Fd const s(*opened);
+    ClosedAside const s(*opened);
     Instant const begin = boot_now();
     for (int i = 0; i < probes; ++i) {
         if (!send_probe(s.fd, address, link)) return failed("can't send a probe on interface " + link.name);
@@ -319,7 +319,7 @@ Result<Done> announce(IpAddress const& address, Link const& link) {
     if (address.v6) return announce_v6(address, link);
     auto const opened = packet_socket(link, 0);  // 0: sends only
     if (!opened) return Error{opened.error()};
-    Fd const s(*opened);
+    ClosedAside const s(*opened);
     sockaddr_ll const ll = on_link(link, ETH_P_ARP, broadcast);
     for (int const operation :
          {ARPOP_REQUEST, ARPOP_REPLY}) {  // some switches and machines learn from the one, some from the other

@@ -1,4 +1,4 @@
-// The clock of drivers and agents: the node's CLOCK_BOOTTIME, on which the core's instants and deadlines are told.
+// The clock of everything but the guard: the node's CLOCK_BOOTTIME, on which the core's instants and deadlines are told.
 #pragma once
 
 #include "clusterd/core/model/time.hpp"

@@ -56,12 +56,12 @@ struct RawSocket {
         EXPECT_EQ(::sendto(fd.get(), bytes.data(), bytes.size(), 0, address->get(), address->length),
                   static_cast<ssize_t>(bytes.size()));
     }
-    Fd fd;
+    UniqueFd fd;
     bool bound = false;
 };
 
 bool have_ipv6() {
-    Fd const fd(::socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+    UniqueFd const fd(::socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0));
     auto const a = socket_address("::1", 0);
     return fd && ::bind(fd.get(), a->get(), a->length) == 0;
 }

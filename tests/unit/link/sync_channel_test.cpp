@@ -46,15 +46,15 @@ protected:
         return loop.run_until([&] { return a->channel.up() && b->channel.up(); });
     }
     // A TCP connection to node a, from `from` (the peer's address, or a stranger's).
-    Fd dial(char const* from = "127.0.0.2") {
-        Fd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    UniqueFd dial(char const* from = "127.0.0.2") {
+        UniqueFd fd(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
         auto const own = socket_address(from, 0), to = socket_address("127.0.0.1", spec.nodes[0].links[0].port);
         EXPECT_EQ(::bind(fd.get(), own->get(), own->length), 0);
         EXPECT_EQ(::connect(fd.get(), to->get(), to->length), 0);
         return fd;
     }
-    static void put(Fd const& fd, std::string const& bytes) { (void)!::send(fd.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL); }
-    bool closed_by_peer(Fd const& fd) {
+    static void put(UniqueFd const& fd, std::string const& bytes) { (void)!::send(fd.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL); }
+    bool closed_by_peer(UniqueFd const& fd) {
         return loop.run_until([&] {
             char buffer[4096];
             ssize_t const n = ::recv(fd.get(), buffer, sizeof buffer, MSG_DONTWAIT);
@@ -147,7 +147,7 @@ TEST_F(SyncChannelTest, ANewerSessionReplacesTheOldOne) {
 
 TEST_F(SyncChannelTest, GarbageIsRefusedAndDisturbsNothing) {
     connect();
-    std::deque<Fd> dialled;
+    std::deque<UniqueFd> dialled;
     for (std::string const& garbage :
          {std::string("GET / HTTP/1.0\r\n\r\n"), std::string(100000, '\xff'), "CSY1" + std::string(36, 'r'),
           "CSY1" + std::string(32 + 24, 'r') + std::string("\xff\xff\xff\x7f", 4),
@@ -167,14 +167,14 @@ TEST_F(SyncChannelTest, GarbageIsRefusedAndDisturbsNothing) {
 
 TEST_F(SyncChannelTest, AStrangersAddressIsRefusedAtOnce) {
     connect();
-    Fd const fd = dial("127.0.0.3");
+    UniqueFd const fd = dial("127.0.0.3");
     EXPECT_TRUE(closed_by_peer(fd));
     EXPECT_TRUE(a->noted("from 127.0.0.3"));
 }
 
 TEST_F(SyncChannelTest, ManySilentConnectionsDoNotKeepThePeerOut) {
     a = std::make_unique<End>(loop, spec, NodeIndex::a, 101);
-    std::deque<Fd> dialled;
+    std::deque<UniqueFd> dialled;
     for (int i = 0; i < 30; ++i) {
         dialled.push_back(dial());
         loop.run_once(0ns);
@@ -226,7 +226,7 @@ private:
         near_watch_ = loop_.on_readable(near_.get(), [this] { forward(near_, far_, true); });
         far_watch_ = loop_.on_readable(far_.get(), [this] { forward(far_, near_, false); });
     }
-    void forward(Fd& from, Fd& to, bool towards_a) {
+    void forward(UniqueFd& from, UniqueFd& to, bool towards_a) {
         std::string buffer(65536, '\0');
         ssize_t const n = ::recv(from.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
         if (n <= 0) {
@@ -240,7 +240,7 @@ private:
         (void)!::send(to.get(), buffer.data(), buffer.size(), MSG_NOSIGNAL);
     }
     TestLoop& loop_;
-    Fd listener_, near_, far_;
+    UniqueFd listener_, near_, far_;
     SocketAddress to_;
     Loop::HandlePtr watch_, near_watch_, far_watch_;
 };
@@ -278,7 +278,7 @@ TEST_F(SyncChannelMiddle, ARecordedSessionCannotBePlayedBack) {
     ASSERT_TRUE(b->channel.send("once"));
     ASSERT_TRUE(loop.run_until([&] { return a->frames.size() == 1; }));
     std::uint64_t const sessions = a->channel.info().sessions;
-    Fd const fd = dial();
+    UniqueFd const fd = dial();
     put(fd, middle->recorded_to_a);
     EXPECT_TRUE(closed_by_peer(fd));
     EXPECT_EQ(a->channel.info().sessions, sessions);
@@ -287,7 +287,7 @@ TEST_F(SyncChannelMiddle, ARecordedSessionCannotBePlayedBack) {
 
 TEST_F(SyncChannelMiddle, ItsOwnWordsMirroredAreRefused) {
     a = std::make_unique<End>(loop, spec, NodeIndex::a, 101);
-    Fd const fd = dial();
+    UniqueFd const fd = dial();
     bool closed = false;
     ASSERT_TRUE(loop.run_until([&] {
         char buffer[4096];

@@ -21,7 +21,7 @@ public:
         queue_.push_back(std::move(work));
         wake_.notify_all();
     }
-    Now now() const override { return {boottime_now(), 0, 0}; }
+    Now now() const override { return {boot_now(), 0, 0}; }
 
     // Runs posted work until `done` holds; false after a generous while.
     bool run_until(std::function<bool()> const& done, std::chrono::seconds limit = std::chrono::seconds(30)) {

@@ -85,7 +85,7 @@ TEST_F(Disk, EveryRequestIsAnsweredByItsEvent) {
     EXPECT_EQ(read.id, 1u);
     EXPECT_EQ(read.disk, header.disk);
     EXPECT_EQ(read.cluster, header.uuid);
-    Instant const before = boottime_now();
+    Instant const before = boot_now();
     a.cycle(2, slot_of(1, 1));
     auto const cycle = next<event::CycleDone>();
     EXPECT_TRUE(cycle.ok) << cycle.error;
@@ -133,7 +133,7 @@ TEST_F(Disk, AHangIsSeenAndBlocksNobody) {
     faults->set_hang(false);
     auto const late = next<event::CycleDone>();
     EXPECT_TRUE(late.ok);
-    EXPECT_GE(boottime_now() - late.started, std::chrono::milliseconds(1000)) << "the core can tell how old the write is";
+    EXPECT_GE(boot_now() - late.started, std::chrono::milliseconds(1000)) << "the core can tell how old the write is";
     EXPECT_TRUE(loop.run_until([&] { return a.health().state != QuorumState::failed; }));  // the answer is told before its thread is idle
 }
 

@@ -35,11 +35,11 @@ TEST_F(Session, EachNodeReadsWhatTheOtherWrote) {
 }
 
 TEST_F(Session, StartedIsBeforeTheWriteAndAfterTheCall) {
-    Instant const before = boottime_now();
+    Instant const before = boot_now();
     Instant started;
     ASSERT_TRUE(a.cycle(slot_of(1, 1), started));
     EXPECT_GE(started, before);
-    EXPECT_LE(started, boottime_now());
+    EXPECT_LE(started, boot_now());
 }
 
 TEST_F(Session, ATornSlotIsAnErrorNeverAFreeOne) {

@@ -140,9 +140,9 @@ TEST_F(Witnessed, AServerThatFailsIsAnErrorInTime) {
         EXPECT_EQ(cycle_error(a, slot_of(1, ++beat)), "") << answer.words;
     }
     between.does = Between::Does::hang;
-    Instant const began = boottime_now();
+    Instant const began = boot_now();
     EXPECT_THAT(cycle_error(a, slot_of(1, ++beat)), HasSubstr("no answer within"));
-    EXPECT_LT(boottime_now() - began, 10s);
+    EXPECT_LT(boot_now() - began, 10s);
 }
 
 TEST_F(Witnessed, TwoThatRunAsOneNodeAreNoticed) {
