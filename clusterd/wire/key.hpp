@@ -6,7 +6,9 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 namespace clusterd {
 
@@ -42,14 +44,12 @@ auto with_either(KeyRing const& ring, Open open) {
     return by_other ? by_other : opened;
 }
 
-// The file holds 64 hex characters and a newline; while the key is being changed a second line, `next` or `previous` and that key. Refused:
-// missing, anything else in it, readable or writable for group or others, owned by neither root nor this user. The message says what to do.
-Result<KeyRing> load_keys(std::string const& path);
+// The key file holds 64 hex characters and a newline; while the key is being changed a second line, `next` or `previous` and that key.
+// platform/os/key_file.hpp reads and writes the file.
+std::optional<KeyRing> parse_key_file(std::string_view text);
+std::string key_file_text(KeyRing const& ring);
 
 Key random_key();
-std::string new_key_text();                       // what a new key file holds
-Result<Done> write_key(std::string const& path);  // a new random key; 0600; never overwrites
-// In place of what the file holds, all or nothing, also in a power cut. Blocks. After an error either may be in the file.
-Result<Done> replace_keys(std::string const& path, KeyRing const& ring);
+std::string new_key_text();  // what a new key file holds
 
 }  // namespace clusterd
