@@ -35,7 +35,7 @@ Result<InitReport> quorum_init(InitRequest const& request);
 // Undoes it, as far as nobody takes what is left for a quorum disk: a file that was made is removed, another's header is blanked. A witness's stays.
 void quorum_undo(std::string const& path, InitReport const& made);
 // Its error says that it could have been done, and wasn't: something is there that may be needed.
-bool was_refused(std::string const& error);
+bool was_refused(Error const& error);
 
 struct SlotView {
     enum class State : std::uint8_t { never_written, ok, unchecked, bad };  // unchecked: no key to check its MAC with

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/disk_process.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 
 #include <cerrno>
@@ -91,7 +92,7 @@ public:
 private:
     Error gone() {
         ended_ = true;
-        return Error{"the process that reads and writes the quorum disk (pid " + std::to_string(child_.pid()) + ") has ended; another one is started"};
+        return error_of(reasons::disk_helper_exited(child_.pid()));
     }
     os::ChildProcess child_;
     UniqueFd socket_;
@@ -107,13 +108,13 @@ public:
     Result<Done> write(std::uint64_t offset, BlockBuffer const& from) override { return done(process_->ask({.what = What::write, .offset = offset, .size = from.size()}, from.view(), nullptr)); }
 
 private:
-    static Result<Done> done(Result<Answer> const& answer) { return answer ? Result<Done>(Done{}) : Error{answer.error()}; }
+    static Result<Done> done(Result<Answer> const& answer) { return answer ? Result<Done>(Done{}) : answer.failure(); }
     std::shared_ptr<Process> process_;
 };
 
 // The signals stay blocked: it ends when nobody asks any more, not when somebody presses Ctrl-C.
 Result<std::shared_ptr<Process>> start(std::string const& program, int lock) {
-    auto const failed = [&program](std::string const& why) { return Error{program + " can't be started, which reads and writes the quorum disk: " + why}; };
+    auto const failed = [&program](std::string const& why) { return error_of(reasons::disk_helper_not_started(program, why)); };
     int ends[2];
     if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return failed(std::strerror(errno));
     UniqueFd ours(ends[0]);
@@ -161,12 +162,12 @@ DiskOpener in_own_process(std::string program, std::function<int()> lock) {
         if (!*running || (*running)->ended()) {
             running->reset();
             auto started = start(program, lock());
-            if (!started) return Error{started.error()};
+            if (!started) return started.failure();
             *running = std::move(*started);
         }
         DiskFile::Facts facts;
         auto const answer = (*running)->ask({.what = What::open, .access = access, .size = path.size()}, path, nullptr, &facts.warning);
-        if (!answer) return Error{answer.error()};
+        if (!answer) return answer.failure();
         facts.bytes = answer->bytes;
         facts.block_device = answer->block_device;
         facts.direct = answer->direct;

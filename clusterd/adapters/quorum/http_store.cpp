@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/http_store.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/curl_library.hpp"
 #include "clusterd/adapters/quorum/s3_error.hpp"
@@ -101,17 +102,17 @@ Result<Done> HttpStore::prepare() {
     if (auto const loaded = load_curl(); !loaded) return loaded;
     if (!access_.header_file.empty()) {
         auto lines = read_secret_lines(access_.header_file);
-        if (!lines) return Error{lines.error()};
+        if (!lines) return lines.failure();
         headers_ = std::move(*lines);
     }
     if (!access_.s3_key_file.empty()) {
         auto const lines = read_secret_lines(access_.s3_key_file);
-        if (!lines) return Error{lines.error()};
+        if (!lines) return lines.failure();
         if (lines->size() != 1 || lines->front().find(':') == std::string::npos) return Error{access_.s3_key_file + ": one line ACCESS-KEY:SECRET-KEY is expected"};
         s3_key_ = lines->front();
     }
     if (!access_.certificate_key_file.empty())
-        if (auto const key = read_secret_file(access_.certificate_key_file); !key) return Error{key.error()};
+        if (auto const key = read_secret_file(access_.certificate_key_file); !key) return key.failure();
     for (auto const& file : {access_.ca_file, access_.certificate_file})
         if (!file.empty() && ::access(file.c_str(), R_OK) != 0) return Error{file + " can't be read: " + std::strerror(errno)};
     curl_->multi = curl().multi_init();
@@ -239,14 +240,14 @@ Error refused(std::string const& url, long status, std::string const& body, bool
 }  // namespace
 
 Result<HttpStore::Requests> HttpStore::run_with_retries(std::function<Requests()> const& make, bool repeatable) {
-    if (auto const ready = prepare(); !ready) return Error{ready.error()};
+    if (auto const ready = prepare(); !ready) return error_of(reasons::witness_client_unusable(ready.error()));
     Instant const until = boot_now() + patience_;
     for (auto pause = std::chrono::milliseconds(10);;) {
         Requests all = make();
         auto const done = run(all, until);
         bool const untrusted = std::any_of(all.begin(), all.end(), [](auto const& r) { return r->code == CURLE_PEER_FAILED_VERIFICATION; });
         if (untrusted && access_.ca_file.empty() && !std::exchange(use_bundle_, true)) continue;
-        if (!done) return Error{done.error()};
+        if (!done) return done.failure();
         bool const passing = std::any_of(all.begin(), all.end(), [](auto const& r) { return is_passing(r->status); });
         if (!passing || !repeatable || pause > std::chrono::milliseconds(40) || boot_now() + patience_ / 2 > until) return all;
         std::this_thread::sleep_for(std::exchange(pause, 2 * pause));
@@ -260,7 +261,7 @@ Result<std::vector<StoredObject>> HttpStore::get(std::vector<std::string> const&
         return made;
     };
     auto const all = run_with_retries(make, true);
-    if (!all) return Error{all.error()};
+    if (!all) return all.failure();
     std::vector<StoredObject> objects;
     for (auto const& r : *all) {
         bool const absent = r->status == 404 && read_s3_error(r->answer.body()).code != "NoSuchBucket";
@@ -291,25 +292,25 @@ Result<HttpStore::Answer> HttpStore::put(std::string const& name, std::string co
     // A write that was answered with an error may have landed, or may still land. With the same condition, at most one of the attempts does;
     // the others are refused, and the caller then reads what is there. A write without a condition is never repeated.
     auto const one = run_with_retries(make, !condition.empty());
-    if (!one) return Error{one.error()};
+    if (!one) return one.failure();
     return answer_to(*one->front());
 }
 
 Result<std::array<HttpStore::Answer, 2>> HttpStore::put_both(std::string const& name, std::array<std::string, 2> const& bytes, std::string const& condition) {
-    if (auto const ready = prepare(); !ready) return Error{ready.error()};
+    if (auto const ready = prepare(); !ready) return error_of(reasons::witness_client_unusable(ready.error()));
     Requests both;
     for (auto const& b : bytes) {
         both.push_back(upload(name, b, condition, "Expect: 100-continue"));
         if (both.back()->easy) curl().easy_setopt(both.back()->easy.get(), CURLOPT_EXPECT_100_TIMEOUT_MS, wait_for_continue_ms);
     }
-    if (auto const done = run(both, boot_now() + patience_, true); !done) return Error{done.error()};
+    if (auto const done = run(both, boot_now() + patience_, true); !done) return done.failure();
     std::array<Answer, 2> answers;
     // A write that the server was too busy for has raced with nothing, so this round proves nothing.
     if (std::any_of(both.begin(), both.end(), [](auto const& r) { return r->status == 429 || r->status == 503; })) return answers;
     for (std::size_t n = 0; n < 2; ++n) {
         if (both[n]->status == 409 || (both[n]->status == 500 && !s3_key_.empty())) continue;  // S3's and Ceph's word for a write that met another one
         auto const answer = answer_to(*both[n]);
-        if (!answer) return Error{answer.error()};
+        if (!answer) return answer.failure();
         answers[n] = *answer;
     }
     return answers;

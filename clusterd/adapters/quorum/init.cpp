@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/admin.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 #include "clusterd/adapters/quorum/http_store.hpp"
 #include "clusterd/adapters/quorum/signatures.hpp"
@@ -64,25 +65,24 @@ Result<Done> grow(std::string const& path) {
 Result<std::string> carried(DiskFile& disk) {
     if (disk.facts().bytes >= disk_block) {
         BlockBuffer block(disk_block);
-        if (auto const got = disk.read(0, block); !got) return Error{got.error()};
+        if (auto const got = disk.read(0, block); !got) return got.failure();
         if (looks_like_disk_header(block.view())) {
             auto const header = decode_disk_header(block.view());
             return header ? "the quorum disk of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "a quorum disk whose header can't be read";
         }
     }
     auto const contents = look_at(disk);
-    if (!contents) return Error{contents.error()};
+    if (!contents) return contents.failure();
     std::string text;
     for (auto const& s : contents->signatures) text += (text.empty() ? "" : ", ") + s.name;
     if (text.empty() && contents->data_at) text = "data of an unknown kind (at byte " + std::to_string(*contents->data_at) + ")";
     return text;
 }
 
-bool is_quorum_disk_of(DiskFile& disk, std::string const& cluster) {
+Result<DiskHeader> header_on(DiskFile& disk) {
     BlockBuffer block(disk_block);
-    if (disk.facts().bytes < disk_block || !disk.read(0, block)) return false;
-    auto const header = decode_disk_header(block.view());
-    return header && header->cluster == cluster;
+    if (auto const got = disk.read(0, block); !got) return got.failure();
+    return decode_disk_header(block.view());
 }
 
 Result<Done> zero(DiskFile& disk, std::uint64_t from, std::uint64_t to) {
@@ -124,19 +124,18 @@ Result<Done> check_request(InitRequest const& request) {
     if (request.cluster.empty() || request.cluster.size() > max_cluster_name)
         return Error{"a cluster's name has 1 to " + std::to_string(max_cluster_name) + " characters"};
     if (!request.force.empty() && !names_the_same(request.path, request.force))
-        return Error{"--force names " + request.force + ", not " + request.path + ": name the same path twice, so that no wrong device is overwritten"};
+        return error_of(reasons::quorum_init_force_mismatch(request.force, request.path));
     return Done{};
 }
 
-constexpr char left_alone[] = ": nothing was written. ";
-
-// `in_use`: it already is the quorum disk of a cluster of this name. Whether that cluster still runs is not known here.
-std::string how_to_overwrite(InitRequest const& request, bool in_use) {
-    if (in_use && !request.uuid)
-        return left_alone + std::string("A quorum disk is initialised only once, not for each node, and overwriting it takes the third vote from a running cluster. "
-                                        "Start clusterd on both nodes: if the disk must be overwritten (--force), 'clusterctl status' shows the command");
-    return left_alone + std::string("If it may be overwritten, run: clusterctl quorum ") + (request.uuid ? "replace " + request.path : "init " + request.path + " --cluster " + request.cluster) +
-           " --force " + request.path;
+// Why `content` isn't overwritten without --force. Whether the cluster that `header` names still runs is not known here.
+Error refusal_to_overwrite(InitRequest const& request, std::string const& content, Result<DiskHeader> const& header) {
+    std::string const& path = request.path;
+    if (!header && header.failure().code == ReasonCode::newer_format)
+        return {path + " is a quorum disk of a newer clusterd, so nothing was written: " + header.error(), ReasonCode::newer_format};
+    if (header && header->cluster == request.cluster && !request.uuid) return error_of(reasons::quorum_init_repeated(path, content));
+    std::string const command = request.uuid ? "replace " + path : "init " + path + " --cluster " + request.cluster;
+    return error_of(reasons::quorum_init_has_data(path, content, "clusterctl quorum " + command + " --force " + path));
 }
 
 // The server is tried on an object of its own before anything that counts is written there.
@@ -145,30 +144,32 @@ Result<InitReport> witness_init(InitRequest const& request) {
     HttpStore store(url, request.access, std::chrono::seconds(10));
     InitReport report;
     auto const there = store.get({"header"}, 2 * disk_block);
-    if (!there) return Error{there.error()};
+    if (!there) return there.failure();
     if (there->front().exists) {
         std::string block = there->front().bytes;
         block.resize(disk_block);
         auto const header = decode_disk_header(block);
         report.overwritten = header ? "the witness of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "something that is no witness's header";
-        if (request.force.empty())
-            return Error{url + " carries " + report.overwritten + how_to_overwrite(request, header && header->cluster == request.cluster)};
+        if (request.force.empty()) return refusal_to_overwrite(request, report.overwritten, header);
     }
     std::string const probe = "probe-0";
-    if (auto const written = store.put(probe, object_of("tried by clusterctl quorum init\n"), Unless::nothing()); !written) return Error{written.error()};
-    if (auto const good = prove_server(store, probe); !good) return Error{good.error()};
+    if (auto const written = store.put(probe, object_of("tried by clusterctl quorum init\n"), Unless::nothing()); !written) return written.failure();
+    if (auto const good = prove_server(store, probe); !good) return good.failure();
     report.bytes = min_disk_bytes;
     report.header = new_header(request, report.bytes);
-    if (auto const done = lay_out_witness(store, encode_disk_header(report.header)); !done) return Error{done.error()};
+    if (auto const done = lay_out_witness(store, encode_disk_header(report.header)); !done) return done.failure();
     return report;
 }
 
 }  // namespace
 
-bool was_refused(std::string const& error) { return error.find(left_alone) != std::string::npos || error.starts_with("--force names "); }
+bool was_refused(Error const& error) {
+    return error.code == ReasonCode::quorum_init_has_data || error.code == ReasonCode::quorum_init_repeated ||
+           error.code == ReasonCode::quorum_init_force_mismatch || error.code == ReasonCode::newer_format;
+}
 
 Result<InitReport> quorum_init(InitRequest const& request) {
-    if (auto const good = check_request(request); !good) return Error{good.error()};
+    if (auto const good = check_request(request); !good) return good.failure();
     std::string const& path = request.path;
     if (is_witness(path)) return witness_init(request);
     InitReport report;
@@ -176,7 +177,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
     if (::stat(path.c_str(), &st) != 0) {
         if (errno != ENOENT) return Error{path + ": " + errno_text()};
         if (path.rfind("/dev/", 0) == 0 && path.rfind("/dev/shm/", 0) != 0) return Error{path + " doesn't exist: name an existing device, or a file outside /dev"};
-        if (auto const made = create_file(path); !made) return Error{made.error()};
+        if (auto const made = create_file(path); !made) return made.failure();
         report.created = true;
         if (::stat(path.c_str(), &st) != 0) return Error{path + ": " + errno_text()};
     }
@@ -184,7 +185,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
     if (!device && !S_ISREG(st.st_mode)) return Error{path + " is neither a block device nor a regular file"};
     UniqueFd const held(device ? ::open(path.c_str(), O_RDWR | O_EXCL | O_CLOEXEC) : -1);  // until all is written
     if (device)
-        if (auto const free = refuse_if_in_use(path, st, held.get()); !free) return Error{free.error()};
+        if (auto const free = refuse_if_in_use(path, st, held.get()); !free) return free.failure();
 
     auto fail = [&](std::string why) -> Result<InitReport> {
         if (report.created) ::unlink(path.c_str());
@@ -195,8 +196,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
         if (!disk) return fail(disk.error());
         auto const there = carried(**disk);
         if (!there) return fail(there.error());
-        if (!there->empty() && request.force.empty())
-            return fail(path + " carries " + *there + how_to_overwrite(request, is_quorum_disk_of(**disk, request.cluster)));
+        if (!there->empty() && request.force.empty()) return refusal_to_overwrite(request, *there, header_on(**disk));
         report.overwritten = *there;
         report.grown = !report.created && !device && (*disk)->facts().bytes < min_disk_bytes;
         if (device && (*disk)->facts().bytes < min_disk_bytes)

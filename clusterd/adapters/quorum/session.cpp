@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/session.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 #include "clusterd/wire/config_hash.hpp"
 
@@ -19,6 +20,11 @@ constexpr NodeIndex both_nodes[] = {NodeIndex::a, NodeIndex::b};
 std::string node_text(NodeIndex n) { return n == NodeIndex::a ? "node 1" : "node 2"; }
 std::string id_text(DecisionId id) { return "(" + std::to_string(id.term) + ", " + std::to_string(id.index) + ")"; }
 
+// The error is in this node's own set-up, so it says nothing about the disk or its path.
+bool is_local_fault(ReasonCode code) {
+    return code == ReasonCode::disk_helper_not_started || code == ReasonCode::disk_helper_exited || code == ReasonCode::witness_client_unusable;
+}
+
 }  // namespace
 
 DiskSession::DiskSession(Settings settings) : settings_(std::move(settings)), keys_(subkeys({settings_.key, KeyStage::one, {}}, Purpose::quorum_disk)) {}
@@ -28,13 +34,12 @@ Result<Done> DiskSession::open() {
     uninitialised_ = false;
     fault_ = DiskFault::unreachable;
     auto file = settings_.opener(settings_.path, DiskAccess::read_write);
-    if (!file && !file.error().starts_with(settings_.path)) return Error{file.error()};
-    if (!file && settings_.only_look) return Error{file.error() + "; is the disk connected there, and its path the same on both nodes?"};
-    if (!file) return Error{file.error()};
+    if (!file && settings_.only_look && !is_local_fault(file.failure().code)) return Error{file.error() + "; is the disk connected there, and its path the same on both nodes?"};
+    if (!file) return file.failure();
     auto const bytes = (*file)->facts().bytes;
     BlockBuffer block(disk_block);
     if (bytes >= disk_block)
-        if (auto const got = (*file)->read(0, block); !got) return Error{got.error()};
+        if (auto const got = (*file)->read(0, block); !got) return got.failure();
     if (auto const good = check_header(block.view()); !good) return good;
     std::uint64_t const needed = std::max<std::uint64_t>(min_disk_bytes, header_.geometry.total());
     if (bytes < needed) return about("it has " + std::to_string(bytes) + " bytes, " + std::to_string(needed) + " are needed: it was made smaller, or it is a wrong device");
@@ -50,6 +55,7 @@ Result<Done> DiskSession::check_header(std::string_view block) {
     if (uninitialised_ && settings_.only_look) return about("it isn't the disk that was made for this; is its path the same on both nodes?");  // never: initialise that one, too
     if (uninitialised_) return about("it isn't initialised");  // Only the diagnosis knows whether initialising it is safe.
     auto header = decode_disk_header(block);
+    if (!header && header.failure().code == ReasonCode::newer_format) return about(header.failure());
     if (!header) return about(header.error() + "; look at it with: clusterctl quorum show " + settings_.path);
     if (header->cluster != settings_.cluster)
         return about("it belongs to the cluster '" + header->cluster + "', not to '" + settings_.cluster + "'; check <quorum disk=...>");
@@ -63,18 +69,18 @@ Result<DiskSession::Slots> DiskSession::read_front_once() {
     BlockBuffer front(disk_front_bytes);
     fault_ = DiskFault::unreachable;
     if (auto const got = file_->read(0, front); !got) return about(got.error());
-    if (auto const good = check_header(front.view().substr(0, disk_block)); !good) return Error{good.error()};
+    if (auto const good = check_header(front.view().substr(0, disk_block)); !good) return good.failure();
     Slots slots;
     slots.disk = header_.disk;
     slots.cluster = header_.uuid;
     for (auto const node : both_nodes) {
         auto slot = opened_slot(front.view().substr(header_.geometry.slot(node), slot_bytes), node);
-        if (!slot && slot.error().find("install the same clusterd") != std::string::npos) return about(slot.error());
+        if (!slot && slot.failure().code == ReasonCode::newer_format) return about(slot.failure());
         if (!slot) {
             fault_ = DiskFault::bad_slot;
             return about(slot.error() + ". Both nodes need the same key");
         }
-        if (auto const good = check_not_back(node, *slot); !good) return Error{good.error()};
+        if (auto const good = check_not_back(node, *slot); !good) return good.failure();
         (node == settings_.self ? slots.own : slots.peer) = *slot;
     }
     return slots;
@@ -112,7 +118,7 @@ Result<Done> DiskSession::check_not_back(NodeIndex node, Slot const& slot) const
 void DiskSession::remember(NodeIndex node, Slot const& slot) { seen_[at(node)] = Seen{header_.disk, slot.incarnation, slot.beat, slot.alone_term}; }
 
 Result<DiskSession::Slots> DiskSession::read_slots() {
-    if (auto const opened = open(); !opened) return Error{opened.error()};
+    if (auto const opened = open(); !opened) return opened.failure();
     auto slots = read_front();
     // A node that lost its store must not found the cluster anew, whatever the other one has decided.
     if (slots && replaces_another(header_.disk) && expected_ == Uuid{} && !slots->own.newest.exists() && !slots->peer.newest.exists())
@@ -156,10 +162,10 @@ Result<Done> DiskSession::may_write(Slot const& mine) const {
 
 Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     started = settings_.clock();
-    if (auto const opened = open(); !opened) return Error{opened.error()};
+    if (auto const opened = open(); !opened) return opened.failure();
     if (seen_[at(settings_.self)].of != header_.disk)  // a new process, or a new disk: my own slot is read before it is written
-        if (auto const front = read_front(); !front) return Error{front.error()};
-    if (auto const allowed = may_write(mine); !allowed) return Error{allowed.error()};
+        if (auto const front = read_front(); !front) return front.failure();
+    if (auto const allowed = may_write(mine); !allowed) return allowed.failure();
     BlockBuffer const block(encode_slot(mine, header_.binding(), settings_.self, keys_.key));
     attempted_ = Seen{header_.disk, mine.incarnation, mine.beat, mine.alone_term};
     started = settings_.clock();  // the permit counts from here
@@ -170,7 +176,7 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     }
     remember(settings_.self, mine);  // from now on an older one there is a lost write
     auto const front = read_front();
-    if (!front) return Error{front.error()};
+    if (!front) return front.failure();
     if (front->own != mine) return about("my slot isn't what was written: the disk lost the write, or a second clusterd runs as this node");
     return front->peer;
 }
@@ -221,7 +227,7 @@ Result<Done> DiskSession::store_config(Config const& config, Slot const& own) {
     std::optional<Hash> kept;  // what the newest slot's decision names
     if (own.newest.exists()) {
         auto const decision = area_header(settings_.self, AreaKind::decision, own.area);
-        if (!decision) return Error{decision.error()};  // nobody knows what must be kept
+        if (!decision) return decision.failure();  // nobody knows what must be kept
         if (*decision) kept = (*decision)->config;
     }
     // One sound copy of what is kept must stay. Of the others, first what isn't needed: one that can't be read just now may be all that is left of it.
@@ -260,7 +266,7 @@ Result<Done> DiskSession::store_decision(Decision const& decision, std::uint8_t 
     if (area > 1) return about("there is no decision area " + std::to_string(area));
     if (auto const opened = open(); !opened) return opened;
     auto const front = read_front();
-    if (!front) return Error{front.error()};
+    if (!front) return front.failure();
     if (auto const allowed = may_write_at_all(); !allowed) return allowed;
     if (front->own.newest.exists() && front->own.area == area && front->own.newest != decision.id)
         return about("decision " + id_text(decision.id) + " isn't written over " + id_text(front->own.newest) + ", which my slot names");
@@ -281,11 +287,11 @@ Result<Done> DiskSession::store_decision(Decision const& decision, std::uint8_t 
 Result<DecodedDecision> DiskSession::named_decision(NodeIndex node, Slot const& slot) {
     std::string const what = "the decision " + id_text(slot.newest) + " that the slot of " + node_text(node) + " names ";
     auto const header = area_header(node, AreaKind::decision, slot.area);
-    if (!header) return Error{header.error()};
+    if (!header) return header.failure();
     if (!*header) return about(what + "isn't there: area " + std::to_string(slot.area) + " is empty");
     if ((*header)->id != slot.newest) return about(what + "isn't there: area " + std::to_string(slot.area) + " holds " + id_text((*header)->id));
     auto const content = area_content(node, **header);
-    if (!content) return Error{content.error()};
+    if (!content) return content.failure();
     auto decoded = decode_decision(*content);
     if (!decoded) return about(what + "can't be read: " + decoded.error());
     if (decoded->decision.id != slot.newest || decoded->config != (*header)->config) return about(what + "contradicts its own area");
@@ -307,17 +313,17 @@ Result<ConfigPtr> DiskSession::find_config(Hash const& hash, NodeIndex first) {
 
 Result<DecisionPtr> DiskSession::load_decisions_once(DecisionId known_already) {
     auto const front = read_front();
-    if (!front) return Error{front.error()};
-    if (auto const known = is_known(); !known) return Error{known.error()};  // what another disk doesn't know was decided all the same
+    if (!front) return front.failure();
+    if (auto const known = is_known(); !known) return known.failure();  // what another disk doesn't know was decided all the same
     bool const peers = front->peer.newest > front->own.newest;
     Slot const& slot = peers ? front->peer : front->own;
     if (!slot.newest.exists() || slot.newest <= known_already) return DecisionPtr{};
     NodeIndex const from = peers ? other(settings_.self) : settings_.self;
     auto newest = named_decision(from, slot);
-    if (!newest) return Error{newest.error()};
+    if (!newest) return newest.failure();
     if (newest->config != Hash{}) {
         auto config = find_config(newest->config, from);
-        if (!config) return Error{config.error()};
+        if (!config) return config.failure();
         newest->decision.config = *config;
     }
     return DecisionPtr(std::make_shared<Decision const>(std::move(newest->decision)));
@@ -326,7 +332,7 @@ Result<DecisionPtr> DiskSession::load_decisions_once(DecisionId known_already) {
 // The other node may go on to its next area while this reads: then the slot has changed too, and all is read again.
 Result<DecisionPtr> DiskSession::load_decisions(DecisionId known) {
     for (int n = 1;; ++n) {
-        if (auto const opened = open(); !opened) return Error{opened.error()};
+        if (auto const opened = open(); !opened) return opened.failure();
         auto decision = load_decisions_once(known);
         if (decision || n == tries) return decision;
         std::this_thread::sleep_for(between_tries);

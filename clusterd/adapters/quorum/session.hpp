@@ -107,6 +107,7 @@ private:
     std::uint64_t offset_of(NodeIndex node, AreaKind kind, std::uint8_t area) const;
     std::uint64_t size_of(AreaKind kind) const;
     Error about(std::string const& what) const { return Error{"the quorum disk " + settings_.path + ": " + what}; }
+    Error about(Error const& why) const { return {about(why.message).message, why.code}; }
 
     Settings settings_;
     KeyRing keys_;

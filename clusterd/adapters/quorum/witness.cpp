@@ -57,7 +57,7 @@ public:
             most = std::max<std::size_t>(most, p.size + lengths);
         }
         auto objects = store_.get(names, most);
-        if (!objects) return Error{objects.error()};
+        if (!objects) return objects.failure();
         std::fill(into.data(), into.data() + into.size(), '\0');
         bool const nothing_there = offset == 0 && !objects->front().exists;
         for (std::size_t n = 0; n < wanted.size(); ++n) {
@@ -83,7 +83,7 @@ public:
         if (before.bytes.size() > image.size()) image += before.bytes.substr(image.size(), place->size - image.size());
         image = object_of(image);
         auto const answer = store_.put(place->name, image, Unless::changed(before.etag));
-        if (!answer) return Error{answer.error()};
+        if (!answer) return answer.failure();
         settled_.insert(place->name);
         if (answer->taken) {
             seen_[place->name] = {true, std::move(image), answer->etag};
@@ -106,7 +106,7 @@ public:
             std::string again = object_of(object.bytes);
             while (again == object.bytes) again = object_of(object.bytes);  // the same bytes may have the same ETag, and refuse nobody
             auto const answer = store_.put(p.name, again, Unless::changed(object.etag));
-            if (!answer) return Error{answer.error()};
+            if (!answer) return answer.failure();
             if (!answer->taken) continue;
             settled_.insert(p.name);
             return Done{};
@@ -121,7 +121,7 @@ private:
 
     Result<Done> look(Place const& p) {
         auto object = store_.get({p.name}, p.size + lengths);
-        if (!object) return Error{object.error()};
+        if (!object) return object.failure();
         if (!object->front().exists) return missing(p);
         if (object->front().etag.empty()) return Error{"the server gives no strong ETag for " + p.name};
         seen_[p.name] = std::move(object->front());
@@ -148,7 +148,7 @@ std::string object_of(std::string_view content) {
 Result<Done> lay_out_witness(HttpStore& store, std::string const& header) {
     auto const put = [&store](std::string const& name, std::string const& content) -> Result<Done> {
         auto const answer = store.put(name, object_of(content), Unless::nothing());
-        if (!answer) return Error{answer.error()};
+        if (!answer) return answer.failure();
         return answer->taken ? Result<Done>(Done{}) : Error{store.url() + "/" + name + ": the server refused it"};
     };
     if (auto const done = put("header", "being initialised\n"); !done) return done;
@@ -164,9 +164,9 @@ Result<std::unique_ptr<DiskFile>> open_witness(std::string const& url, DiskAcces
     auto witness = std::make_unique<Witness>(url, use, access == DiskAccess::read ? std::nullopt : std::optional(use.self));
     if (access == DiskAccess::read) return std::unique_ptr<DiskFile>(std::move(witness));
     BlockBuffer header(disk_block);
-    if (auto const got = witness->read(0, header); !got) return Error{got.error()};
+    if (auto const got = witness->read(0, header); !got) return got.failure();
     if (looks_like_disk_header(header.view()))  // else whoever asked sees that, and writes nothing
-        if (auto const good = prove_server(witness->store(), "probe-" + node_number(use.self)); !good) return Error{good.error()};
+        if (auto const good = prove_server(witness->store(), "probe-" + node_number(use.self)); !good) return good.failure();
     return std::unique_ptr<DiskFile>(std::move(witness));
 }
 

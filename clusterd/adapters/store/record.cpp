@@ -1,5 +1,6 @@
 #include "clusterd/adapters/store/record.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/bytes.hpp"
 #include "clusterd/wire/config_hash.hpp"
 
@@ -50,8 +51,9 @@ std::optional<Commit> decode_sector(std::string_view one, std::uint32_t& newer) 
 
 }  // namespace
 
-std::string another_version(std::uint32_t found) {
-    return "its format is version " + std::to_string(found) + ", this program reads " + std::to_string(version) + "; install the clusterd that wrote it";
+Error another_version(std::uint32_t found) {
+    if (found < version) return Error{"the file is damaged (its format number is 0)"};
+    return error_of(reasons::newer_format("the file", found, version));
 }
 
 Hash hash_of(std::string_view bytes) { return hash_config(bytes); }
@@ -98,7 +100,7 @@ Result<StoreId> decode_identity(std::string_view bytes) {
         wire::Reader r(one);
         if (r.raw(identity_magic.size()) != identity_magic) continue;
         if (std::uint32_t const v = r.u32(); v != version)
-            return Error{another_version(v)};
+            return another_version(v);
         if (StoreId const id = r.u64(); id != 0) return id;
     }
     return Error{"it is damaged"};
@@ -121,7 +123,7 @@ Result<std::string_view> decode_decision_file(std::string_view bytes, Commit con
     wire::Reader r(bytes.substr(0, decision_header_bytes));
     if (r.raw(decision_magic.size()) != decision_magic) return Error{"it doesn't begin as a stored decision does"};
     if (std::uint32_t const v = r.u32(); v != version)
-        return Error{another_version(v)};
+        return another_version(v);
     std::uint64_t const length = r.u64();
     Hash const sum = r.bytes<32>();
     if (length != named.length || sum != named.decision) return Error{"it isn't the decision that the newest record of terms names"};

@@ -46,6 +46,6 @@ Result<std::string_view> decode_decision_file(std::string_view bytes, Commit con
 
 Hash hash_of(std::string_view bytes);
 
-std::string another_version(std::uint32_t found);  // why a record of that format isn't read, and what to do
+Error another_version(std::uint32_t found);  // why a record of that format isn't read, and what to do
 
 }  // namespace clusterd::store

@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/store/files.hpp"
 #include "clusterd/adapters/store/record.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/decision.hpp"
 
@@ -31,10 +32,14 @@ std::optional<Hash> config_of(std::string const& name) {
 }
 
 // What helps when the store can't be used. Never an older copy: a node that forgets a term can break the cluster's promise.
-std::string advice(std::string const& dir, std::string_view why = {}) {
-    if (why.find("install the ") != std::string_view::npos) return {};  // of another version: nothing is damaged, nothing to be emptied
-    return ". Starting with an older state could put a group online twice, so the start is refused. If the disk is sound, empty " + dir +
-           ": the node comes back with a blank store and gets its state from the other node";
+std::string advice(std::string const& dir) {
+    return ". clusterd refuses to start, because an older state could bring a group online on both nodes. If the disk is healthy, empty " + dir +
+           ". The node then starts with an empty state and gets the current state from the other node";
+}
+
+// A file of a newer format isn't damaged, so the state directory must not be emptied.
+Error unreadable(std::string const& dir, std::string const& file, Error const& why) {
+    return {file + ": " + why.message + (why.code == ReasonCode::newer_format ? "" : advice(dir)), why.code};
 }
 
 }  // namespace
@@ -93,7 +98,7 @@ Result<Done> StateStore::State::create() {
         if (!dir.has(terms_name(copy))) continue;
         auto const old = dir.read(terms_name(copy), store::block);
         auto const found = old ? store::decode_commit(*old) : store::CommitBlock{};
-        if (found.newer != 0) return Error{dir.path(terms_name(copy)) + ": " + store::another_version(found.newer)};
+        if (found.newer != 0) return unreadable(options.dir, dir.path(terms_name(copy)), store::another_version(found.newer));
         if (!old || (found.newest && found.newest->sequence > 2)) rest = terms_name(copy);
     }
     if (!rest.empty()) return Error{dir.path("store") + " is missing, but " + dir.path(rest) + " is there" + advice(options.dir)};
@@ -123,7 +128,7 @@ Result<Done> StateStore::State::read_terms(std::vector<std::string>& warnings) {
         auto const bytes = dir.read(terms_name(copy), store::block);
         if (!bytes) return Error{bytes.error() + advice(options.dir)};
         auto const found = store::decode_commit(*bytes);
-        if (found.newer != 0) return Error{dir.path(terms_name(copy)) + ": " + store::another_version(found.newer)};
+        if (found.newer != 0) return unreadable(options.dir, dir.path(terms_name(copy)), store::another_version(found.newer));
         if (found.right == 0)
             return Error{dir.path(terms_name(copy)) + " is damaged in every sector, which no interrupted write does, and it may have been the newest" + advice(options.dir)};
         if (found.mixed) warnings.push_back(dir.path(terms_name(copy)) + ": its last write never finished; repaired");
@@ -156,9 +161,9 @@ Result<DecisionPtr> StateStore::State::read_decision() {
     auto file = dir.read(name, store::decision_header_bytes + store::max_decision);
     if (!file) return Error{file.error() + advice(options.dir)};
     auto const content = store::decode_decision_file(*file, committed);
-    if (!content) return Error{dir.path(name) + ": " + content.error() + advice(options.dir, content.error())};
+    if (!content) return unreadable(options.dir, dir.path(name), content.failure());
     auto decoded = decode_decision(*content);
-    if (!decoded) return Error{dir.path(name) + ": " + decoded.error() + advice(options.dir, decoded.error())};
+    if (!decoded) return unreadable(options.dir, dir.path(name), decoded.failure());
     decision_bytes = std::string(*content);
     if (decoded->config != Hash{}) {
         std::string const config_file = config_name(decoded->config);
@@ -166,7 +171,7 @@ Result<DecisionPtr> StateStore::State::read_decision() {
             return Error{dir.path(config_file) + ", the configuration of the newest decision, is missing or damaged; restore it (the other node has it too, under the same name)" +
                          advice(options.dir)};
         auto xml = dir.read(config_file, max_config);
-        if (!xml) return Error{xml.error()};
+        if (!xml) return xml.failure();
         auto config = options.parse_config(std::move(*xml));
         if (!config) return Error{dir.path(config_file) + ": " + config.error()};
         decoded->decision.config = *config;
@@ -180,10 +185,10 @@ Result<DecisionPtr> StateStore::State::read_decision() {
 Result<Done> StateStore::State::rewrite(std::string const& bytes) {
     for (int copy = 0; copy < 2; ++copy) {
         auto t = dir.open_for_writing(terms_name(copy));
-        if (!t) return Error{t.error()};
+        if (!t) return t.failure();
         terms[static_cast<std::size_t>(copy)] = std::move(*t);
         auto d = dir.open_for_writing(decision_name(copy));
-        if (!d) return Error{d.error()};
+        if (!d) return d.failure();
         decisions[static_cast<std::size_t>(copy)] = std::move(*d);
     }
     if (!bytes.empty())
@@ -276,28 +281,28 @@ Result<std::unique_ptr<StateStore>> StateStore::open(Options options, Loop& loop
     state->options = std::move(options);
     State& s = *state;
     auto dir = store::Directory::open(s.options.dir);
-    if (!dir) return Error{dir.error()};
+    if (!dir) return dir.failure();
     s.dir = std::move(*dir);
     auto lock = s.dir.lock("lock", to_ms(s.options.lock_patience));
-    if (!lock) return Error{lock.error()};
+    if (!lock) return lock.failure();
     s.lock = std::move(*lock);
 
     Loaded loaded;
     loaded.created = !s.dir.has("store");
     if (loaded.created)
-        if (auto const made = s.create(); !made) return Error{made.error()};
-    if (auto const synced = s.sync_everything(); !synced) return Error{synced.error()};
+        if (auto const made = s.create(); !made) return made.failure();
+    if (auto const synced = s.sync_everything(); !synced) return synced.failure();
     auto const identity = s.dir.read("store", store::block);
     if (!identity) return Error{identity.error() + advice(s.options.dir)};
     auto const id = store::decode_identity(*identity);
-    if (!id) return Error{s.dir.path("store") + ": " + id.error() + advice(s.options.dir, id.error())};
+    if (!id) return unreadable(s.options.dir, s.dir.path("store"), id.failure());
     loaded.id = *id;
-    if (auto const read = s.read_terms(loaded.warnings); !read) return Error{read.error()};
-    if (auto const read = s.read_configs(loaded.warnings); !read) return Error{read.error()};
+    if (auto const read = s.read_terms(loaded.warnings); !read) return read.failure();
+    if (auto const read = s.read_configs(loaded.warnings); !read) return read.failure();
     auto const decision = s.read_decision();
-    if (!decision) return Error{decision.error()};
+    if (!decision) return decision.failure();
     s.stored = *decision;
-    if (auto const written = s.rewrite(s.decision_bytes); !written) return Error{written.error()};
+    if (auto const written = s.rewrite(s.decision_bytes); !written) return written.failure();
     s.decision_bytes.clear();
     loaded.terms = s.committed.terms;
     loaded.decision = s.stored;

@@ -328,7 +328,7 @@ TEST_F(Store, WhatALaterVersionWroteIsRefusedAndNobodyIsToldToEmptyIt) {
         write_bytes(file(name), 0, bytes);
     };
     auto const refused = [&](std::string const& name) {
-        EXPECT_THAT(open_error(), AllOf(HasSubstr(name), HasSubstr("version 2"), HasSubstr("install the clusterd that wrote it"), Not(HasSubstr("empty"))));
+        EXPECT_THAT(open_error(), AllOf(HasSubstr(name), HasSubstr("format 2"), HasSubstr("Install the newer version"), Not(HasSubstr("empty"))));
     };
     of_version_2("terms.1");
     refused("terms.1");
@@ -337,6 +337,33 @@ TEST_F(Store, WhatALaterVersionWroteIsRefusedAndNobodyIsToldToEmptyIt) {
     std::filesystem::rename(parent / "kept", file("store"));
     of_version_2("store");
     refused("store");
+}
+
+TEST_F(Store, OnlyADamagedDecisionLeadsToTheAdviceToEmptyTheDirectory) {
+    open();
+    auto const decision = decision_of({5, 1}, config_of("<c/>"));
+    ASSERT_TRUE(persist(terms(5), decision).ok);
+    store.reset();
+    auto commit = *store::decode_commit(read_bytes(file(newer_terms()), 0, store::block)).newest;
+    std::string const name = "decision." + std::to_string(commit.copy);
+    auto const store_as_decision = [&](std::string const& bytes) {
+        commit.decision = store::hash_of(bytes);
+        write_bytes(file(name), 0, store::encode_decision_file(bytes));
+        for (char const* const terms_file : {"terms.0", "terms.1"}) write_bytes(file(terms_file), 0, store::encode_commit(commit));
+    };
+    auto const is_a_newer_format = AllOf(HasSubstr(name), HasSubstr("format 99"), Not(HasSubstr("empty")));
+
+    write_bytes(file(name), 8, "\x63");  // The format of the file.
+    EXPECT_THAT(open_error(), is_a_newer_format);
+
+    std::string bytes = encode_decision(*decision);
+    bytes[4] = 99;  // The format of the decision in it.
+    store_as_decision(bytes);
+    EXPECT_THAT(open_error(), is_a_newer_format);
+
+    bytes[0] ^= 1;
+    store_as_decision(bytes);
+    EXPECT_THAT(open_error(), AllOf(HasSubstr(name), HasSubstr("If the disk is healthy, empty ")));
 }
 
 TEST_F(Store, ACreationThatWasCutShortIsDoneAgain) {
