@@ -1,5 +1,5 @@
-# Alert rules for clusterd pairs; docs/metrics.md says how to use them. Each node tells of the whole pair, so one of two is enough to know:
-# hence "by (cluster, ...)".
+# Alert rules for clusterd pairs; docs/metrics.md says how to use them. Each node reports on the whole cluster, so one node's report is enough:
+# that is why the rules aggregate "by (cluster, ...)".
 groups:
   - name: clusterd
     rules:
@@ -11,7 +11,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.group }} of {{ $labels.cluster }} is not online"
-          description: "clusterctl why {{ $labels.group }} says how it came to that. What of it can run does; what failed is tried again at growing intervals."
+          description: "Run 'clusterctl why {{ $labels.group }}' to see the cause. Resources that can run stay online. Failed resources are retried at increasing intervals."
 
       - alert: ClusterdNodeDown
         expr: max by (cluster, node) (clusterd_node_state{state="down"}) == 1
@@ -19,14 +19,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} is down"
-          description: "Its groups run on the other node, which has nobody to fail over to now."
+          description: "Its groups run on the other node. No further failover is possible until this node is back."
 
       - alert: ClusterdNoPermit
         expr: clusterd_permit_source{source="none"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} may run nothing"
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} has no permit and cannot run resources"
           description: "Run clusterctl status on that node to see the cause."
 
       - alert: ClusterdTakeoverWouldFail
@@ -34,8 +34,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} could not take over all that it stands by for"
-          description: "{{ $value }} things are missing there: clusterctl check-standby names them."
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} is not ready to take over all of its standby groups"
+          description: "{{ $value }} readiness checks failed on that node. Run 'clusterctl check-standby' to list them."
 
       - alert: ClusterdQuorumDiskUnusable
         expr: clusterd_quorum_disk_state{state=~"failed|uninitialised"} == 1
@@ -43,15 +43,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} can't use the quorum disk"
-          description: "Should the other node be lost now, this one takes nothing over. clusterctl status names the cause."
+          description: "If the other node fails now, this node cannot take over. Run 'clusterctl status' to see the cause."
 
       - alert: ClusterdLinkDown
         expr: clusterd_link_up == 0 and on (cluster, node) clusterd_permit_source{source="joined"} == 1
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} hears nothing on the link {{ $labels.address }}"
-          description: "The nodes still hear each other on another one. Cable, switch port, firewall?"
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} receives no heartbeats on the link {{ $labels.address }}"
+          description: "Heartbeats still arrive on another link. Check the cable, the switch port and the firewall."
 
       - alert: ClusterdResourceFailed
         expr: max by (cluster, group, resource) (clusterd_resource_state{state="failed"}) == 1
@@ -59,25 +59,25 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.resource }} of {{ $labels.cluster }} has failed"
-          description: "clusterctl why {{ $labels.resource }}; once mended, clusterctl reset {{ $labels.resource }} starts it at once."
+          description: "Run 'clusterctl why {{ $labels.resource }}' to see the cause. After you have fixed it, 'clusterctl reset {{ $labels.resource }}' starts the resource immediately."
 
       - alert: ClusterdFailedOver
         expr: sum by (cluster, group) (increase(clusterd_failover_seconds_count[10m])) > 0
         labels: {severity: info}
         annotations:
           summary: "{{ $labels.group }} of {{ $labels.cluster }} has moved"
-          description: "clusterctl failovers shows why, and how long each part took."
+          description: "Run 'clusterctl failovers' to see the cause and the duration of each phase."
 
       - alert: ClusterdPermitRunsShort
         expr: clusterd_permit_worst_margin_seconds < 0.25 * clusterd_permit_seconds
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} once had only {{ $value | humanizeDuration }} left of its permit"
-          description: "With none left everything on it is stopped. The machine, its disk or the network is too busy: clusterctl show timing."
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} renewed its permit only {{ $value | humanizeDuration }} before it would have expired"
+          description: "If the permit expires, all resources on the node are stopped. The machine, its disk or the network is overloaded. Run 'clusterctl show timing'."
 
       - alert: ClusterdAlertsLost
         expr: increase(clusterd_alerts_total{outcome="lost"}[15m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} could not deliver alerts of its own"
-          description: "The command or webhook of an <alert> has failed for 15 minutes: clusterctl status names it."
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} could not deliver its alerts"
+          description: "The command or webhook of an <alert> has failed for 15 minutes. Run 'clusterctl status' to see which one."

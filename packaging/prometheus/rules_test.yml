@@ -72,4 +72,4 @@ tests:
           - exp_labels: {severity: critical, cluster: shop, group: web}
             exp_annotations:
               summary: "web of shop is not online"
-              description: "clusterctl why web says how it came to that. What of it can run does; what failed is tried again at growing intervals."
+              description: "Run 'clusterctl why web' to see the cause. Resources that can run stay online. Failed resources are retried at increasing intervals."

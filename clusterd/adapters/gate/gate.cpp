@@ -154,7 +154,7 @@ struct Gate::Impl {
 
     void after(int error) {
         if (error == 0 || state == State::restoring) return;  // while nft runs, the sets may be missing
-        reason = fmt::format("a change of the address gate's sets failed: {}", std::strerror(error));
+        reason = fmt::format("cannot update the nftables sets of the address gate: {}", std::strerror(error));
         if (!stands()) {
             restore();
         } else {
@@ -259,8 +259,8 @@ struct Gate::Impl {
         in_a_row = now - restored_at < quiet_moment ? in_a_row + 1 : 1;
         restored_at = now;
         state = State::restoring;
-        tell(fmt::format("someone removed the address gate's nftables rules (table {}); they are put back at once (time {}). "
-                         "Does something run `nft flush ruleset`, as Debian's nftables.service does at each reload?",
+        tell(fmt::format("another program removed the address gate's nftables rules (table {}). They are being restored (occurrence {}). "
+                         "Check whether something runs `nft flush ruleset`, as Debian's nftables.service does at each reload",
                          options.table, restored));
         if (in_a_row <= 5)
             start_run(Part::sets);
@@ -282,7 +282,7 @@ struct Gate::Impl {
     void start_run(Part next) {
         if (next == Part::egress) hooked = options.interfaces;
         if (next == Part::egress_anew) hooked = those_that_exist(options.interfaces);
-        if (next == Part::egress_anew && hooked.size() < options.interfaces.size()) tell("announcements are not gated on interfaces that aren't there");
+        if (next == Part::egress_anew && hooked.size() < options.interfaces.size()) tell("address announcements (ARP and IPv6 neighbour advertisements) are not filtered on interfaces that do not exist yet");
         if (next == Part::egress_anew && hooked.empty()) next = Part::no_egress;
         if (next == Part::no_egress) hooked.clear();
         part = next;
@@ -303,7 +303,7 @@ struct Gate::Impl {
         push();  // also where it failed: what stood before stands, and stops what isn't renewed
         if (!result && (part == Part::egress || part == Part::egress_anew)) {
             if (part == Part::egress) return start_run(Part::egress_anew);
-            tell("announcements are not gated: " + result.error());
+            tell("the kernel cannot filter address announcements (ARP and IPv6 neighbour advertisements): " + result.error());
             hookable = false;
             return start_run(Part::no_egress);
         }
@@ -320,7 +320,7 @@ struct Gate::Impl {
 
     void failed(std::string const& why) {
         reason = why;
-        tell(fmt::format("the address gate couldn't be put back: {}; tried again in {} ms", why, to_ms(retry)));
+        tell(fmt::format("cannot restore the nftables rules of the address gate: {}. Retrying in {} ms", why, to_ms(retry)));
         retry_later();
     }
 
@@ -366,7 +366,7 @@ struct Gate::Impl {
 
     Result<Done> unavailable(std::string const& why) {
         state = State::unavailable;
-        reason = fmt::format("no address gate: {}. Run as root (CAP_NET_ADMIN) on a kernel with nftables; without the gate the permit "
+        reason = fmt::format("no address gate: {}. Run clusterd as root (CAP_NET_ADMIN) on a kernel with nftables. Without the gate, the permit "
                              "must be at least 3 s", why);
         return Error{reason};
     }
@@ -386,10 +386,10 @@ struct Gate::Impl {
         if (usable()) return Done{};
         if (options.table.empty() || options.table.size() > 60 ||
             options.table.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_") != std::string::npos)
-            return unavailable(fmt::format("table name \"{}\" may have letters, digits and _ only", options.table));
+            return unavailable(fmt::format("table name \"{}\" may contain only letters, digits and _", options.table));
         for (auto const& interface : options.interfaces)
             if (!fits_into_a_ruleset(interface))
-                return unavailable(fmt::format("\"{}\" is not an interface's name", interface));
+                return unavailable(fmt::format("\"{}\" is not a valid interface name", interface));
         // The listener first: what happens to the tables from their first moment on is seen.
         if (auto opened = events.open(true); !opened) return unavailable(opened.error());
         for (gate::Netlink* const socket : {&control, &renewer->socket})
@@ -414,7 +414,7 @@ struct Gate::Impl {
                 (void)run_now(gate::removal(options.table, {"netdev"}));
                 hookable = hooked.empty();  // else it was refused where they are
                 hooked.clear();
-                tell("announcements are gated by the worker only: " + done.error());
+                tell("the kernel cannot filter address announcements, so only clusterd itself stops them when the permit expires: " + done.error());
             }
         }
         event_watch = loop.on_readable(events.fd(), [this] { noticed(); });

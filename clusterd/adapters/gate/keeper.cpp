@@ -244,8 +244,8 @@ std::string AddressKeeper::describe(Kept const& kept, Mac const& mac) const {
         if (peer_macs_.size() <= 4) rightful += " (" + macs + ")";
     }
     std::string const other = peers ? "node " + peer_ + ", " + net::format_mac(mac) + "," : "another machine, " + net::format_mac(mac) + ",";
-    std::string const todo = peers ? "take it off there (ip address del) and look why it stands there"
-                                   : "find that machine (the switch's table of MACs knows its port) and take the address off it";
+    std::string const todo = peers ? "Remove the address from that node (ip address del), and find out who added it"
+                                   : "Find that machine (the switch's MAC address table shows its port), and remove the address from it";
     return fmt::format("address {} of {}: {} answers for it on {} besides {}: clients may reach the wrong machine; {}", address,
                        kept.spec.resource, other, kept.spec.interface, rightful, todo);
 }
@@ -269,14 +269,14 @@ Result<std::vector<std::string>> sweep_addresses(std::vector<AddressKeeper::Addr
     for (auto const& a : addresses) {
         std::string const text = format_address(a.address.address);
         auto const stands = net::find_floating_address(a.address.address, a.interface);
-        if (!stands) return Error{fmt::format("{} of {} can't be looked for on this node: {}", text, a.resource, stands.error())};
+        if (!stands) return Error{fmt::format("cannot check whether address {} of {} is present on this node: {}", text, a.resource, stands.error())};
         for (auto const& at : *stands) {
             std::string const interface = net::link_name(at.link);
             auto const removed = net::remove_address(a.address.address, at.prefix, at.link);
             if (!removed)
-                return Error{fmt::format("{}/{} of {} stands on {}, left by an earlier clusterd, and can't be removed: {}; run `ip address del {}/{} dev {}`",
+                return Error{fmt::format("address {}/{} of {} was left on {} by an earlier clusterd and can't be removed: {}. Run `ip address del {}/{} dev {}`",
                                          text, at.prefix, a.resource, interface, removed.error(), text, at.prefix, interface)};
-            done.push_back(fmt::format("{}/{} of {} stood on {}, where it wasn't online: removed. An earlier clusterd left it, or somebody added it by hand",
+            done.push_back(fmt::format("address {}/{} of {} was removed from {}, because the resource is not online on this node. An earlier clusterd left it there, or somebody added it manually",
                                        text, at.prefix, a.resource, interface));
         }
     }

@@ -123,7 +123,7 @@ std::string removal(std::string const& table, std::initializer_list<char const*>
 Result<Done> NftRun::start(std::string const& nft, std::string const& ruleset) {
     auto const input = os::memory_file("ruleset", ruleset);
     auto output = os::memory_file("nft-output");
-    if (!input || !output) return Error{fmt::format("can't make a memory file for nft: {}", (input ? output : input).error())};
+    if (!input || !output) return Error{fmt::format("can't create a memory file for nft: {}", (input ? output : input).error())};
     // A fixed environment: what nft does must not depend on ours. sbin is not in everybody's PATH.
     std::string const program = nft.find('/') == std::string::npos && access(("/usr/sbin/" + nft).c_str(), X_OK) == 0 ? "/usr/sbin/" + nft : nft;
     auto started = os::ChildProcess::start({.argv = {program, "-f", "-"},
@@ -144,9 +144,9 @@ Result<Done> NftRun::finish() {
     os::ExitStatus const status = process_.reap();
     std::string const said = first_line_in(output_.get());
     output_.reset();
-    if (!ended) return Error{"nft didn't end in time and was killed"};
+    if (!ended) return Error{"nft did not finish in time and was killed"};
     if (status.success()) return Done{};
-    return Error{fmt::format("nft failed: {}", said.empty() ? "without a message" : said)};
+    return Error{fmt::format("nft failed: {}", said.empty() ? "it printed no message" : said)};
 }
 
 }  // namespace clusterd::gate

@@ -117,7 +117,7 @@ void Connection::send(host::Message const& message) {
         overflow_ = true;
         loop_.post([this, alive = std::weak_ptr<int>(alive_)] {  // the caller may be in the middle of a list
             if (alive.lock() && connected() && overflow_)
-                hung(fmt::format("agent host {} was killed: it reads nothing any more", name_));
+                hung(fmt::format("agent host {} was killed: it stopped reading requests", name_));
         });
     }
 }
@@ -152,7 +152,7 @@ void Connection::readable() {
         if (n < 0 && errno == EINTR) continue;
         if (n < 0 && errno == EAGAIN) return;
         if (n <= 0) {
-            lost(fmt::format("agent host {} ended by itself", name_));
+            lost(fmt::format("agent host {} exited unexpectedly", name_));
             return;
         }
         one_frame({buffer.get(), static_cast<std::size_t>(n)}, !(message.msg_flags & MSG_TRUNC));
@@ -160,7 +160,7 @@ void Connection::readable() {
 }
 
 void Connection::one_frame(std::string_view frame, bool whole) {
-    auto message = whole ? host::decode(frame) : Result<host::Message>(Error{"a host frame can't be read: it is too long"});
+    auto message = whole ? host::decode(frame) : Result<host::Message>(Error{"a message from the agent host is too long"});
     if (!message) {
         fmt::print(stderr, "agent host {}: {}\n", name_, message.error());
         return;
@@ -247,7 +247,7 @@ void Connection::look_if_gone() {
     char byte = 0;
     if (!connected()) return;
     ssize_t const n = recv(fd_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) lost(fmt::format("agent host {} ended by itself", name_));
+    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) lost(fmt::format("agent host {} exited unexpectedly", name_));
 }
 
 void Connection::lost(std::string const& why) {
@@ -343,7 +343,7 @@ void Connection::due(Instant when) {
 void Connection::look_at_deadlines(Instant now) {
     if (!deadlines_.empty() && deadlines_.begin()->first <= now) {
         InFlight const action = in_flight_.at(deadlines_.begin()->second);
-        static constexpr char const* names[] = {"finding out the state", "the start", "the stop", "the kill", "the preparation"};
+        static constexpr char const* names[] = {"the state check", "the start", "the stop", "the kill", "the preparation"};
         for (auto const& [t, late] : in_flight_)
             if (late.sent && late.deadline <= now) overdue_.push_back(late.resource);
         hung(fmt::format("agent host {} was killed: {} of {} did not return in {:.3g}s", name_,
@@ -352,7 +352,7 @@ void Connection::look_at_deadlines(Instant now) {
         return;
     }
     if (pong_by_ <= now) {
-        hung(fmt::format("agent host {} was killed: it didn't answer for {}s", name_,
+        hung(fmt::format("agent host {} was killed: it did not respond for {}s", name_,
                          std::chrono::duration_cast<seconds>(pong_wait).count()));
     } else if (ping_at_ <= now) {
         ping_at_ = forever;

@@ -356,7 +356,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         if (auto const h = hanging.find(a.resource); h != hanging.end()) {
             if (a.kind != ActionKind::prepare)
                 tell_later(event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
-                                                  fmt::format("{}; the state of {} is found out once that has ended", h->second.why, a.resource), true});
+                                                  fmt::format("{}. The state of {} will be checked when that process has exited", h->second.why, a.resource), true});
             return;
         }
         Connection& c = connection(drivers_host(*it->second.spec));
@@ -449,7 +449,7 @@ void Hosts::alert(host::Alert alert) {
     c.open();
 }
 void Hosts::alert_hangs(std::uint64_t ticket) {
-    if (impl_->alerts.erase(ticket) > 0) impl_->connection(alerts_host).hung("an alert didn't come back");
+    if (impl_->alerts.erase(ticket) > 0) impl_->connection(alerts_host).hung("sending an alert did not finish in time");
 }
 void Hosts::on_alerted(std::function<void(std::uint64_t, std::string const&)> alerted) {
     impl_->alerted = std::move(alerted);

@@ -213,7 +213,7 @@ struct Links::Impl {
         }
         for (std::size_t i = 0; i < static_cast<std::size_t>(count) && link.fd; ++i) {
             sources[i].length = messages[i].msg_hdr.msg_namelen;
-            if (messages[i].msg_hdr.msg_flags & MSG_TRUNC) drop_bad(link, sources[i], "a packet that is too long for a heartbeat");
+            if (messages[i].msg_hdr.msg_flags & MSG_TRUNC) drop_bad(link, sources[i], "the packet is too long for a heartbeat");
             else take(link, index, {packets[i].data(), messages[i].msg_len}, sources[i]);
         }
         if (static_cast<std::size_t>(count) == packets_at_once && link.fd) pause(index);
@@ -250,7 +250,7 @@ struct Links::Impl {
                             "; is clusterd running with the same --node on both nodes?");
         }
         if (!same_host(source, link.peer) || header->link != index)
-            return drop_bad(link, source, "a heartbeat that belongs to another link");
+            return drop_bad(link, source, "the heartbeat belongs to another link");
         bool by_other = false;
         auto const heartbeat = with_either(keys, [&](Key const& key) {
             by_other = &key == &keys.other;

@@ -70,7 +70,7 @@ bool Pinger::open(int family) {
         out_of_room_ = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
         if (errno == EACCES || errno == EPERM) {
             able_ = false;
-            why_ = "neither ICMP nor raw sockets are allowed here (run as root, or allow the group in net.ipv4.ping_group_range)";
+            why_ = "clusterd may open neither ICMP nor raw sockets (run it as root, or add its group to net.ipv4.ping_group_range)";
         }
         return false;
     }

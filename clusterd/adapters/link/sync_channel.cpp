@@ -264,7 +264,7 @@ struct SyncChannel::Impl : Session::Owner {
             current.reset();
             old->abandon();
             count_stall(*old);
-            callbacks.down("the peer began a new session");
+            callbacks.down("the peer opened a new connection");
         }
         current = taken;
         told.clear();
@@ -289,7 +289,7 @@ struct SyncChannel::Impl : Session::Owner {
             count_stall(session);
             current.reset();
             connect_later();
-            info.problem = "sync channel with " + where + " ended: " + reason;
+            info.problem = "sync channel with " + where + " was closed: " + reason;
             callbacks.down(info.problem);
             return;
         }

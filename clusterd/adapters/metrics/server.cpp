@@ -54,11 +54,11 @@ public:
 private:
     void asked() {
         std::string_view const target(parser_.get().target().data(), parser_.get().target().size());
-        if (target.substr(0, target.find('?')) != "/metrics") return answer(http::status::not_found, "there is only /metrics\n");
-        if (parser_.get().method() != http::verb::get) return answer(http::status::method_not_allowed, "/metrics takes GET\n");
+        if (target.substr(0, target.find('?')) != "/metrics") return answer(http::status::not_found, "not found: the only path is /metrics\n");
+        if (parser_.get().method() != http::verb::get) return answer(http::status::method_not_allowed, "/metrics supports only GET\n");
         waiting_.expires_after(patience);
         waiting_.async_wait([self = shared_from_this()](error_code cancelled) {
-            if (!cancelled) self->answer(http::status::service_unavailable, "clusterd is too busy to tell\n");
+            if (!cancelled) self->answer(http::status::service_unavailable, "clusterd is too busy to report metrics\n");
         });
         shared_.page([there = shared_.weak_from_this(), weak = weak_from_this()](Server::Text text) {
             if (auto const shared = there.lock())

@@ -30,8 +30,8 @@ public:
         for (std::size_t done = 0; done < into.size();) {
             ssize_t const n = ::pread(fd_.get(), into.data() + done, into.size() - done, static_cast<off_t>(offset + done));
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return Error{path_ + " can't be read at " + std::to_string(offset) + ": " + errno_text()};
-            if (n == 0) return Error{path_ + " ends at " + std::to_string(offset + done) + ": it was made shorter"};
+            if (n < 0) return Error{path_ + " can't be read at offset " + std::to_string(offset) + ": " + errno_text()};
+            if (n == 0) return Error{path_ + " ends at offset " + std::to_string(offset + done) + ", so it has been truncated"};
             done += static_cast<std::size_t>(n);
         }
         return Done{};
@@ -40,8 +40,8 @@ public:
         for (std::size_t done = 0; done < from.size();) {
             ssize_t const n = ::pwrite(fd_.get(), from.view().data() + done, from.size() - done, static_cast<off_t>(offset + done));
             if (n < 0 && errno == EINTR) continue;
-            if (n < 0) return Error{path_ + " can't be written at " + std::to_string(offset) + ": " + errno_text()};
-            if (n == 0) return Error{path_ + " can't be written at " + std::to_string(offset) + ": it took nothing"};
+            if (n < 0) return Error{path_ + " can't be written at offset " + std::to_string(offset) + ": " + errno_text()};
+            if (n == 0) return Error{path_ + " can't be written at offset " + std::to_string(offset) + ": the device accepted no data"};
             done += static_cast<std::size_t>(n);
         }
         return Done{};
@@ -90,9 +90,9 @@ Result<Done> end_earlier_writes(std::string const& path) {
 Result<Done> fit_to_write(std::string const& path, int fd) {
     long const type = filesystem_of(fd);
     if (type == cifs || type == smb2)
-        return Error{path + " is on an SMB share, where a write of a killed clusterd may land late, over a newer one: use NFS 4, or an HTTP witness (docs/witness.md)"};
+        return Error{path + " is on an SMB share, where a delayed write of a killed clusterd could overwrite a newer write. Use NFS 4 or an HTTP witness (docs/witness.md)"};
     if (type != nfs) return Done{};
-    if (mounted_soft(fd)) return Error{path + " is on an NFS mount with the option soft, where a write that failed may still be done later: mount it with hard"};
+    if (mounted_soft(fd)) return Error{path + " is on an NFS mount with the option 'soft', where a failed write can still take effect later. Mount it with the option 'hard'"};
     return end_earlier_writes(path);
 }
 
@@ -120,7 +120,7 @@ Result<DiskFile::Facts> facts_of(int fd, std::string const& path) {
         facts.bytes = static_cast<std::uint64_t>(st.st_size);
     } else if (S_ISBLK(st.st_mode)) {
         facts.block_device = true;
-        if (::ioctl(fd, BLKGETSIZE64, &facts.bytes) != 0) return Error{path + ": its size can't be found out: " + errno_text()};
+        if (::ioctl(fd, BLKGETSIZE64, &facts.bytes) != 0) return Error{path + ": cannot determine its size: " + errno_text()};
         facts.command_time = command_time_of("/sys/dev/block/" + std::to_string(major(st.st_rdev)) + ":" + std::to_string(minor(st.st_rdev)));
     } else {
         return Error{path + " is neither a block device nor a regular file"};
@@ -159,8 +159,8 @@ Result<std::unique_ptr<DiskFile>> open_disk(std::string const& path, DiskAccess 
     facts->direct = direct;
     if (!direct) {
         if (facts->block_device || shared_filesystem(fd.get()))
-            return Error{path + " can't do O_DIRECT, so the other node's writes might not be seen: use another device"};
-        facts->warning = path + " is on a filesystem without O_DIRECT: fit for tests on one machine, not as a shared disk";
+            return Error{path + " does not support direct I/O (O_DIRECT), so this node might not see the other node's writes. Use another device"};
+        facts->warning = path + " is on a filesystem without O_DIRECT. It is suitable for tests on one machine, but not as a shared disk";
     }
     if (access == DiskAccess::read_write && !facts->block_device)
         if (auto const fit = fit_to_write(path, fd.get()); !fit) return Error{fit.error()};

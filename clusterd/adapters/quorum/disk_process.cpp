@@ -144,11 +144,11 @@ Answer opened(Ask const& ask, std::string const& path, std::unique_ptr<DiskFile>
 Result<Done> take_lock(std::string const& name, std::map<std::string, int>& locks) {
     if (locks.contains(name)) return Done{};
     int const fd = ::open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fd < 0) return Error{"the lock " + name + " can't be opened: " + std::strerror(errno)};
+    if (fd < 0) return Error{"the lock file " + name + " can't be opened: " + std::strerror(errno)};
     for (auto const until = std::chrono::steady_clock::now() + lock_patience; ::flock(fd, LOCK_EX | LOCK_NB) != 0; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
         if (std::chrono::steady_clock::now() < until) continue;
         ::close(fd);
-        return Error{"an earlier clusterd-disk of this node still waits for it (" + name + " is locked): it ends once the disk has answered it, or failed"};
+        return Error{"an earlier clusterd-disk process on this node is still waiting for the disk (" + name + " is locked). That process exits when its request completes or fails"};
     }
     locks[name] = fd;
     return Done{};

@@ -108,7 +108,7 @@ Result<Done> HttpStore::prepare() {
     if (!access_.s3_key_file.empty()) {
         auto const lines = read_secret_lines(access_.s3_key_file);
         if (!lines) return lines.failure();
-        if (lines->size() != 1 || lines->front().find(':') == std::string::npos) return Error{access_.s3_key_file + ": one line ACCESS-KEY:SECRET-KEY is expected"};
+        if (lines->size() != 1 || lines->front().find(':') == std::string::npos) return Error{access_.s3_key_file + " must contain exactly one line of the form ACCESS-KEY:SECRET-KEY"};
         s3_key_ = lines->front();
     }
     if (!access_.certificate_key_file.empty())
@@ -116,7 +116,7 @@ Result<Done> HttpStore::prepare() {
     for (auto const& file : {access_.ca_file, access_.certificate_file})
         if (!file.empty() && ::access(file.c_str(), R_OK) != 0) return Error{file + " can't be read: " + std::strerror(errno)};
     curl_->multi = curl().multi_init();
-    return curl_->multi ? Result<Done>(Done{}) : Error{"libcurl can't be started: no memory?"};
+    return curl_->multi ? Result<Done>(Done{}) : Error{"libcurl can't be initialised, probably because memory is short"};
 }
 
 std::unique_ptr<HttpStore::Request> HttpStore::request(std::string const& name, std::size_t most_bytes, std::string const& body) {
@@ -189,7 +189,7 @@ Result<Done> HttpStore::run(Requests& all, Instant until, bool side_by_side) {
     if (!gave_up_.empty()) return Error{gave_up_};
     CURLM* const multi = curl_->multi;
     for (auto const& r : all) {
-        if (!r->easy) return Error{url_ + ": no memory for a request"};
+        if (!r->easy) return Error{url_ + ": not enough memory for a request"};
         r->hold = side_by_side;
         curl().easy_setopt(r->easy.get(), CURLOPT_HTTPHEADER, r->headers.get());
         curl().multi_add_handle(multi, r->easy.get());
@@ -215,9 +215,9 @@ Result<Done> HttpStore::run(Requests& all, Instant until, bool side_by_side) {
     }
     for (auto const& r : all) curl().multi_remove_handle(multi, r->easy.get());  // closes the connections of those that hadn't ended
     for (auto const& r : all) {
-        if (!r->ended) return Error{gave_up_ = r->url + ": no answer within " + std::to_string(to_ms(patience_)) + " ms"};
+        if (!r->ended) return Error{gave_up_ = r->url + ": no response within " + std::to_string(to_ms(patience_)) + " ms"};
         if (r->code == CURLE_WRITE_ERROR && r->status >= 300) continue;  // a long error page: its status says enough
-        if (r->code == CURLE_WRITE_ERROR) return Error{r->url + ": the answer is longer than anything that clusterd keeps there"};
+        if (r->code == CURLE_WRITE_ERROR) return Error{r->url + ": the response is larger than any object that clusterd stores there"};
         if (r->code != CURLE_OK) return Error{r->url + ": " + first_line(*r->error ? r->error : curl().easy_strerror(r->code))};
     }
     return Done{};
@@ -229,11 +229,11 @@ namespace {
 bool is_passing(long status) { return status == 409 || status == 429 || status == 500 || status == 502 || status == 503 || status == 504; }
 
 Error refused(std::string const& url, long status, std::string const& body, bool reading) {
-    std::string const what = url + ": the server answered " + std::to_string(status);
+    std::string const what = url + ": the server responded with status " + std::to_string(status);
     if (std::string const reason = explain_s3_error(read_s3_error(body), reading); !reason.empty()) return Error{what + ": " + reason};
-    if (status == 401 || status == 403) return Error{what + ": it doesn't let this node in; see header-file=, certificate-file= and s3-key-file= of <quorum> (signed requests also need the right time here), and the server's log"};
-    if (status == 404 || status == 409) return Error{what + ": is that directory there, and writable for the server?"};
-    if (status == 405 || status == 501) return Error{what + ": it takes no writes there (WebDAV's PUT)"};
+    if (status == 401 || status == 403) return Error{what + ": access is denied. Check header-file, certificate-file and s3-key-file in <quorum>, and see the server's log. Signed requests also need a correct clock on this node"};
+    if (status == 404 || status == 409) return Error{what + ". Check that the directory exists and that the server can write to it"};
+    if (status == 405 || status == 501) return Error{what + ": it does not accept writes (WebDAV PUT) at this URL"};
     return Error{what};
 }
 

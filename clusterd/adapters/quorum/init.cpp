@@ -41,15 +41,15 @@ std::string mounted_at(dev_t device) {
 
 // The kernel grants O_EXCL on a device only where no filesystem, swap, RAID or device mapper has it, in any namespace.
 Result<Done> refuse_if_in_use(std::string const& path, struct stat const& st, int fd) {
-    if (std::string const point = mounted_at(st.st_rdev); !point.empty()) return Error{path + " is mounted at " + point + ": unmount it, or name another device"};
-    if (fd < 0 && errno == EBUSY) return Error{path + " is in use (mounted, swap, RAID, LVM, or part of it is): name another device"};
+    if (std::string const point = mounted_at(st.st_rdev); !point.empty()) return Error{path + " is mounted at " + point + ". Unmount it, or use another device"};
+    if (fd < 0 && errno == EBUSY) return Error{path + " or one of its partitions is in use (mounted, swap, RAID or LVM). Use another device"};
     if (fd < 0) return Error{path + " can't be opened: " + errno_text()};
     return Done{};
 }
 
 Result<Done> create_file(std::string const& path) {
     UniqueFd const fd(::open(path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
-    if (fd.get() < 0) return Error{path + " can't be made: " + errno_text()};
+    if (fd.get() < 0) return Error{path + " can't be created: " + errno_text()};
     return os::sync_directory_of(path);
 }
 
@@ -57,8 +57,8 @@ Result<Done> grow(std::string const& path) {
     UniqueFd const fd(::open(path.c_str(), O_RDWR | O_CLOEXEC));
     if (fd.get() < 0) return Error{path + " can't be opened: " + errno_text()};
     if (int const err = ::posix_fallocate(fd.get(), 0, static_cast<off_t>(min_disk_bytes)); err != 0)
-        return Error{path + " can't be grown to " + std::to_string(min_disk_bytes) + " bytes: " + std::strerror(err)};
-    return ::fsync(fd.get()) == 0 ? Result<Done>(Done{}) : Error{path + " can't be made durable: " + errno_text()};
+        return Error{path + " can't be extended to " + std::to_string(min_disk_bytes) + " bytes: " + std::strerror(err)};
+    return ::fsync(fd.get()) == 0 ? Result<Done>(Done{}) : Error{path + " can't be synced to disk: " + errno_text()};
 }
 
 // What the device carries, in words; empty: nothing.
@@ -120,9 +120,9 @@ DiskHeader new_header(InitRequest const& request, std::uint64_t bytes) {
 
 Result<Done> check_request(InitRequest const& request) {
     if (sodium_init() < 0) return Error{"libsodium can't be initialised"};
-    if (request.path.empty()) return Error{"no path: name a block device or a file"};
+    if (request.path.empty()) return Error{"the path is missing. Specify a block device or a file"};
     if (request.cluster.empty() || request.cluster.size() > max_cluster_name)
-        return Error{"a cluster's name has 1 to " + std::to_string(max_cluster_name) + " characters"};
+        return Error{"the cluster name must have 1 to " + std::to_string(max_cluster_name) + " characters"};
     if (!request.force.empty() && !names_the_same(request.path, request.force))
         return error_of(reasons::quorum_init_force_mismatch(request.force, request.path));
     return Done{};
@@ -149,7 +149,7 @@ Result<InitReport> witness_init(InitRequest const& request) {
         std::string block = there->front().bytes;
         block.resize(disk_block);
         auto const header = decode_disk_header(block);
-        report.overwritten = header ? "the witness of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "something that is no witness's header";
+        report.overwritten = header ? "the witness of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "data that is not a witness header";
         if (request.force.empty()) return refusal_to_overwrite(request, report.overwritten, header);
     }
     std::string const probe = "probe-0";
@@ -176,7 +176,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
     struct stat st {};
     if (::stat(path.c_str(), &st) != 0) {
         if (errno != ENOENT) return Error{path + ": " + errno_text()};
-        if (path.rfind("/dev/", 0) == 0 && path.rfind("/dev/shm/", 0) != 0) return Error{path + " doesn't exist: name an existing device, or a file outside /dev"};
+        if (path.rfind("/dev/", 0) == 0 && path.rfind("/dev/shm/", 0) != 0) return Error{path + " doesn't exist. Specify an existing device, or a file outside /dev"};
         if (auto const made = create_file(path); !made) return made.failure();
         report.created = true;
         if (::stat(path.c_str(), &st) != 0) return Error{path + ": " + errno_text()};
@@ -200,7 +200,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
         report.overwritten = *there;
         report.grown = !report.created && !device && (*disk)->facts().bytes < min_disk_bytes;
         if (device && (*disk)->facts().bytes < min_disk_bytes)
-            return fail(path + " has " + std::to_string((*disk)->facts().bytes) + " bytes, a quorum disk needs " + std::to_string(min_disk_bytes));
+            return fail(path + " has " + std::to_string((*disk)->facts().bytes) + " bytes, but a quorum disk needs at least " + std::to_string(min_disk_bytes));
     }
     if (report.created || report.grown)
         if (auto const grown = grow(path); !grown) return fail(grown.error());

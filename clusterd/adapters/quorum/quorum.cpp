@@ -21,7 +21,7 @@ namespace {
 
 constexpr Duration reopen_every = std::chrono::milliseconds(250);
 constexpr Duration lock_patience = std::chrono::milliseconds(250);  // a request waits so long for an older worker's end
-char const replaced[] = "another disk has taken its place";
+char const replaced[] = "the quorum disk was replaced by another disk";
 
 }  // namespace
 
@@ -35,17 +35,17 @@ public:
         std::lock_guard const guard(mutex_);
         if (held_) return Done{};
         if (!fd_) fd_.reset(::open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-        if (!fd_) return Error{"the lock " + path_ + " can't be opened: " + std::strerror(errno)};
+        if (!fd_) return Error{"the lock file " + path_ + " can't be opened: " + std::strerror(errno)};
         for (Instant const until = boot_now() + lock_patience;;) {
             if (::flock(fd_.get(), kind_ | LOCK_NB) == 0) {
                 held_ = true;
                 return Done{};
             }
-            if (errno != EWOULDBLOCK && errno != EINTR) return Error{"the lock " + path_ + " can't be taken: " + std::strerror(errno)};
+            if (errno != EWOULDBLOCK && errno != EINTR) return Error{"the lock file " + path_ + " can't be locked: " + std::strerror(errno)};
             if (give_up() || boot_now() >= until) break;
             std::this_thread::sleep_for(std::chrono::milliseconds(5));
         }
-        return Error{"the quorum disk waits: an older clusterd-worker of this node still holds " + path_ + ", so I/O of it may be pending"};
+        return Error{"the quorum disk cannot be used yet: an older clusterd-worker on this node still holds " + path_ + " and may have pending I/O"};
     }
 
     int descriptor() {
@@ -120,7 +120,7 @@ struct QuorumDisk::State {
     // The lock, then the disk; after a failure not again before reopen_every is over.
     Result<Done> ready() {
         auto opened = open();
-        if (opened && !session.only_looks() && !lock->enter(session.disk(), this)) return Error{"the quorum disk " + options.path + " waits: a request under another name of it is still pending"};
+        if (opened && !session.only_looks() && !lock->enter(session.disk(), this)) return Error{"the quorum disk " + options.path + " cannot be used yet: a request to the same disk under another path is still pending"};
         if (back->closed()) return Error{replaced};  // it hung, and what it was to write is old
         return opened;
     }
@@ -288,7 +288,7 @@ QuorumHealth QuorumDisk::health() const {
     if (hung) health.fault = DiskFault::unreachable;
     if (hung || health.state == QuorumState::ok) {
         health.state = hung ? QuorumState::failed : QuorumState::slow;
-        health.message = "the quorum disk " + state_->options.path + " hasn't answered for " + std::to_string(to_ms(*health.in_flight)) + " ms";
+        health.message = "the quorum disk " + state_->options.path + " has not responded for " + std::to_string(to_ms(*health.in_flight)) + " ms";
     }
     return health;
 }

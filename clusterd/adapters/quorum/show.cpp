@@ -29,7 +29,7 @@ struct Looker {
         if (auto const got = disk.read(offset, first); !got) return Error{got.error()};
         auto const head = opened([&](Key const* key) { return decode_area_header(first.view(), size, header.binding(), node, key); });
         if (!head) return Error{head.error()};
-        if (head->kind != kind || head->area != number) return Error{"it belongs to another place"};
+        if (head->kind != kind || head->area != number) return Error{"it contains the header of a different area"};
         found = *head;
         BlockBuffer all(area_read_bytes(found));
         if (auto const got = disk.read(offset, all); !got) return Error{got.error()};
@@ -56,7 +56,7 @@ struct Looker {
         if (!decoded) {
             view.error = decoded.error();
         } else if (decoded->decision.id != slot.newest) {
-            view.error = "its area holds another decision";
+            view.error = "its area contains a different decision";
         } else {
             view.state = keys ? DecisionView::State::ok : DecisionView::State::unchecked;
             view.config = decoded->config;
@@ -110,14 +110,14 @@ Result<DiskView> quorum_show(std::string const& path, KeyRing const* keys, Witne
     view.path = path;
     view.bytes = (*disk)->facts().bytes;
     view.block_device = (*disk)->facts().block_device;
-    if (view.bytes < min_disk_bytes) return Error{path + " has " + std::to_string(view.bytes) + " bytes, a quorum disk has at least " + std::to_string(min_disk_bytes)};
+    if (view.bytes < min_disk_bytes) return Error{path + " has " + std::to_string(view.bytes) + " bytes, but a quorum disk has at least " + std::to_string(min_disk_bytes)};
     BlockBuffer front(disk_front_bytes);
     if (auto const got = (*disk)->read(0, front); !got) return Error{got.error()};
     if (!looks_like_disk_header(front.view())) return Error{path + " isn't initialised as a quorum disk. Check the path; 'clusterctl status' shows the next step"};
     auto header = decode_disk_header(front.view());
     if (!header) return Error{path + ": " + header.error()};
     view.header = *header;
-    if (view.header.geometry.total() > view.bytes) return Error{path + " is shorter than its header says: it was made smaller"};
+    if (view.header.geometry.total() > view.bytes) return Error{path + " is smaller than the size in its header, so it has been shrunk"};
     std::optional<KeyRing> const own = keys ? std::optional<KeyRing>(subkeys(*keys, Purpose::quorum_disk)) : std::nullopt;
     Looker looker{**disk, view.header, own ? &*own : nullptr};
     for (auto const node : both_nodes) {
@@ -140,7 +140,7 @@ std::string to_text(DiskView const& view) {
     std::string const kind = view.block_device ? "block device" : "file";
     std::string text = view.path + (is_witness(view.path) ? ": HTTP witness of the cluster '" + view.header.cluster + "'\n"
                                                           : ": quorum disk of the cluster '" + view.header.cluster + "', " + std::to_string(view.bytes >> 20) + " MiB, " + kind + "\n");
-    text += "  cluster uuid " + uuid_text(view.header.uuid) + ", disk id " + hex_text(view.header.disk) + ", made " + time_text(view.header.created_wall_ms) + "\n";
+    text += "  cluster uuid " + uuid_text(view.header.uuid) + ", disk id " + hex_text(view.header.disk) + ", created " + time_text(view.header.created_wall_ms) + "\n";
     for (auto const node : both_nodes) {
         text += std::string("  node ") + (node == NodeIndex::a ? "1" : "2") + ": " + slot_text(view.slots[at(node)]);
         auto const state = view.slots[at(node)].state;

@@ -63,7 +63,7 @@ public:
         for (std::size_t n = 0; n < wanted.size(); ++n) {
             StoredObject& o = (*objects)[n];
             Place const& p = *wanted[n];
-            if (o.cached) return Error{p.name + " came out of a cache between this node and the server; it must be asked of the server itself"};
+            if (o.cached) return Error{p.name + " came from a cache between this node and the server. Requests to the witness must bypass all caches"};
             if (!o.exists && !nothing_there) return missing(p);
             std::uint64_t const from = std::max(offset, p.begin), to = std::min({offset + into.size(), p.begin + p.size, p.begin + o.bytes.size()});
             if (from < to) o.bytes.copy(into.data() + (from - offset), to - from, from - p.begin);
@@ -74,7 +74,7 @@ public:
 
     Result<Done> write(std::uint64_t offset, BlockBuffer const& from) override {
         auto const place = std::find_if(places_.begin(), places_.end(), [&](Place const& p) { return p.begin == offset && from.size() <= p.size && p.writer == self_; });
-        if (place == places_.end() || !self_) return Error{"nothing is written at " + std::to_string(offset)};
+        if (place == places_.end() || !self_) return Error{"the witness has no writable object at offset " + std::to_string(offset)};
         if (auto const known = seen_.find(place->name); known == seen_.end() || known->second.etag.empty())
             if (auto const looked = look(*place); !looked) return looked;
         StoredObject const before = std::move(seen_[place->name]);
@@ -92,7 +92,7 @@ public:
         // Refused; but curl sends a request again where the connection broke before the answer: then it was taken the first time.
         if (auto const looked = look(*place); !looked) return looked;
         if (seen_[place->name].bytes == image) return Done{};
-        return Error{place->name + " was written by somebody else in the meantime: a second clusterd runs as this node, or an older one's write came late"};
+        return Error{place->name + " was changed by another writer. A second clusterd is running as this node, or a write of an earlier clusterd arrived late"};
     }
 
     // A write of this node's that was sent before this was opened may still be on its way, from an earlier clusterd or from one that had no
@@ -111,7 +111,7 @@ public:
             settled_.insert(p.name);
             return Done{};
         }
-        return Error{p.name + " is being written by somebody else all the time: does a second clusterd run as this node?"};
+        return Error{p.name + " keeps being changed by another writer. Check whether a second clusterd is running as this node"};
     }
 
     HttpStore& store() { return store_; }
@@ -123,7 +123,7 @@ private:
         auto object = store_.get({p.name}, p.size + lengths);
         if (!object) return object.failure();
         if (!object->front().exists) return missing(p);
-        if (object->front().etag.empty()) return Error{"the server gives no strong ETag for " + p.name};
+        if (object->front().etag.empty()) return Error{"the server sends no strong ETag for " + p.name};
         seen_[p.name] = std::move(object->front());
         return Done{};
     }
@@ -149,7 +149,7 @@ Result<Done> lay_out_witness(HttpStore& store, std::string const& header) {
     auto const put = [&store](std::string const& name, std::string const& content) -> Result<Done> {
         auto const answer = store.put(name, object_of(content), Unless::nothing());
         if (!answer) return answer.failure();
-        return answer->taken ? Result<Done>(Done{}) : Error{store.url() + "/" + name + ": the server refused it"};
+        return answer->taken ? Result<Done>(Done{}) : Error{store.url() + "/" + name + ": the server refused the write"};
     };
     if (auto const done = put("header", "being initialised\n"); !done) return done;
     for (auto const& place : places())

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t most_bytes = 4096;
 constexpr int tries = 3;
-constexpr char use_another[] = ", so it can't be a witness. One that can: lighttpd with mod_webdav (docs/witness.md)";
+constexpr char use_another[] = ", so it can't be a witness. A suitable server is lighttpd with mod_webdav (docs/witness.md)";
 
 struct Proof {
     HttpStore& store;
@@ -21,10 +21,10 @@ struct Proof {
         auto object = store.get({name}, most_bytes);
         if (!object) return Error{object.error()};
         StoredObject const& o = object->front();
-        if (!o.exists) return Error{store.url() + "/" + name + " isn't there: the server lost it, or somebody removed it"};
-        if (o.cached) return no("or a proxy before it answers from a cache");
-        if (o.weak) return no("tells what it has by weak ETags, which no write can name");
-        if (o.etag.empty()) return no("gives no ETag for what it has");
+        if (!o.exists) return Error{store.url() + "/" + name + " is missing: the server lost it, or somebody removed it"};
+        if (o.cached) return no("or a proxy in front of it responds from a cache");
+        if (o.weak) return no("sends weak ETags, which conditional writes cannot use");
+        if (o.etag.empty()) return no("sends no ETag for its objects");
         return o;
     }
 
@@ -40,12 +40,12 @@ struct Proof {
         auto const answers = store.put_both(name, bytes, Unless::changed(etag));
         if (!answers) return Error{answers.error()};
         bool const first = (*answers)[0].taken, second = (*answers)[1].taken;
-        if (first && second) return no("checks If-Match and writes in two steps: a late write could land over a newer one");
+        if (first && second) return no("does not check If-Match and write in one atomic step (a delayed write could overwrite a newer one)");
         if (!first && !second) return false;
         auto const now = look();
         if (!now) return Error{now.error()};
-        if (now->bytes != bytes[first ? 0 : 1]) return no("doesn't give back what it has just taken");
-        if (now->etag == etag) return no("gives another content the same ETag");
+        if (now->bytes != bytes[first ? 0 : 1]) return no("does not return the data that was just written");
+        if (now->etag == etag) return no("sends the same ETag for different content");
         return true;
     }
 };
@@ -56,7 +56,7 @@ Result<Done> prove_server(HttpStore& store, std::string const& name) {
     Proof const proof{store, name};
     auto object = proof.look();
     if (!object) return Error{object.error()};
-    if (auto const good = proof.refuses(Unless::changed("\"clusterd-never-wrote-this\""), "ignores If-Match: each node could overwrite what it hasn't seen"); !good) return good;
+    if (auto const good = proof.refuses(Unless::changed("\"clusterd-never-wrote-this\""), "ignores If-Match (a node could overwrite data that it has not read)"); !good) return good;
     if (auto const good = proof.refuses(Unless::there(), "ignores If-None-Match"); !good) return good;
     for (int n = 0; n < tries; ++n) {
         auto const one = proof.takes_one_of_two(object->etag);
@@ -65,7 +65,7 @@ Result<Done> prove_server(HttpStore& store, std::string const& name) {
         object = proof.look();
         if (!object) return Error{object.error()};
     }
-    return proof.no("refuses writes that name what stands there (If-Match)");
+    return proof.no("refuses conditional writes even if If-Match has the current ETag");
 }
 
 }  // namespace clusterd

@@ -20,7 +20,7 @@ Result<Done> make_directories(std::string const& path) {
     for (std::size_t at = 1; at != std::string::npos;) {
         at = path.find('/', at);
         std::string const part = path.substr(0, at);
-        if (::mkdir(part.c_str(), at == std::string::npos ? 0700 : 0755) != 0 && errno != EEXIST) return Error{"the directory " + part + " can't be made: " + errno_text()};
+        if (::mkdir(part.c_str(), at == std::string::npos ? 0700 : 0755) != 0 && errno != EEXIST) return Error{"the directory " + part + " can't be created: " + errno_text()};
         if (at != std::string::npos) ++at;
     }
     return Done{};
@@ -36,7 +36,7 @@ Result<Directory> Directory::open(std::string const& path) {
     if (!d.fd_) return Error{"the directory " + path + " can't be opened: " + errno_text()};
     struct stat st {};
     if (::fstat(d.fd_.get(), &st) != 0) return Error{"the directory " + path + ": " + errno_text()};
-    if ((st.st_mode & 022) != 0) return Error{"the directory " + path + " can be written by others; run: chmod 700 " + path};
+    if ((st.st_mode & 022) != 0) return Error{"the directory " + path + " is writable by other users. Run: chmod 700 " + path};
     return d;
 }
 
@@ -51,7 +51,7 @@ Result<UniqueFd> Directory::lock(std::string const& name, std::int64_t patience_
             char pid[32] = {};
             ssize_t const n = ::pread(fd.get(), pid, sizeof pid - 1, 0);
             std::string const who = n > 1 ? " (process " + std::string(pid, static_cast<std::size_t>(n)) + ")" : "";
-            return Error{"another clusterd" + who + " uses " + path_ + "; stop it, or give this one a --state-dir of its own"};
+            return Error{"another clusterd" + who + " is using " + path_ + ". Stop it, or start this clusterd with a different --state-dir"};
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(step_ms));
     }
@@ -85,7 +85,7 @@ Result<std::string> Directory::read(std::string const& name, std::size_t max) co
     if (!fd) return Error{path(name) + " can't be opened: " + errno_text()};
     struct stat st {};
     if (::fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode)) return Error{path(name) + " isn't a regular file"};
-    if (static_cast<std::uint64_t>(st.st_size) > max) return Error{path(name) + " has " + std::to_string(st.st_size) + " bytes, at most " + std::to_string(max) + " are expected"};
+    if (static_cast<std::uint64_t>(st.st_size) > max) return Error{path(name) + " has " + std::to_string(st.st_size) + " bytes, but the limit is " + std::to_string(max)};
     auto bytes = os::read_up_to(fd.get(), static_cast<std::size_t>(st.st_size));
     if (!bytes) return Error{path(name) + " can't be read: " + bytes.error()};
     return bytes;
@@ -105,18 +105,18 @@ void Directory::remove(std::string const& name) const { ::unlinkat(fd_.get(), na
 
 Result<Done> Directory::sync(std::string const& name) const {
     UniqueFd const fd(::openat(fd_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
-    if (!fd || ::fsync(fd.get()) != 0) return Error{path(name) + " can't be made durable: " + errno_text()};
+    if (!fd || ::fsync(fd.get()) != 0) return Error{path(name) + " can't be synced to disk: " + errno_text()};
     return Done{};
 }
 
 Result<Done> Directory::sync_self() const {
-    if (::fsync(fd_.get()) != 0) return Error{"the directory " + path_ + " can't be made durable: " + errno_text()};
+    if (::fsync(fd_.get()) != 0) return Error{"the directory " + path_ + " can't be synced to disk: " + errno_text()};
     return Done{};
 }
 
 Result<Done> overwrite(UniqueFd const& fd, std::string_view content, std::string const& path, Sync const& sync) {
     if (::lseek(fd.get(), 0, SEEK_SET) != 0 || !os::write_all(fd.get(), content)) return Error{path + " can't be written: " + errno_text()};
-    if (sync(fd.get()) != 0) return Error{path + " can't be made durable: " + errno_text()};
+    if (sync(fd.get()) != 0) return Error{path + " can't be synced to disk: " + errno_text()};
     return Done{};
 }
 

@@ -67,14 +67,14 @@ Result<Done> Journal::append(std::string_view line) {
         auto const size = static_cast<std::uint64_t>(st.st_size);
         char last = '\n';
         if (size > 0 && (::pread(fd.get(), &last, 1, st.st_size - 1) != 1 || last != '\n') && !drop_torn_line(fd.get(), size))
-            return Error{"the journal " + path_ + " ends in half a line that can't be dropped: " + std::strerror(errno)};
+            return Error{"the journal " + path_ + " ends with an incomplete line, which can't be removed: " + std::strerror(errno)};
         if (size > 0 && size + text.size() > max_bytes_ && !rotated) {
             if (std::rename(path_.c_str(), (path_ + ".1").c_str()) != 0) return Error{"the journal " + path_ + " can't be renamed: " + std::strerror(errno)};
             continue;
         }
         ssize_t const n = ::write(fd.get(), text.data(), text.size());
         if (n == static_cast<ssize_t>(text.size())) return Done{};
-        std::string const why = n < 0 ? std::strerror(errno) : "no room for the whole line";
+        std::string const why = n < 0 ? std::strerror(errno) : "the disk is full";
         if (n > 0 && ::fstat(fd.get(), &st) == 0) drop_torn_line(fd.get(), static_cast<std::uint64_t>(st.st_size));
         return Error{"the journal " + path_ + " can't be written: " + why};
     }

@@ -93,7 +93,7 @@ std::string encode_identity(StoreId id) {
 }
 
 Result<StoreId> decode_identity(std::string_view bytes) {
-    if (bytes.size() != block) return Error{"it has " + std::to_string(bytes.size()) + " bytes, not " + std::to_string(block)};
+    if (bytes.size() != block) return Error{"the file has " + std::to_string(bytes.size()) + " bytes instead of " + std::to_string(block)};
     for (std::size_t at = 0; at < block; at += sector) {
         std::string_view const one = bytes.substr(at, sector);
         if (!seal_is_right(one)) continue;
@@ -103,7 +103,7 @@ Result<StoreId> decode_identity(std::string_view bytes) {
             return another_version(v);
         if (StoreId const id = r.u64(); id != 0) return id;
     }
-    return Error{"it is damaged"};
+    return Error{"the file is damaged"};
 }
 
 std::string encode_decision_file(std::string_view decision) {
@@ -119,16 +119,16 @@ std::string encode_decision_file(std::string_view decision) {
 }
 
 Result<std::string_view> decode_decision_file(std::string_view bytes, Commit const& named) {
-    if (bytes.size() < decision_header_bytes || bytes.size() - decision_header_bytes < named.length) return Error{"it is too short"};
+    if (bytes.size() < decision_header_bytes || bytes.size() - decision_header_bytes < named.length) return Error{"the file is too short"};
     wire::Reader r(bytes.substr(0, decision_header_bytes));
-    if (r.raw(decision_magic.size()) != decision_magic) return Error{"it doesn't begin as a stored decision does"};
+    if (r.raw(decision_magic.size()) != decision_magic) return Error{"the file does not start with the header of a decision"};
     if (std::uint32_t const v = r.u32(); v != version)
         return another_version(v);
     std::uint64_t const length = r.u64();
     Hash const sum = r.bytes<32>();
-    if (length != named.length || sum != named.decision) return Error{"it isn't the decision that the newest record of terms names"};
+    if (length != named.length || sum != named.decision) return Error{"the file does not contain the decision that the newest terms file refers to"};
     std::string_view const content = bytes.substr(decision_header_bytes, named.length);
-    if (hash_of(content) != sum) return Error{"it is damaged (bad checksum)"};
+    if (hash_of(content) != sum) return Error{"the file is damaged (bad checksum)"};
     return content;
 }
 

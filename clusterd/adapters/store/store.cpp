@@ -101,7 +101,7 @@ Result<Done> StateStore::State::create() {
         if (found.newer != 0) return unreadable(options.dir, dir.path(terms_name(copy)), store::another_version(found.newer));
         if (!old || (found.newest && found.newest->sequence > 2)) rest = terms_name(copy);
     }
-    if (!rest.empty()) return Error{dir.path("store") + " is missing, but " + dir.path(rest) + " is there" + advice(options.dir)};
+    if (!rest.empty()) return Error{dir.path("store") + " is missing, but " + dir.path(rest) + " exists" + advice(options.dir)};
     for (int copy = 0; copy < 2; ++copy) {
         Commit first;
         first.sequence = static_cast<std::uint64_t>(copy) + 1;
@@ -130,9 +130,9 @@ Result<Done> StateStore::State::read_terms(std::vector<std::string>& warnings) {
         auto const found = store::decode_commit(*bytes);
         if (found.newer != 0) return unreadable(options.dir, dir.path(terms_name(copy)), store::another_version(found.newer));
         if (found.right == 0)
-            return Error{dir.path(terms_name(copy)) + " is damaged in every sector, which no interrupted write does, and it may have been the newest" + advice(options.dir)};
-        if (found.mixed) warnings.push_back(dir.path(terms_name(copy)) + ": its last write never finished; repaired");
-        if (found.right < 8) warnings.push_back(dir.path(terms_name(copy)) + ": " + std::to_string(8 - found.right) + " of 8 sectors were damaged; repaired");
+            return Error{dir.path(terms_name(copy)) + " is damaged in every sector. An interrupted write cannot cause that, and the file may have held the newest state" + advice(options.dir)};
+        if (found.mixed) warnings.push_back(dir.path(terms_name(copy)) + ": the last write was interrupted. The file was repaired");
+        if (found.right < 8) warnings.push_back(dir.path(terms_name(copy)) + ": " + std::to_string(8 - found.right) + " of 8 sectors were damaged. The file was repaired");
         if (newest && newest->sequence >= found.newest->sequence) continue;
         newest = found.newest;
         newest_copy = copy;
@@ -150,7 +150,7 @@ Result<Done> StateStore::State::read_configs(std::vector<std::string>& warnings)
         if (!hash) continue;
         auto const xml = dir.read(name, max_config);
         if (xml && hash_config(*xml) == *hash) configs.insert(*hash);
-        else warnings.push_back(dir.path(name) + " is damaged: " + (xml ? "its content doesn't have the hash of its name" : xml.error()));
+        else warnings.push_back(dir.path(name) + " is damaged: " + (xml ? "its content does not match the hash in its name" : xml.error()));
     }
     return Done{};
 }
@@ -168,7 +168,7 @@ Result<DecisionPtr> StateStore::State::read_decision() {
     if (decoded->config != Hash{}) {
         std::string const config_file = config_name(decoded->config);
         if (configs.count(decoded->config) == 0)
-            return Error{dir.path(config_file) + ", the configuration of the newest decision, is missing or damaged; restore it (the other node has it too, under the same name)" +
+            return Error{dir.path(config_file) + " (the active configuration) is missing or damaged. Restore it by copying the file of the same name from the other node" +
                          advice(options.dir)};
         auto xml = dir.read(config_file, max_config);
         if (!xml) return xml.failure();
@@ -214,7 +214,7 @@ Result<Done> StateStore::State::write_decision(Decision const& decision, Commit&
     std::string const bytes = encode_decision(decision);
     Hash const hash = store::hash_of(bytes);
     if (committed.length == bytes.size() && committed.decision == hash) return Done{};
-    if (bytes.size() > store::max_decision) return Error{"a decision of " + std::to_string(bytes.size()) + " bytes can't be stored"};
+    if (bytes.size() > store::max_decision) return Error{"the decision is too large to store (" + std::to_string(bytes.size()) + " bytes)"};
     if (decision.config && configs.count(decision.config->hash) == 0) {
         if (auto const done = dir.replace(config_name(decision.config->hash), decision.config->xml, sync()); !done) return done;
         configs.insert(decision.config->hash);

@@ -234,7 +234,7 @@ Result<int> number_or_error(Answer const& answer) {
     if (answer.failed) return Error{answer.error};
     Unpacker u{answer.payload.data(), answer.payload.size()};
     std::uint32_t const n = u.number();
-    if (!u.complete()) return Error{"the guard's answer doesn't parse"};
+    if (!u.complete()) return Error{"the guard's response is malformed"};
     return static_cast<int>(n);
 }
 
@@ -266,11 +266,11 @@ GuardClient::~GuardClient() {
 Result<pid_t> GuardClient::spawn(SpawnRequest const& request) {
     for (auto const* strings : {&request.argv, &request.env}) {
         if (strings->size() > guard::max_arguments)
-            return Error{fmt::format("resource {}: {} arguments or variables, at most {} can be given", request.resource,
+            return Error{fmt::format("resource {}: the command has {} arguments or environment variables, but the limit is {}", request.resource,
                                      strings->size(), guard::max_arguments)};
         for (auto const& s : *strings)
             if (s.find('\0') != std::string::npos)
-                return Error{fmt::format("resource {}: an argument or variable contains a NUL", request.resource)};
+                return Error{fmt::format("resource {}: an argument or variable contains a NUL byte", request.resource)};
     }
     return number_or_error(impl_->ask(
         Message::spawn,
@@ -299,7 +299,7 @@ Result<int> GuardClient::kill_all(std::string const& resource) {
     if (!left || *left != 0) return left;
     ucred peer{};
     socklen_t size = sizeof peer;
-    if (getsockopt(impl_->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return Error{fmt::format("resource {}: who the guard is can't be asked: {}", resource, std::strerror(errno))};
+    if (getsockopt(impl_->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return Error{fmt::format("resource {}: cannot determine the guard's process id: {}", resource, std::strerror(errno))};
     return guard::kill_runaways(peer.pid, resource);
 }
 
@@ -317,7 +317,7 @@ Result<std::vector<ProcessInfo>> GuardClient::processes(std::string const& resou
         process.wait_status = u.signed_number();
         result.push_back(std::move(process));
     }
-    if (!u.complete()) return Error{"the guard's answer doesn't parse"};
+    if (!u.complete()) return Error{"the guard's response is malformed"};
     return result;
 }
 
@@ -384,7 +384,7 @@ Result<Done> GuardClient::kill_host(std::string const& name) {
 }
 
 Result<Done> GuardClient::emergency_stop() {
-    return done_or_error(impl_->ask(Message::emergency_stop, [](Packer& p) { p.text("the worker asks for it"); }));
+    return done_or_error(impl_->ask(Message::emergency_stop, [](Packer& p) { p.text("requested by the worker"); }));
 }
 
 void GuardClient::watchdog(std::string const& path, int seconds) {

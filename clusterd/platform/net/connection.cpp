@@ -19,7 +19,7 @@ Endpoint endpoint(std::string const& address, int port) {
     e.where = address.find(':') == std::string::npos ? fmt::format("{}:{}", address, port) : fmt::format("[{}]:{}", address, port);
     auto const parsed = parse_address(address);
     if (!parsed || port < 1 || port > 65535) {
-        e.broken = fmt::format("{}: not an address and port to connect to", e.where);
+        e.broken = fmt::format("{}: not a valid IP address and port", e.where);
         return e;
     }
     if (parsed->v6) {
@@ -62,10 +62,10 @@ CheckOutcome Connection::open(Instant deadline) {
         return CheckOutcome{own_fault(error) ? Health::unknown : Health::failed, fmt::format("{}: {}", to_.where, std::strerror(error))};
     };
     fd_ = socket(to_.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd_ < 0) return {Health::unknown, fmt::format("{}: no socket: {}", to_.where, std::strerror(errno))};
+    if (fd_ < 0) return {Health::unknown, fmt::format("{}: cannot open a socket: {}", to_.where, std::strerror(errno))};
     if (connect(fd_, reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) {
         if (errno != EINPROGRESS) return refused(errno);
-        if (!wait_for(fd_, POLLOUT, deadline)) return {Health::failed, to_.where + ": no connection in time"};
+        if (!wait_for(fd_, POLLOUT, deadline)) return {Health::failed, to_.where + ": the connection attempt timed out"};
         int error = 0;
         socklen_t size = sizeof error;
         getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -82,7 +82,7 @@ CheckOutcome Connection::say(std::string_view text, Instant deadline) {
         else if (errno != EAGAIN && errno != EINTR)
             return {Health::failed, fmt::format("{}: can't send: {}", to_.where, std::strerror(errno))};
         else if (!wait_for(fd_, POLLOUT, deadline))
-            return {Health::failed, to_.where + ": it takes nothing in time"};
+            return {Health::failed, to_.where + ": sending timed out, because the server does not read"};
     }
     return {Health::ok, {}};
 }

@@ -34,7 +34,7 @@ Result<std::string> write_dns_question(DnsQuestion const& question) {
     unsigned char name[NS_MAXCDNAME];
     std::string const text(without_dot(question.name));
     if (text.empty() || ns_name_pton(text.c_str(), name, sizeof name) < 0)
-        return Error{"'" + question.name + "' is no name that DNS could be asked for"};
+        return Error{"'" + question.name + "' is not a valid DNS name"};
     std::size_t length = 1;
     while (name[length - 1] != 0) length += name[length - 1] + 1U;
     std::string out;
@@ -49,7 +49,7 @@ Result<std::string> write_dns_question(DnsQuestion const& question) {
 }
 
 Result<DnsAnswer> read_dns_answer(std::string_view bytes, DnsQuestion const& question) {
-    Error const not_dns{"what came is no DNS message"};
+    Error const not_dns{"the response is not a DNS message"};
     ns_msg message;
     if (bytes.size() > NS_MAXMSG || ns_initparse(reinterpret_cast<unsigned char const*>(bytes.data()), static_cast<int>(bytes.size()), &message) != 0)
         return not_dns;
@@ -86,12 +86,12 @@ Result<DnsAnswer> read_dns_answer(std::string_view bytes, DnsQuestion const& que
 std::string dns_code(int code) {
     switch (code) {
         case ns_r_noerror: return "no error";
-        case ns_r_formerr: return "it didn't understand the question (FORMERR)";
-        case ns_r_servfail: return "it failed (SERVFAIL)";
+        case ns_r_formerr: return "the server did not understand the query (FORMERR)";
+        case ns_r_servfail: return "the server failed (SERVFAIL)";
         case ns_r_nxdomain: return "there is no such name (NXDOMAIN)";
-        case ns_r_notimpl: return "it doesn't know such questions (NOTIMP)";
-        case ns_r_refused: return "it refuses to answer (REFUSED)";
-        default: return "error " + std::to_string(code);
+        case ns_r_notimpl: return "the server does not support this kind of query (NOTIMP)";
+        case ns_r_refused: return "the server refused the query (REFUSED)";
+        default: return "DNS error " + std::to_string(code);
     }
 }
 

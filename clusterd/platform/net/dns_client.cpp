@@ -23,7 +23,7 @@ CheckOutcome said(Endpoint const& to, DnsQuestion const& question, Health result
 CheckOutcome by_udp(Endpoint const& to, std::string const& packet, DnsQuestion const& question, Instant deadline, DnsAnswer& answer) {
     UniqueFd const s(socket(to.address.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     auto const error = [&](int e) { return said(to, question, own_fault(e) ? Health::unknown : Health::failed, std::strerror(e)); };
-    if (!s) return said(to, question, Health::unknown, fmt::format("no socket: {}", std::strerror(errno)));
+    if (!s) return said(to, question, Health::unknown, fmt::format("cannot open a socket: {}", std::strerror(errno)));
     if (connect(s.get(), reinterpret_cast<sockaddr const*>(&to.address), to.size) != 0) return error(errno);
     Instant const begun = boot_now();
     Duration const third = (deadline - begun) / 3;
@@ -41,7 +41,7 @@ CheckOutcome by_udp(Endpoint const& to, std::string const& packet, DnsQuestion c
             return {Health::ok, {}};
         }
     }
-    return said(to, question, Health::failed, "no answer in time");
+    return said(to, question, Health::failed, "the query timed out");
 }
 
 CheckOutcome by_tcp(Endpoint const& to, std::string const& packet, DnsQuestion const& question, Instant deadline, DnsAnswer& answer) {
@@ -56,15 +56,15 @@ CheckOutcome by_tcp(Endpoint const& to, std::string const& packet, DnsQuestion c
             if (heard.size() >= size + 2) {
                 auto read = read_dns_answer(std::string_view(heard).substr(2, size), question);
                 if (!read) return said(to, question, Health::failed, read.error());
-                if (!read->ours) return said(to, question, Health::failed, "by TCP it answers another question");
+                if (!read->ours) return said(to, question, Health::failed, "the response over TCP belongs to a different query");
                 answer = std::move(*read);
                 return {Health::ok, {}};
             }
         }
         switch (server.hear(heard, deadline)) {
             case Connection::Heard::more: break;
-            case Connection::Heard::late: return said(to, question, Health::failed, "no answer by TCP in time");
-            case Connection::Heard::closed: return said(to, question, Health::failed, "it closed the connection");
+            case Connection::Heard::late: return said(to, question, Health::failed, "the query over TCP timed out");
+            case Connection::Heard::closed: return said(to, question, Health::failed, "the server closed the connection");
             case Connection::Heard::error: return said(to, question, Health::failed, std::strerror(server.error()));
         }
     }
@@ -75,7 +75,7 @@ CheckOutcome by_tcp(Endpoint const& to, std::string const& packet, DnsQuestion c
 CheckOutcome ask_dns(Endpoint const& to, DnsQuestion question, std::function<bool(DnsAnswer const&)> const& enough, Instant deadline,
                      DnsAnswer& answer) {
     if (!to.broken.empty()) return {Health::unknown, to.broken};
-    if (getrandom(&question.id, sizeof question.id, 0) != sizeof question.id) return {Health::unknown, "no random numbers"};
+    if (getrandom(&question.id, sizeof question.id, 0) != sizeof question.id) return {Health::unknown, "cannot get a random number for the query id"};
     auto const packet = write_dns_question(question);
     if (!packet) return {Health::unknown, packet.error()};
     if (auto const out = by_udp(to, *packet, question, deadline, answer); out.result != Health::ok) return out;

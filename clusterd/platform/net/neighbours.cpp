@@ -278,7 +278,7 @@ Result<Done> announce_v6(IpAddress const& address, Link const& link) {
     at.sin6_scope_id = static_cast<std::uint32_t>(link.index);  // only a link-local address uses it
     std::memcpy(&at.sin6_addr, address.bytes.data(), 16);
     if (bind(s.fd, reinterpret_cast<sockaddr const*>(&at), sizeof at) != 0)
-        return failed("can't announce from " + format_address(address));
+        return failed("can't send an announcement from " + format_address(address));
     Advertisement p;  // the kernel fills in the checksum
     p.na.nd_na_type = ND_NEIGHBOR_ADVERT;
     p.na.nd_na_flags_reserved = forwards_ipv6(link) ? ND_NA_FLAG_OVERRIDE | ND_NA_FLAG_ROUTER : ND_NA_FLAG_OVERRIDE;

@@ -36,8 +36,8 @@ Error failed(char const* doing, int error) {
 
 Result<Owned<nl_sock>> connect() {
     Owned<nl_sock> socket(nl_socket_alloc());
-    if (!socket) return Error{"no memory for a netlink socket"};
-    if (int const e = nl_connect(socket.get(), NETLINK_ROUTE); e < 0) return failed("can't talk to the kernel's netlink", e);
+    if (!socket) return Error{"not enough memory for a netlink socket"};
+    if (int const e = nl_connect(socket.get(), NETLINK_ROUTE); e < 0) return failed("can't connect to the kernel through netlink", e);
     return socket;
 }
 
@@ -80,11 +80,11 @@ Mac mac_of(rtnl_link* link, bool& has) {
 Result<Owned<rtnl_addr>> object(IpAddress const& address, int prefix, int link) {
     Owned<rtnl_addr> a(rtnl_addr_alloc());
     Owned<nl_addr> local = nl_address(address);
-    if (!a || !local) return Error{"no memory for a netlink message"};
+    if (!a || !local) return Error{"not enough memory for a netlink message"};
     nl_addr_set_prefixlen(local.get(), prefix);
     rtnl_addr_set_ifindex(a.get(), link);
     rtnl_addr_set_family(a.get(), address.v6 ? AF_INET6 : AF_INET);
-    if (int const e = rtnl_addr_set_local(a.get(), local.get()); e < 0) return failed("can't name the address to the kernel", e);
+    if (int const e = rtnl_addr_set_local(a.get(), local.get()); e < 0) return failed("can't put the address into a netlink message", e);
     rtnl_addr_set_prefixlen(a.get(), prefix);
     return a;
 }
@@ -112,7 +112,7 @@ Result<std::optional<Link>> find_link(std::string const& name) {
     rtnl_link* raw = nullptr;
     int const e = rtnl_link_get_kernel(socket->get(), 0, name.c_str(), &raw);
     if (e == -NLE_NODEV || e == -NLE_OBJ_NOTFOUND) return std::optional<Link>{};
-    if (e < 0) return failed(("can't ask the kernel about interface " + name).c_str(), e);
+    if (e < 0) return failed(("can't get the state of interface " + name).c_str(), e);
     Owned<rtnl_link> const owned(raw);
     unsigned const flags = rtnl_link_get_flags(raw);
     Link link;
@@ -199,14 +199,14 @@ Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t li
 Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated) {
     auto const e = put(address, prefix, link, lifetime, deprecated, NLM_F_CREATE | NLM_F_EXCL);
     if (!e) return Error{e.error()};
-    if (*e < 0 && *e != -NLE_EXIST) return failed("the kernel refused to add it", *e);
+    if (*e < 0 && *e != -NLE_EXIST) return failed("the kernel refused to add the address", *e);
     return Done{};
 }
 
 Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated) {
     auto const e = put(address, prefix, link, lifetime, deprecated, NLM_F_REPLACE);
     if (!e) return Error{e.error()};
-    if (*e < 0) return failed("the kernel refused to renew its lifetime", *e);
+    if (*e < 0) return failed("the kernel refused to renew the address's lifetime", *e);
     return Done{};
 }
 
@@ -217,7 +217,7 @@ Result<Done> remove_address(IpAddress const& address, int prefix, int link) {
     if (!socket) return Error{socket.error()};
     if (!address.v6) keep_secondaries(link);
     int const e = rtnl_addr_delete(socket->get(), a->get(), 0);
-    if (e < 0 && e != -NLE_NOADDR && e != -NLE_OBJ_NOTFOUND && e != -NLE_NODEV) return failed("the kernel refused to remove it", e);
+    if (e < 0 && e != -NLE_NOADDR && e != -NLE_OBJ_NOTFOUND && e != -NLE_NODEV) return failed("the kernel refused to remove the address", e);
     return Done{};
 }
 

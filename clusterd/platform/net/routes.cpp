@@ -38,9 +38,9 @@ int remember_error(sockaddr_nl*, nlmsgerr* error, void* to) {
 // The request is sent, and every answer given to `each`; the kernel's errno, 0 where it agreed.
 Result<int> talk(nl_msg* request, int (*each)(nl_msg*, void*), void* to) {
     Owned<nl_sock> const socket(nl_socket_alloc());
-    if (!socket) return Error{"no memory for a netlink socket"};
+    if (!socket) return Error{"not enough memory for a netlink socket"};
     int error = 0, e = nl_connect(socket.get(), NETLINK_ROUTE);
-    if (e < 0) return Error{fmt::format("can't talk to the kernel's netlink: {}", nl_geterror(e))};
+    if (e < 0) return Error{fmt::format("the netlink request to the kernel failed: {}", nl_geterror(e))};
     int const on = 1;  // without it the kernel lists all routes, and they are told apart here
     setsockopt(nl_socket_get_fd(socket.get()), SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof on);
     nl_socket_modify_err_cb(socket.get(), NL_CB_CUSTOM, remember_error, &error);
@@ -48,7 +48,7 @@ Result<int> talk(nl_msg* request, int (*each)(nl_msg*, void*), void* to) {
     e = nl_send_auto(socket.get(), request);
     if (e >= 0) e = each ? nl_recvmsgs_default(socket.get()) : nl_wait_for_ack(socket.get());
     if (e == -NLE_DUMP_INTR) return EAGAIN;
-    if (e < 0 && error == 0) return Error{fmt::format("can't talk to the kernel's netlink: {}", nl_geterror(e))};
+    if (e < 0 && error == 0) return Error{fmt::format("the netlink request to the kernel failed: {}", nl_geterror(e))};
     return error;
 }
 
@@ -94,7 +94,7 @@ Result<Owned<nl_msg>> request(int type, int flags, IpPrefix const& to, std::uint
     r.rtm_table = table < 256 ? static_cast<unsigned char>(table) : static_cast<unsigned char>(RT_TABLE_UNSPEC);
     r.rtm_protocol = protocol;
     if (!message || nlmsg_append(message.get(), &r, sizeof r, NLMSG_ALIGNTO) < 0 || nla_put_u32(message.get(), RTA_TABLE, table) < 0)
-        return Error{"no memory for a netlink message"};
+        return Error{"not enough memory for a netlink message"};
     return message;
 }
 
@@ -112,7 +112,7 @@ Result<Owned<nl_msg>> request_about(int type, int flags, Route const& route) {
     if (e == 0 && route.source) e = put(RTA_PREFSRC, *route.source);
     if (e == 0 && route.link != 0) e = nla_put_u32(message->get(), RTA_OIF, static_cast<std::uint32_t>(route.link));
     if (e == 0 && metric_of(route) != 0) e = nla_put_u32(message->get(), RTA_PRIORITY, metric_of(route));
-    if (e < 0) return Error{"no memory for a netlink message"};
+    if (e < 0) return Error{"not enough memory for a netlink message"};
     return message;
 }
 
@@ -125,7 +125,7 @@ Result<std::vector<Route>> routes_of_protocol(IpPrefix const& to, std::uint32_t 
         if (!e) return Error{e.error()};
         if (*e == 0) return std::move(found.routes);
         if (*e == ENOENT) return std::vector<Route>{};  // there is no such table
-        if (*e != EAGAIN || attempt == 5) return Error{fmt::format("the kernel doesn't list its routes: {}", std::strerror(*e))};
+        if (*e != EAGAIN || attempt == 5) return Error{fmt::format("can't list the routes: {}", std::strerror(*e))};
     }
 }
 
@@ -147,16 +147,16 @@ Result<Done> add_route(Route const& route) {
     switch (*e) {
         case 0: return Done{};
         case EEXIST:
-            return Error{fmt::format("another route to that network with metric {} stands already; see \"ip route show table {}\", and take it off or give this one a metric of its own",
+            return Error{fmt::format("another route to that network with metric {} already exists (see \"ip route show table {}\"). Remove it, or give this route a different metric",
                                      metric_of(route), route.table)};
         case ENETUNREACH:
-        case EHOSTUNREACH: return Error{"its gateway can't be reached from this node: no interface that is up has its network"};
-        case ENETDOWN: return Error{"its interface is down; set it up"};
+        case EHOSTUNREACH: return Error{"the gateway is unreachable from this node: no interface that is up has an address in its subnet"};
+        case ENETDOWN: return Error{"the route's interface is down. Bring it up with 'ip link set'"};
         case EINVAL:
-            if (route.source) return Error{fmt::format("the kernel refuses it: {} is no address of this node, or the gateway isn't one of a neighbour", format_address(*route.source))};
-            return Error{"the kernel refuses it: is the gateway one of this node's own addresses?"};
-        case EPERM: return Error{"it may not be added; clusterd must run as root"};
-        default: return Error{fmt::format("the kernel refused to add it: {}", std::strerror(*e))};
+            if (route.source) return Error{fmt::format("the kernel rejected the route: {} is not an address of this node, or the gateway is not the address of a neighbour", format_address(*route.source))};
+            return Error{"the kernel rejected the route. Check that the gateway is not one of this node's own addresses"};
+        case EPERM: return Error{"no permission to add the route; clusterd must run as root"};
+        default: return Error{fmt::format("the kernel refused to add the route: {}", std::strerror(*e))};
     }
 }
 
@@ -166,7 +166,7 @@ Result<Done> remove_route(Route const& route) {
     auto const e = talk(message->get(), nullptr, nullptr);
     if (!e) return Error{e.error()};
     if (*e == 0 || *e == ESRCH || *e == ENOENT || *e == ENODEV) return Done{};
-    return Error{fmt::format("the kernel refused to remove it: {}", std::strerror(*e))};
+    return Error{fmt::format("the kernel refused to remove the route: {}", std::strerror(*e))};
 }
 
 std::string format_route(Route const& route) {

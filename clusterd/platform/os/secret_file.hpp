@@ -24,9 +24,9 @@ inline Result<std::string> read_secret_file(std::string const& path) {
     UniqueFd const fd(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY));
     if (!fd) return Error{path + " can't be opened: " + std::strerror(errno)};
     struct stat st {};
-    if (fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode)) return Error{path + " isn't a file"};
+    if (fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode)) return Error{path + " isn't a regular file"};
     if (st.st_uid != 0 && st.st_uid != geteuid()) return Error{path + " belongs to another user; run: chown root " + path};
-    if (st.st_mode & 077) return Error{path + " can be read or changed by others; run: chmod 600 " + path};
+    if (st.st_mode & 077) return Error{path + " can be read or changed by other users; run: chmod 600 " + path};
     if (static_cast<std::size_t>(st.st_size) > max_secret_file) return Error{path + " is longer than 64 KiB"};
     std::string text(static_cast<std::size_t>(st.st_size), '\0');
     ssize_t const n = pread(fd.get(), text.data(), text.size(), 0);

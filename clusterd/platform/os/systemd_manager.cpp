@@ -82,14 +82,14 @@ Result<std::unique_ptr<SystemdManager>> SystemdManager::connect(Instant deadline
     else if (geteuid() == 0)
         r = open_private(bus, "unix:path=/run/systemd/private");
     if (r < 0 && !address_for_tests()) r = sd_bus_open_system(&bus);
-    if (r < 0) return Error{fmt::format("systemd can't be reached: {}; is it this machine's service manager?", std::strerror(-r))};
+    if (r < 0) return Error{fmt::format("systemd can't be reached: {}. Check that systemd is this machine's service manager", std::strerror(-r))};
     std::unique_ptr<SystemdManager> made(new SystemdManager(bus));
     made->deadline(deadline);
     made->limit();
     auto* const signals = made->signals_.get();
     r = sd_bus_add_match(bus, nullptr, "type='signal',interface='org.freedesktop.systemd1.Manager',member='JobRemoved'", Signals::on_job_removed, signals);
     if (r >= 0) r = sd_bus_add_match(bus, nullptr, "type='signal',interface='org.freedesktop.DBus.Properties',member='PropertiesChanged'", Signals::on_changed, signals);
-    if (r < 0) return Error{fmt::format("systemd's signals can't be asked for: {}", std::strerror(-r))};
+    if (r < 0) return Error{fmt::format("cannot subscribe to systemd's D-Bus signals: {}", std::strerror(-r))};
     if (auto const subscribed = made->call("Subscribe", nullptr); !subscribed) return Error{subscribed.error()};
     return made;
 }
@@ -217,7 +217,7 @@ Result<UnitState> SystemdManager::state(std::string const& unit) {
     UnitState s;
     s.id = text(*path, unit_interface, "Id");
     if (s.id.empty()) s.id = unit;
-    if (!read_state_and_job(s)) return Error{fmt::format("unit {}: systemd doesn't say in which state it is", unit)};
+    if (!read_state_and_job(s)) return Error{fmt::format("unit {}: systemd did not report the unit's state", unit)};
     s.file = text(*path, unit_interface, "UnitFileState");
     if (s.load == "loaded" && !s.id.ends_with(".service")) {
         s.result = text(*path, s.id.ends_with(".timer") ? timer_interface : socket_interface, "Result");
@@ -299,7 +299,7 @@ bool SystemdManager::await_job(std::string const& job, Instant until) {
 Result<Done> SystemdManager::job_result(char const* member, std::string const& unit, Result<std::string> const& job) {
     if (!job) return Error{job.error()};
     if (!await_job(*job, deadline_))
-        return Error{lost() ? fmt::format("unit {}: the connection to systemd is lost", unit) : fmt::format("unit {}: {} isn't done in time", unit, member)};
+        return Error{lost() ? fmt::format("unit {}: the connection to systemd is lost", unit) : fmt::format("unit {}: {} did not finish in time", unit, member)};
     std::string const result = signals_->jobs_done[*job];
     signals_->jobs_done.clear();
     if (result != "done" && result != "skipped") return Error{fmt::format("unit {}: {}: {}", unit, member, result)};

@@ -105,7 +105,7 @@ bool unit_cgroup(char const* group, Path& path, Line& why) {
     bool const instances = std::strncmp(group, "/system.slice/system-", 21) == 0 && ends(".slice");
     bool const unit = group[0] == '/' && !std::strstr(group, "/.") && !std::strstr(group, "//") && std::strchr(group + 1, '/') && (ends(".service") || ends(".scope") || instances);
     if (!unit) {
-        why.add("'%.100s' is no cgroup of a service", group);
+        why.add("'%.100s' is not the cgroup of a service", group);
         return false;
     }
     if (std::strncmp(ours.s, group, n) == 0 && (ours.s[n] == 0 || ours.s[n] == '/')) {
@@ -119,7 +119,7 @@ bool unit_cgroup(char const* group, Path& path, Line& why) {
     }
     path = Path{};
     path.add("%s%s", mount.s, below);
-    if (path.cut) why.set("its path is too long");
+    if (path.cut) why.set("the cgroup's path is too long");
     return !path.cut;
 }
 
@@ -130,14 +130,14 @@ bool make_cgroup_base(char const* node, std::uint64_t id, Path& base, Line& why)
         return false;
     }
     if (!own_group(group)) {
-        why.set("/proc/self/cgroup names no cgroup v2");
+        why.set("/proc/self/cgroup lists no cgroup v2");
         return false;
     }
     char const* below = group.s;
     if (!(root == "/")) {  // the mount shows only a part of the hierarchy: are we in it?
         std::size_t const n = std::strlen(root.s);
         if (std::strncmp(below, root.s, n) != 0) {
-            why.add("our cgroup %s is not below %s, which %s shows", group.s, root.s, mount.s);
+            why.add("clusterd's cgroup %s is outside %s, which is mounted at %s", group.s, root.s, mount.s);
             return false;
         }
         below += n;
@@ -146,7 +146,7 @@ bool make_cgroup_base(char const* node, std::uint64_t id, Path& base, Line& why)
     base = Path{};
     base.add("%s/%s%sclusterd-%s-%016lx", mount.s, below, *below ? "/" : "", node, static_cast<unsigned long>(id));
     if (base.cut) {
-        why.set("its path is too long");
+        why.set("the cgroup's path is too long");
         return false;
     }
     if (mkdir(base.s, 0755) != 0 && errno != EEXIST) {

@@ -88,7 +88,7 @@ void worker_died(int status) {
     }
     w.quick_deaths = now - w.started < quick && !wanted ? w.quick_deaths + 1 : 0;
     if (!g.was_ready && w.quick_deaths >= give_up_after) {
-        log(Level::error, "the worker %s, for the %dth time before it was ever ready: start refused", how.s, w.quick_deaths);
+        log(Level::error, "the worker %s. It has now failed %d times during startup, so clusterd exits", how.s, w.quick_deaths);
         begin_finish(1);
         return;
     }
@@ -97,10 +97,10 @@ void worker_died(int status) {
     if (delay > 5 * second) delay = 5 * second;
     w.start_at = now + delay;
     if (wanted)
-        log(Level::notice, "the old worker has ended; a new one goes on");
+        log(Level::notice, "the old worker has exited; starting a new one");
     else
-        log(Level::error, "the worker %s; a new one goes on for it %s", how.s,
-            delay ? "after a pause, since it died soon" : "at once");
+        log(Level::error, "the worker %s; restarting it %s", how.s,
+            delay ? "after a delay, because it ran only briefly" : "immediately");
 }
 
 void host_died(int index, int status) {
@@ -137,7 +137,7 @@ bool start_worker() {
     Worker& w = g.worker;
     int control[2];
     if (!make_pair(control)) {
-        log(Level::error, "no socket for the worker: %s", strerror(errno));
+        log(Level::error, "cannot create a socket for the worker: %s", strerror(errno));
         return false;
     }
     std::uint32_t const starts = g.shared->worker_starts.fetch_add(1) + 1;
@@ -198,7 +198,7 @@ bool start_host(char const* name, Line& why) {
     int index = 0;
     while (index < max_hosts && g.hosts[index].pid) ++index;
     if (index == max_hosts) {
-        why.add("agent host %s: there are already %d", name, max_hosts);
+        why.add("agent host %s can't be started: the limit of %d agent hosts is reached", name, max_hosts);
         return false;
     }
     Path program;
@@ -209,11 +209,11 @@ bool start_host(char const* name, Line& why) {
     }
     int control[2], frames[2];
     if (!make_pair(control)) {
-        why.add("agent host %s: no socket: %s", name, strerror(errno));
+        why.add("agent host %s: cannot create a socket: %s", name, strerror(errno));
         return false;
     }
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, frames) != 0) {
-        why.add("agent host %s: no socket: %s", name, strerror(errno));
+        why.add("agent host %s: cannot create a socket: %s", name, strerror(errno));
         close(control[0]);
         close(control[1]);
         return false;
@@ -269,7 +269,7 @@ void kill_host(int index) {
 void make_room_for_another(int index) {
     Host& host = g.hosts[index];
     if (std::strncmp(host.name.s, "r-", 2) == 0 || std::strchr(host.name.s, '~')) return;
-    log(Level::error, "agent host %s (pid %d) can't be killed: it waits for a device or a network filesystem that doesn't answer; another one takes its place", host.name.s, host.pid);
+    log(Level::error, "agent host %s (pid %d) can't be killed: it is blocked on a device or network filesystem that does not respond. A new agent host replaces it", host.name.s, host.pid);
     Name const name = host.name;
     host.name = {};
     host.name.add("%.100s~%d", name.s, host.pid);
@@ -339,7 +339,7 @@ bool record(char const* resource) {
         if (owned.resource == resource) cgroup = owned.path.s;
     bool const ok = write_owned(g.options.run_dir.s, resource, {processes, n_processes, addresses, n_addresses, mounts, n_mounts, cgroup});
     if (!ok)
-        log(Level::error, "resource %s: can't record in %s/owned what it owns: %s", resource, g.options.run_dir.s, strerror(errno));
+        log(Level::error, "resource %s: can't record its processes and addresses in %s/owned: %s", resource, g.options.run_dir.s, strerror(errno));
     return ok;
 }
 

@@ -113,9 +113,9 @@ void report_unproven(Line const& left) {
     g.stop.reported = true;
     g.stop.proven = false;
     g.shared->emergency_unproven.fetch_add(1);
-    log(Level::error, "emergency stop: can't be proven stopped after 5 s: %s", left.s);
+    log(Level::error, "emergency stop: after 5 s, the following could not be confirmed as stopped: %s", left.s);
     Line text;
-    text.add("can't be proven stopped: %s", left.s);
+    text.add("could not be confirmed as stopped: %s", left.s);
     answer_stop(text.s);
     g.stop.reason = text;
     send_emergency_done();
@@ -127,12 +127,12 @@ void stop_is_done(std::int64_t now) {
     g.shared->emergency_done_ns.store(now);
     long const took_us = static_cast<long>((now - g.stop.begun) / 1000);
     if (!g.finishing)
-        log(Level::warning, "emergency stop: everything has ended, %ld.%03ld ms after it began", took_us / 1000, took_us % 1000);
+        log(Level::warning, "emergency stop: all resources were stopped in %ld.%03ld ms", took_us / 1000, took_us % 1000);
     for (Process const& process : g.processes)
         if (process.pid) record(process.resource.s);
     forget_ended(nullptr);
     if (g.finishing) forget_mounts();  // no driver comes any more to say that they are offline
-    g.stop.reason.add("; everything has ended after %ld.%03ld ms", took_us / 1000, took_us % 1000);
+    g.stop.reason.add("; all resources were stopped in %ld.%03ld ms", took_us / 1000, took_us % 1000);
     answer_stop(nullptr);
     send_emergency_done();
 }
@@ -170,11 +170,11 @@ void enforce_permit(std::int64_t now) {
     g.permit_seen = false;
     if (!had_one || nothing_to_stop()) return;
     if (end <= 0)
-        begin_stop("the permit was given up");
+        begin_stop("the permit was released");
     else if (now < end)
-        begin_stop("the permit ends and was not renewed");
+        begin_stop("the permit is about to expire and was not renewed");
     else
-        begin_stop("the permit has ended");
+        begin_stop("the permit has expired");
 }
 
 void begin_stop(char const* reason) {
@@ -191,10 +191,10 @@ void begin_stop(char const* reason) {
     kill_everything();
     end_mounts();
     if (!g.finishing && g.permit_end == 0)
-        log(Level::warning, "emergency stop: %s; everything of every resource is killed", reason);
+        log(Level::warning, "emergency stop: %s; killing all resources", reason);
     else if (!g.finishing) {
         long const left_ms = static_cast<long>((g.permit_end - now) / ms);
-        log(Level::warning, "emergency stop: %s (%ld ms %s the permit's end); everything of every resource is killed", reason,
+        log(Level::warning, "emergency stop: %s (%ld ms %s the permit's expiry); killing all resources", reason,
             left_ms < 0 ? -left_ms : left_ms, left_ms < 0 ? "after" : "before");
     }
     drop_addresses();
@@ -211,7 +211,7 @@ void look_at_stop(std::int64_t now) {
             stop_is_done(boot_now());
             return;
         }
-        left.add("%d processes that left their group", escaped);
+        left.add("%d processes that left their process group", escaped);
     }
     if (now < g.stop.look_again) return;
     kill_everything();

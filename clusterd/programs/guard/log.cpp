@@ -110,7 +110,7 @@ void log(Level level, char const* format, ...) {
     put_line(level, message);
     if (lost != 0 && lines_lost == lost) {
         Text<64> note;
-        note.add("%lu lines before this one were lost: stderr was full", lost);
+        note.add("%lu log lines were lost: stderr was full", lost);
         lines_lost = 0;
         put_line(Level::warning, note.s);
     }

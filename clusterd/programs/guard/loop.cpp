@@ -36,11 +36,11 @@ std::int64_t leave_limit() {
 void leave_signal() {
     if (g.leaving) {
         if (g.finishing) return;
-        log(Level::warning, "a second signal to end: everything is stopped now");
+        log(Level::warning, "received a second stop signal: killing all resources now");
         begin_finish(1);
         return;
     }
-    log(Level::notice, "leaving the cluster: groups move away, or go offline");
+    log(Level::notice, "leaving the cluster: groups move to the other node or go offline");
     g.leaving = true;
     g.reload_wanted = false;  // the new version wouldn't know
     std::int64_t const limit = leave_limit();
@@ -126,7 +126,7 @@ void do_what_is_due(std::int64_t now) {
     tell_watchdog(now);
     extend_leave_for_stops(now);
     if (g.leaving && !g.finishing && now > g.leave_until) {
-        if (!g.left) log(Level::error, "the clean leave has not come to its end in time: everything is stopped now");
+        if (!g.left) log(Level::error, "the clean shutdown did not finish in time: killing all resources now");
         begin_finish(g.left ? 0 : 1);
     }
     if (may_reexec(now)) {
@@ -136,7 +136,7 @@ void do_what_is_due(std::int64_t now) {
     }
     if (g.finishing && !g.stop.active) {
         bool const in_vain = g.worker.pid != 0 && now > g.finishing_since + kill_limit;
-        if (in_vain) log(Level::error, "the worker (pid %d) can't be ended: it waits for a device or a network filesystem that doesn't answer; not waited for", g.worker.pid);
+        if (in_vain) log(Level::error, "the worker (pid %d) can't be killed: it is blocked on a device or network filesystem that does not respond. clusterd exits without waiting for it", g.worker.pid);
         g.finished = g.worker.pid == 0 || in_vain;
     }
     if (g.finishing && g.stop.active &&
@@ -190,7 +190,7 @@ bool set_up_loop() {
     g.timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     g.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (g.signal_fd < 0 || g.timer_fd < 0 || g.epoll_fd < 0) {
-        log(Level::error, "signalfd, timerfd or epoll: %s; not started", strerror(errno));
+        log(Level::error, "cannot set up signalfd, timerfd or epoll: %s; not started", strerror(errno));
         return false;
     }
     g.watchdog = watchdog_interval();
@@ -213,7 +213,7 @@ void begin_finish(int exit_code) {
     g.reload_wanted = false;
     g.exit_code = exit_code;
     kill_worker();
-    begin_stop("clusterd ends");
+    begin_stop("clusterd is exiting");
 }
 
 int run_loop() {

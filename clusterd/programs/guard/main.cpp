@@ -23,7 +23,7 @@ constexpr std::int64_t lock_limit = 2 * second;
 bool find_programs() {
     ssize_t const n = readlink("/proc/self/exe", g.self.s, sizeof g.self.s - 1);
     if (n <= 0) {
-        log(Level::error, "/proc/self/exe: %s; is /proc mounted? Not started", strerror(errno));
+        log(Level::error, "cannot read /proc/self/exe: %s. Check that /proc is mounted; not started", strerror(errno));
         return false;
     }
     g.self.s[n] = 0;
@@ -48,7 +48,7 @@ bool find_programs() {
 bool take_run_dir() {
     char const* dir = g.options.run_dir.s;
     if (mkdir(dir, 0755) != 0 && errno != EEXIST) {
-        log(Level::error, "can't make run directory %s: %s; not started", dir, strerror(errno));
+        log(Level::error, "can't create the run directory %s: %s; not started", dir, strerror(errno));
         return false;
     }
     Path path;
@@ -69,7 +69,7 @@ bool take_run_dir() {
         read_file(path.s, pid, sizeof pid);
         if (char* end = std::strchr(pid, '\n')) *end = 0;
         log(Level::error,
-            "run directory %s is in use by another clusterd (pid %s); stop it, or give this one a --run-dir of its own. Not "
+            "run directory %s is in use by another clusterd (pid %s). Stop it, or use a different --run-dir. Not "
             "started",
             dir, pid);
         return false;
@@ -117,15 +117,15 @@ std::uint32_t acquire_rights() {
         granted |= granted_mlock;
     else
         log(Level::warning,
-            "memory is not locked (%s): under memory pressure the permit may be enforced late; give LimitMEMLOCK=infinity",
+            "memory is not locked (%s): under memory pressure, an emergency stop may be late. Set LimitMEMLOCK=infinity in the systemd unit",
             strerror(errno));
     if (become_realtime())
         granted |= granted_realtime;
     else
         log(Level::warning,
-            "no real-time scheduling (%s): under load the permit may be enforced late; give LimitRTPRIO=", strerror(errno));
+            "no real-time scheduling (%s): under load, an emergency stop may be late. Set LimitRTPRIO= in the systemd unit", strerror(errno));
     if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
-        log(Level::warning, "not a subreaper (%s): daemons that detach themselves are lost sight of", strerror(errno));
+        log(Level::warning, "cannot become a child subreaper (%s): daemons that detach themselves cannot be tracked", strerror(errno));
     std::uint64_t const id = identity();
     g.mark.add("CLUSTERD_RUN=%016lx", static_cast<unsigned long>(id));
     Line why;
@@ -145,7 +145,7 @@ bool start_fresh() {
     g.shared_fd = make_shared_memory();
     g.shared = g.shared_fd < 0 ? nullptr : map_shared_memory(g.shared_fd, true);
     if (!g.shared) {
-        log(Level::error, "no memory to share with the worker: %s; not started", strerror(errno));
+        log(Level::error, "cannot create shared memory for the worker: %s; not started", strerror(errno));
         return false;
     }
     g.shared->granted.store(granted);
@@ -157,12 +157,12 @@ bool start_fresh() {
 bool start_again() {
     std::uint32_t const granted = acquire_rights();
     if (!set_up_loop() || !take_over_state()) {
-        log(Level::error, "the state of the guard before the re-execution can't be read: ends, so that everything is started anew");
+        log(Level::error, "the guard's state from before the reload can't be read. clusterd exits, so that it can be restarted cleanly");
         return false;
     }
     g.shared->granted.store(granted);
     arm_recorded_watchdog();
-    log(Level::notice, "re-executed as clusterd " CLUSTERD_VERSION ", hosts and processes go on");
+    log(Level::notice, "re-executed as clusterd " CLUSTERD_VERSION "; agent hosts and resources keep running");
     return true;
 }
 

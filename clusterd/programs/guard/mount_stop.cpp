@@ -36,7 +36,7 @@ void own(char const* resource, char const* point, DeviceNumber device, Line& why
         else if (each.device == device && !(each.resource == resource))
             why.add("its device is already owned by %.100s", each.resource.s);
     }
-    if (!owned && why.empty()) why.add("%d filesystems are owned already", max_mounts);
+    if (!owned && why.empty()) why.add("the limit of %d filesystems per node is reached", max_mounts);
     if (!why.empty()) return;
     OwnedMount const before = *owned;
     owned->resource.set(resource);
@@ -56,13 +56,13 @@ void do_own_mount(int slot, std::uint64_t id, Unpacker& u) {
     bool const to_start = u.number() != 0;
     Line why;
     if (!u.complete() || !safe_name(resource))
-        why.set("own_mount: the request doesn't parse");
+        why.set("own_mount: the request is malformed");
     else if (!good_mount_point(point))
-        why.add("'%.200s' is no mount point that can be recorded (an absolute path without blanks)", point);
+        why.add("'%.200s' is not a valid mount point: it must be an absolute path without spaces", point);
     else if (g.stop.active)
-        why.add("%.200s refused: an emergency stop is under way", point);
+        why.add("%.200s refused: an emergency stop is in progress", point);
     else if (to_start && !permit_holds(boot_now()))
-        why.add("mount of %.200s refused: no permit: this node may not have resources online now", point);
+        why.add("mount of %.200s refused: this node has no permit, so it may not bring resources online", point);
     else
         own(resource, point, device, why);
     answer(ref(slot), id, why.empty() ? nullptr : why.s);
@@ -76,7 +76,7 @@ void do_disown_mount(int slot, std::uint64_t id, Unpacker& u) {
         *owned = {};
         record(name.s);
     }
-    answer(ref(slot), id, parses ? nullptr : "disown_mount: the request doesn't parse");
+    answer(ref(slot), id, parses ? nullptr : "disown_mount: the request is malformed");
 }
 
 namespace {

@@ -14,20 +14,20 @@ namespace clusterd::guard {
 namespace {
 
 constexpr char help_text[] =
-    "clusterd: one node of a two-node failover cluster (in the foreground)\n"
+    "clusterd: runs one node of a two-node failover cluster, in the foreground\n"
     "\n"
     "usage: clusterd --node NAME [options]\n"
-    "  --node NAME          which <node> of the configuration this machine is\n"
-    "  --config FILE        seeds the first start             (/etc/clusterd/cluster.xml)\n"
-    "  --state-dir DIR      what must survive a reboot        (/var/lib/clusterd)\n"
-    "  --run-dir DIR        socket, lock, what is owned now   (/run/clusterd)\n"
+    "  --node NAME          this machine's <node> name in the configuration\n"
+    "  --config FILE        configuration for the first start (/etc/clusterd/cluster.xml)\n"
+    "  --state-dir DIR      directory for persistent state    (/var/lib/clusterd)\n"
+    "  --run-dir DIR        directory for runtime files       (/run/clusterd)\n"
     "  --key FILE           the cluster's key, mode 0600      (/etc/clusterd/key)\n"
     "  --log-format FORMAT  journal, text or json             (journal under systemd, else text)\n"
     "  --help, --version\n"
     "\n"
-    "signals: TERM leaves the cluster (groups move away, then exit 0; a second one stops at once, exit 1);\n"
-    "         HUP re-executes clusterd in place, nothing of a resource stops\n"
-    "exit:    0 left cleanly, 1 start refused or stopped by force, 2 usage\n";
+    "signals: TERM leaves the cluster (moves the groups away and exits with 0; a second TERM kills all resources and exits with 1);\n"
+    "         HUP re-executes clusterd in place; all resources keep running\n"
+    "exit:    0 clean shutdown, 1 start refused or forced stop, 2 usage error\n";
 
 bool set_format(char const* value) {
     if (std::strcmp(value, "journal") == 0)
@@ -121,7 +121,7 @@ Parsed parse_options(int argc, char** argv, Options& options) {
         }
     }
     if (options.node.empty()) {
-        std::fputs("clusterd: --node NAME is missing: which <node> of the configuration is this machine? See clusterd --help\n",
+        std::fputs("clusterd: --node NAME is missing. It must give this machine's <node> name from the configuration. See clusterd --help\n",
                    stderr);
         return Parsed::usage;
     }
@@ -131,7 +131,7 @@ Parsed parse_options(int argc, char** argv, Options& options) {
 bool key_file_is_safe(char const* path) {
     struct stat st;
     if (stat(path, &st) != 0) {
-        log(Level::error, "key file %s: %s; make one with `clusterctl key new %s` and copy it to the other node. Not started", path,
+        log(Level::error, "key file %s: %s. Copy it from the other node, or create the first key with `clusterctl key new %s`. Not started", path,
             strerror(errno), path);
         return false;
     }
@@ -140,12 +140,12 @@ bool key_file_is_safe(char const* path) {
         return false;
     }
     if (st.st_mode & (S_IRWXG | S_IRWXO)) {
-        log(Level::error, "key file %s has mode %04o: others than its owner can use it; run `chmod 0600 %s`. Not started", path,
+        log(Level::error, "key file %s has mode %04o, so other users can access it. Run `chmod 0600 %s`. Not started", path,
             static_cast<unsigned>(st.st_mode & 07777), path);
         return false;
     }
     if (st.st_uid != 0 && st.st_uid != geteuid()) {
-        log(Level::error, "key file %s belongs to uid %u, expected 0 or %u; not started", path, st.st_uid, geteuid());
+        log(Level::error, "key file %s belongs to uid %u, but must belong to uid 0 or %u; not started", path, st.st_uid, geteuid());
         return false;
     }
     return true;

@@ -199,7 +199,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     Path directory;
     directory.add("%s/owned", run_dir);
     if (mkdir(directory.s, 0700) != 0 && errno != EEXIST) {
-        log(Level::error, "can't make %s: %s; not started", directory.s, strerror(errno));
+        log(Level::error, "can't create %s: %s; not started", directory.s, strerror(errno));
         return false;
     }
     swept = {};
@@ -207,7 +207,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     for_each_record(run_dir, read_record);
     bool const ended = end_processes(cgroup_base);
     if (!ended)
-        log(Level::error, "what an earlier clusterd started here can't be ended, even by SIGKILL:%s; not started", swept.names.s);
+        log(Level::error, "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; not started", swept.names.s);
     int removed = 0;
     bool clean = end_mounts_of_record() && ended;
     for (int i = 0; i < swept.n_addresses; ++i) {
@@ -221,7 +221,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
         clean = false;
     }
     if (swept.killed || removed || swept.unmounted)
-        log(Level::warning, "an earlier clusterd ended without leaving: swept %d processes, %d filesystems and %d addresses", swept.killed,
+        log(Level::warning, "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d filesystems and %d addresses", swept.killed,
             swept.unmounted, removed);
     if (!clean) return false;
     for_each_record(run_dir, [](char const* path, char const*) { unlink(path); });

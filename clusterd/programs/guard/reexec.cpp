@@ -146,7 +146,7 @@ bool read_line(char const* line, Read& r) {
         g.stop.active = true;
         g.stop.begun = boot_now();
         g.stop.pause = 2 * ms;
-        g.stop.reason.set("begun before clusterd was reloaded");
+        g.stop.reason.set("the stop began before clusterd was reloaded");
         return true;
     }
     if (std::strcmp(line, "end\n") == 0)
@@ -188,7 +188,7 @@ void reexec() {
     int const fd = memfd_create("clusterd-guard-state", 0);
     FILE* file = fd < 0 ? nullptr : fdopen(dup(fd), "w");
     if (!file || !write_state(file)) {
-        log(Level::error, "can't write down the state to re-execute with: %s; the reload is not done", strerror(errno));
+        log(Level::error, "can't save the state for the reload: %s. The reload is cancelled", strerror(errno));
         if (file) std::fclose(file);
         if (fd >= 0) close(fd);
         return;
@@ -216,7 +216,7 @@ void reexec() {
                     format_name.s,
                     nullptr};
     execv(g.self.s, argv);
-    log(Level::error, "can't execute %s: %s; the reload is not done", g.self.s, strerror(errno));
+    log(Level::error, "can't execute %s: %s. The reload is cancelled", g.self.s, strerror(errno));
     keep_all(false);
     unsetenv(variable);
     close(fd);

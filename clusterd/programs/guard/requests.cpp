@@ -17,9 +17,9 @@ namespace clusterd::guard {
 // The line that must never be crossed: what needs a permit is refused without one.
 bool refused(char const* what, char const* resource, bool needs_permit, Line& why) {
     if (g.stop.active)
-        why.add("%s of %s refused: an emergency stop is under way", what, resource);
+        why.add("%s of %s refused: an emergency stop is in progress", what, resource);
     else if (needs_permit && !permit_holds(boot_now()))
-        why.add("%s of %s refused: no permit: this node may not have resources online now", what, resource);
+        why.add("%s of %s refused: this node has no permit, so it may not bring resources online", what, resource);
     else
         return false;
     return true;
@@ -27,7 +27,7 @@ bool refused(char const* what, char const* resource, bool needs_permit, Line& wh
 
 bool good_resource(char const* resource, Line& why) {
     if (safe_name(resource)) return true;
-    why.add("'%.64s' is no name of a resource", resource);
+    why.add("'%.64s' is not a valid resource name", resource);
     return false;
 }
 
@@ -100,7 +100,7 @@ bool take_spawn(Unpacker& u, int fd, Line& why) {
     fields.has_output = u.number() != 0;
     std::uint32_t argc = 0;
     if (!take_strings(u, fields.argv, argc) || !take_environment(u) || !u.complete()) {
-        why.add("spawn: the request doesn't parse (more than %zu arguments or variables?)", max_arguments);
+        why.add("spawn: the request is malformed, or has more than %zu arguments or variables", max_arguments);
         return false;
     }
     if (!good_resource(fields.resource, why)) return false;
@@ -120,12 +120,12 @@ Process* room_for(char const* resource, char const* role, Line& why) {
         if (!process.running)
             process = {};
         else if (std::strcmp(role, "main") == 0 && !process.failed_start) {
-            why.add("the main process of %s runs already (pid %d)", resource, process.pid);
+            why.add("the main process of %s is already running (pid %d)", resource, process.pid);
             return nullptr;
         }
     }
     Process* process = free_process();
-    if (!process) why.add("spawn for %s: %d processes run already", resource, max_processes);
+    if (!process) why.add("spawn for %s: the limit of %d processes is reached", resource, max_processes);
     return process;
 }
 
@@ -139,7 +139,7 @@ Launched launch_for_resource(int output) {
     if (!g.cgroup.empty()) {
         launch.cgroup_fd = open_cgroup(g.cgroup, "res", fields.resource, launch.cgroup_fresh);
         if (launch.cgroup_fd < 0)
-            log(Level::warning, "resource %s: no cgroup: %s; its process group is used", fields.resource, strerror(errno));
+            log(Level::warning, "resource %s: cannot create its cgroup: %s. Its process group is used instead", fields.resource, strerror(errno));
     }
     Launched const started = clusterd::guard::launch(launch);
     int const error = errno;
@@ -185,7 +185,7 @@ void do_signal(int slot, std::uint64_t id, Unpacker& u) {
     char const* role = u.text();
     int const number = u.signed_number();
     Line why;
-    if (!u.complete() || number < 0 || number >= NSIG) why.set("signal: the request doesn't parse");
+    if (!u.complete() || number < 0 || number >= NSIG) why.set("signal: the request is malformed");
     bool found = false;
     for (Process const& process : g.processes) {
         if (!why.empty() || process.pid == 0 || !process.running || !(process.resource == resource) || !(process.role == role))
@@ -196,14 +196,14 @@ void do_signal(int slot, std::uint64_t id, Unpacker& u) {
         if (kill(to, number) != 0 && kill(process.pid, number) != 0)
             why.add("signal %d to %s of %s: %s", number, role, resource, strerror(errno));
     }
-    if (why.empty() && !found) why.add("no %s process of %s runs", role, resource);
+    if (why.empty() && !found) why.add("no %s process of %s is running", role, resource);
     answer(ref(slot), id, why.empty() ? nullptr : why.s);
 }
 
 void do_processes(int slot, std::uint64_t id, Unpacker& u) {
     char const* resource = u.text();
     if (!u.complete()) {
-        answer(ref(slot), id, "processes: the request doesn't parse");
+        answer(ref(slot), id, "processes: the request is malformed");
         return;
     }
     std::uint32_t n = 0;
@@ -230,12 +230,12 @@ void do_own_address(int slot, std::uint64_t id, Unpacker& u, bool own) {
     OwnedAddress* free = nullptr;
     OwnedAddress* same = nullptr;
     if (!u.complete())
-        why.set("own_address: the request doesn't parse");
+        why.set("own_address: the request is malformed");
     else if (!good_resource(resource, why)) {
     } else if (!valid_address(address))
-        why.add("'%.64s' is no address with prefix", address);
+        why.add("'%.64s' is not an IP address with a prefix length", address);
     else if (interface[0] == 0 || std::strlen(interface) > 15)
-        why.add("'%.64s' is no interface's name", interface);
+        why.add("'%.64s' is not a valid interface name", interface);
     else if (own)
         refused(address, resource, true, why);
     for (OwnedAddress& owned : g.addresses) {
@@ -246,7 +246,7 @@ void do_own_address(int slot, std::uint64_t id, Unpacker& u, bool own) {
     }
     if (why.empty() && own && !same) {
         if (!free)
-            why.add("%d addresses are owned already", max_addresses);
+            why.add("the limit of %d addresses per node is reached", max_addresses);
         else {
             free->resource.set(resource);
             free->address.set(address);
@@ -268,7 +268,7 @@ void do_count(int slot, std::uint64_t id, Unpacker& u, bool kill_all) {
     char const* resource = u.text();
     Line why;
     if (!u.complete())
-        why.set("count: the request doesn't parse");
+        why.set("count: the request is malformed");
     else
         good_resource(resource, why);
     if (!why.empty()) {
@@ -291,7 +291,7 @@ void do_worker_request(Message message, std::uint64_t id, Unpacker& u) {
         case Message::kill_host: {
             char const* name = u.text();
             if (!u.complete() || !safe_name(name)) {
-                answer(ref(0), id, "host: not a name of an agent host");
+                answer(ref(0), id, "host: the name of the agent host is not valid");
                 return;
             }
             int const index = find_host(name);
@@ -306,7 +306,7 @@ void do_worker_request(Message message, std::uint64_t id, Unpacker& u) {
                 return;
             }
             (void)owe(Message::emergency_stop, ref(0), id, "", 0);  // no room for an answer: stopped all the same
-            begin_stop(u.complete() && reason[0] ? reason : "the worker asks for it");
+            begin_stop(u.complete() && reason[0] ? reason : "requested by the worker");
             return;
         }
         case Message::ready:
@@ -336,13 +336,13 @@ void do_worker_request(Message message, std::uint64_t id, Unpacker& u) {
             else if (u.complete() && path[0] == '/' && !std::strchr(path, ' ') && seconds >= 1 && seconds <= 3600)
                 arm_watchdog(path, seconds);
             else
-                send_watchdog_armed(path, 0, "a device's path without blanks and 1 to 3600 seconds are expected");
+                send_watchdog_armed(path, 0, "the watchdog needs a device path without spaces and a timeout of 1 to 3600 seconds");
             return;
         }
         case Message::permit_began:
             return;  // every turn of the loop looks at the permit
         default:
-            answer(ref(0), id, "not a request");
+            answer(ref(0), id, "unknown request");
             return;
     }
 }
@@ -389,7 +389,7 @@ void handle_request(int slot, Header const& header, Unpacker& u, int fd) {
     if (slot == 0)
         do_worker_request(message, header.id, u);
     else
-        answer(ref(slot), header.id, "not a request that an agent host may make");
+        answer(ref(slot), header.id, "an agent host may not make this request");
 }
 
 int passed_fd(msghdr& message) {
@@ -439,7 +439,7 @@ void handle_message(int slot) {
     Unpacker u{in, static_cast<std::size_t>(n)};
     Header header;
     if (!u.header(header) || static_cast<std::size_t>(n) > max_packet) {
-        log(Level::error, "a message of %s doesn't parse: it is ignored", slot == 0 ? "the worker" : g.hosts[slot - 1].name.s);
+        log(Level::error, "ignored a malformed message from %s", slot == 0 ? "the worker" : g.hosts[slot - 1].name.s);
         if (u.ok && header.magic == Header::magic_value) answer(ref(slot), header.id, "the request is too large");
     } else
         handle_request(slot, header, u, fd);

@@ -76,7 +76,7 @@ void become(char const* user, int error_fd, Text<300>& home, Text<160>& name) {
     name.add("USER=%s", entry->pw_name);
     if (entry->pw_uid == geteuid() && geteuid() != 0) return;  // that's who we are; groups can't be changed
     if (initgroups(entry->pw_name, entry->pw_gid) != 0 || setgid(entry->pw_gid) != 0 || setuid(entry->pw_uid) != 0)
-        fail(error_fd, "can't become user", user);
+        fail(error_fd, "can't switch to user", user);
 }
 
 [[noreturn]] void run_child(Launch const& launch, pid_t guard, int error_fd, bool join_cgroup) {

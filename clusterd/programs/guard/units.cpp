@@ -31,7 +31,7 @@ void do_own_cgroup(int slot, std::uint64_t id, Unpacker& u, bool own) {
     OwnedCgroup* free = nullptr;
     OwnedCgroup* present = nullptr;
     if (!u.complete())
-        why.set("own_cgroup: the request doesn't parse");
+        why.set("own_cgroup: the request is malformed");
     else if (good_resource(resource, why) && own && unit_cgroup(group, path, why))
         refused(group, resource, to_start, why);
     for (OwnedCgroup& owned : g.cgroups) {
@@ -43,7 +43,7 @@ void do_own_cgroup(int slot, std::uint64_t id, Unpacker& u, bool own) {
     if (why.empty() && own) {
         OwnedCgroup* const entry = present ? present : free;
         if (!entry) {
-            why.add("%d cgroups are owned already", max_cgroups);
+            why.add("the limit of %d services per node is reached", max_cgroups);
         } else if (!(entry->path == group)) {
             OwnedCgroup const before = *entry;
             entry->resource.set(resource);
@@ -101,7 +101,7 @@ void end_late_units(std::int64_t now) {
     name_running_units(running);
     if (running.empty()) return;
     Line reason;
-    reason.add("%.300s run without a permit (is the unit also started at boot, or by hand?)", running.s);
+    reason.add("%.300s are running without a permit (check whether the unit is also started at boot or manually)", running.s);
     begin_stop(reason.s);
 }
 

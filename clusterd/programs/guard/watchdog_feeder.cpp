@@ -74,12 +74,12 @@ int arm(FeederStart const& start, Armed& armed) {
     char const* const path = start.path;
     int const device = open_device(start);
     if (device < 0) {
-        why.add("%s can't be opened: %s%s", path, strerror(errno), errno == EBUSY ? " (another program has it: systemd's RuntimeWatchdogSec=, watchdogd?)" : errno == ENOENT ? " (a machine without one: modprobe softdog)" : "");
+        why.add("%s can't be opened: %s%s", path, strerror(errno), errno == EBUSY ? " (another program is using it, for example watchdogd, or systemd with RuntimeWatchdogSec=)" : errno == ENOENT ? " (if this machine has no hardware watchdog, run: modprobe softdog)" : "");
         return -1;
     }
     watchdog_info info{};
     if (ioctl(device, WDIOC_GETSUPPORT, &info) != 0) {
-        why.add("%s is no watchdog device: %s", path, strerror(errno));
+        why.add("%s is not a watchdog device: %s", path, strerror(errno));
         close(device);
         return -1;
     }
@@ -89,9 +89,9 @@ int arm(FeederStart const& start, Armed& armed) {
     constexpr int always_accepted = 5;
     if (timeout < 1 || (timeout > start.seconds && timeout > always_accepted && armed.stoppable)) {
         if (timeout < 1)
-            why.add("%s: its time-out can be neither set nor read", path);
+            why.add("%s: its timeout can be neither set nor read", path);
         else
-            why.add("%s can't be set to less than %d s, %d s are wanted; give timeout=\"%ds\" or more", path, timeout, start.seconds, timeout);
+            why.add("%s can't be set to less than %d s, but %d s are configured. Set timeout=\"%ds\" or more", path, timeout, start.seconds, timeout);
         close_without_reset(device);
         return -1;
     }

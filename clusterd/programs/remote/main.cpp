@@ -13,14 +13,14 @@
 int main(int argc, char** argv) {
     using namespace clusterd::remote;
     Settings settings;
-    CLI::App app{"Serves clusterd's API to other machines, over TLS, to clients whose certificate is signed by an authority of yours.", "clusterd-remote"};
+    CLI::App app{"Serves clusterd's API to other machines over TLS. Clients need a certificate that is signed by your certificate authority (CA).", "clusterd-remote"};
     app.add_option("--address", settings.address, "Address to listen on")->capture_default_str();
     app.add_option("--port", settings.port, "TCP port")->capture_default_str();
-    app.add_option("--certificate", settings.certificate, "This node's certificate and those up to its authority (PEM)")->required()->type_name("FILE");
-    app.add_option("--key-file", settings.key, "The certificate's key (PEM)")->required()->type_name("FILE");
-    app.add_option("--clients-ca", settings.clients_ca, "Whose clients may look (PEM)")->required()->type_name("FILE");
-    app.add_option("--revoked", settings.revoked, "The authority's list of revoked certificates (PEM)")->type_name("FILE");
-    app.add_option("--operator", settings.operators, "A client that may operate as well, by its certificate's common name; takes group clusterd-admin")->type_name("NAME");
+    app.add_option("--certificate", settings.certificate, "This node's certificate, followed by any intermediate CA certificates (PEM)")->required()->type_name("FILE");
+    app.add_option("--key-file", settings.key, "The certificate's private key (PEM)")->required()->type_name("FILE");
+    app.add_option("--clients-ca", settings.clients_ca, "The CA whose client certificates get read-only access (PEM)")->required()->type_name("FILE");
+    app.add_option("--revoked", settings.revoked, "The CA's certificate revocation list (PEM)")->type_name("FILE");
+    app.add_option("--operator", settings.operators, "The certificate common name of a client that may also make changes. clusterd-remote must be in the group clusterd-admin for this")->type_name("NAME");
     app.add_option("--socket", settings.socket, "The daemon's socket")->capture_default_str()->type_name("PATH");
     CLI11_PARSE(app, argc, argv);
     try {

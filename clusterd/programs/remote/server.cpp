@@ -84,7 +84,7 @@ asio::awaitable<http::response<http::string_body>> answer_to(std::string socket,
     } catch (boost::system::system_error const& e) {
         failed = e.code();
     }
-    co_return failure(http::status::bad_gateway, "the daemon of this node doesn't answer clusterd-remote (" + failed.message() + "); is clusterd running there?");
+    co_return failure(http::status::bad_gateway, "clusterd-remote gets no response from the daemon on its node (" + failed.message() + "). Check that clusterd is running there");
 }
 
 struct Connections {
@@ -159,7 +159,7 @@ ssl::context tls(Settings const& s) {
     context.set_options(ssl::context::no_tlsv1 | ssl::context::no_tlsv1_1);
     load(s.certificate, "the certificate", [&](auto& failed) { context.use_certificate_chain_file(s.certificate, failed); });
     load(s.key, "the key", [&](auto& failed) { context.use_private_key_file(s.key, ssl::context::pem, failed); });
-    load(s.clients_ca, "the clients' authority", [&](auto& failed) { context.load_verify_file(s.clients_ca, failed); });
+    load(s.clients_ca, "the clients' CA certificate", [&](auto& failed) { context.load_verify_file(s.clients_ca, failed); });
     context.set_verify_mode(ssl::verify_peer | ssl::verify_fail_if_no_peer_cert);
     // Each connection proves itself anew: a session that is resumed would outlive a revocation.
     SSL_CTX_set_session_cache_mode(context.native_handle(), SSL_SESS_CACHE_OFF);
