@@ -1,6 +1,7 @@
 // See keeper.hpp.
 #include "clusterd/adapters/gate/keeper.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/net/subnets.hpp"
 
 #include <fmt/format.h>
@@ -88,7 +89,7 @@ void AddressKeeper::peer_macs(std::vector<Mac> macs) {
 std::vector<std::string> AddressKeeper::concerns() const {
     std::vector<std::string> all;
     for (auto const& c : conflicts_.open())
-        if (auto const it = kept_.find(c.resource); it != kept_.end()) all.push_back(describe(it->second, c.mac));
+        if (auto const it = kept_.find(c.resource); it != kept_.end()) all.push_back(text_of(describe(it->second, c.mac)));
     return all;
 }
 
@@ -225,12 +226,12 @@ void AddressKeeper::judge(Kept const& kept, Mac const& mac) {
         });
         break;
     case net::Conflicts::Word::begun:
-        callbacks_.record({Severity::critical, kept.spec.group, kept.spec.resource, describe(kept, mac), EventKind::stranger});
+        callbacks_.record(record_of(Severity::critical, EventKind::stranger, describe(kept, mac), {kept.spec.group, kept.spec.resource}));
         break;
     }
 }
 
-std::string AddressKeeper::describe(Kept const& kept, Mac const& mac) const {
+Reason AddressKeeper::describe(Kept const& kept, Mac const& mac) const {
     std::string const address = format_address(kept.spec.address.address);
     bool const peers = contains(peer_macs_, mac);
     std::string rightful;
@@ -243,21 +244,16 @@ std::string AddressKeeper::describe(Kept const& kept, Mac const& mac) const {
         for (Mac const& m : peer_macs_) macs += (macs.empty() ? "" : " or ") + net::format_mac(m);
         if (peer_macs_.size() <= 4) rightful += " (" + macs + ")";
     }
-    std::string const other = peers ? "node " + peer_ + ", " + net::format_mac(mac) + "," : "another machine, " + net::format_mac(mac) + ",";
-    std::string const todo = peers ? "Remove the address from that node (ip address del), and find out who added it"
-                                   : "Find that machine (the switch's MAC address table shows its port), and remove the address from it";
-    return fmt::format("address {} of {}: {} answers for it on {} besides {}: clients may reach the wrong machine; {}", address,
-                       kept.spec.resource, other, kept.spec.interface, rightful, todo);
+    if (peers) return reasons::address_conflict_with_peer(address, kept.spec.resource, peer_, net::format_mac(mac), kept.spec.interface, rightful);
+    return reasons::address_conflict(address, kept.spec.resource, net::format_mac(mac), kept.spec.interface, rightful);
 }
 
 void AddressKeeper::tell_what_is_over() {
     for (auto const& c : conflicts_.over(loop_.now().mono)) {
         auto const it = kept_.find(c.resource);
         if (it == kept_.end()) continue;
-        callbacks_.record({Severity::info, it->second.spec.group, c.resource,
-                           fmt::format("address {}: {} doesn't answer for it any more", format_address(it->second.spec.address.address),
-                                       net::format_mac(c.mac)),
-                           EventKind::stranger_gone});
+        Reason const over = reasons::address_conflict_over(format_address(it->second.spec.address.address), net::format_mac(c.mac));
+        callbacks_.record(record_of(Severity::info, EventKind::stranger_gone, over, {it->second.spec.group, c.resource}));
         if (it->second.online_since != forever) callbacks_.announce(c.resource, burst);  // who believed it is corrected
     }
 }

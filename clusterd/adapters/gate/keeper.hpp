@@ -82,7 +82,7 @@ private:
     bool innocent(Kept const& kept, net::Mac const& mac, Instant now) const;
     void announce_all(int times);
     void tell_what_is_over();
-    std::string describe(Kept const& kept, net::Mac const& mac) const;
+    Reason describe(Kept const& kept, net::Mac const& mac) const;
     bool may_look() const { return role_ != Role::seeking; }
 
     Loop& loop_;

@@ -83,7 +83,7 @@ void Interfaces::open() {
     monitor_.reset();
     auto opened = net::NetlinkMonitor::open({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR});
     if (!opened) {
-        failed_("the state of network interfaces can't be watched: " + opened.error() + "; trying again");
+        failed_(opened.error());
         retry_ = loop_.at(loop_.now().mono + retry_after, [this] { open(); });
         return;
     }

@@ -3,6 +3,7 @@
 
 #include "clusterd/adapters/link/address.hpp"
 #include "clusterd/adapters/link/replay.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/heartbeat.hpp"
 
 #include <netinet/in.h>
@@ -118,8 +119,8 @@ struct Links::Impl {
         for (std::size_t i = 0; i < std::min(mine.size(), theirs.size()); ++i) add(static_cast<int>(i), mine[i], theirs[i]);
     }
 
-    void note(Severity severity, std::string text) {
-        if (callbacks.note) callbacks.note(severity, std::move(text));
+    void note(Severity severity, Reason const& reason) {
+        if (callbacks.note) callbacks.note(severity, text_of(reason));
     }
 
     void add(int index, LinkSpec const& mine, LinkSpec const& theirs) {
@@ -130,8 +131,7 @@ struct Links::Impl {
         link.info.peer_address = theirs.address;
         link.info.port = mine.port;
         if (!own || !peer || own->family() != peer->family()) {
-            note(Severity::error,
-                 "link " + mine.address + " - " + theirs.address + " can't be used: both ends must be IPv4 or both IPv6");
+            note(Severity::error, reasons::link_family_mismatch(mine.address, theirs.address));
             return;
         }
         link.own = *own;
@@ -149,22 +149,16 @@ struct Links::Impl {
             link.retry = loop.at(loop.now().mono + bind_retry, [this, index] { bind(index); });
             return;
         }
-        if (link.told_errno != 0) note(Severity::info, "link " + to_text(link.own) + " is there now");
+        if (link.told_errno != 0) note(Severity::info, reasons::link_usable(to_text(link.own)));
         link.told_errno = 0;
         link.info.bound = true;
         listen(index);
     }
 
-    static std::string why_not_bound(Link const& link, int error) {
-        std::string const name = "link " + to_text(link.own);
-        if (error == EADDRNOTAVAIL)
-            return name +
-                   " can't be used yet: this node doesn't have the address; it will be used as soon as it is there (see: ip "
-                   "address)";
-        if (error == EADDRINUSE)
-            return name +
-                   " can't be used: another program has the UDP port; end it, or give the <link> another port= on both nodes";
-        return name + " can't be used: " + std::strerror(error) + "; trying again";
+    static Reason why_not_bound(Link const& link, int error) {
+        if (error == EADDRNOTAVAIL) return reasons::link_address_missing(to_text(link.own));
+        if (error == EADDRINUSE) return reasons::link_port_in_use(to_text(link.own));
+        return reasons::link_bind_failed(to_text(link.own), std::strerror(error));
     }
 
     void rebind_later(int index) {
@@ -239,15 +233,11 @@ struct Links::Impl {
         if (!header) return drop_bad(link, source, header.error());
         if (header->cluster != cluster) {
             ++count.dropped_foreign;
-            return drop(link, Drop::foreign,
-                        to_text(source) + " sends heartbeats of another cluster to link " + to_text(link.own) +
-                            "; clusters on one network need addresses or ports of their own");
+            return drop(link, Drop::foreign, reasons::heartbeat_of_other_cluster(to_text(source), to_text(link.own)));
         }
         if (header->from == self) {
             ++count.dropped_own;
-            return drop(link, Drop::own_name,
-                        to_text(source) + " sends heartbeats in this node's own name to link " + to_text(link.own) +
-                            "; is clusterd running with the same --node on both nodes?");
+            return drop(link, Drop::own_name, reasons::heartbeat_with_own_name(to_text(source), to_text(link.own)));
         }
         if (!same_host(source, link.peer) || header->link != index)
             return drop_bad(link, source, "the heartbeat belongs to another link");
@@ -260,9 +250,7 @@ struct Links::Impl {
         if (!link.replay.accept(header->incarnation, header->counter, peer_incarnation)) {
             ++count.dropped_replay;
             Drops& drops = link.drops[static_cast<std::size_t>(Drop::replay)];
-            return count_drop(drops, loop.now().mono,
-                              to_text(source) + " sends heartbeats to link " + to_text(link.own) +
-                                  " that came before; does something on the network repeat packets, or play recorded ones?");
+            return count_drop(drops, loop.now().mono, text_of(reasons::heartbeat_repeated(to_text(source), to_text(link.own))));
         }
         ++count.received;
         link.info.last_heard = loop.now().mono;
@@ -273,16 +261,15 @@ struct Links::Impl {
     void drop_bad(Link& link, SocketAddress const& source, std::string const& why) {
         ++link.info.counters.dropped_bad;
         if (same_host(source, link.peer))
-            return drop(link, Drop::bad_from_peer, to_text(source) + " sent to link " + to_text(link.own) + ": " + why);
+            return drop(link, Drop::bad_from_peer, reasons::heartbeat_invalid(to_text(source), to_text(link.own), why));
         Drops& drops = link.drops[static_cast<std::size_t>(Drop::stranger)];
         count_drop(drops, loop.now().mono,
-                   to_text(source) + " sends to link " + to_text(link.own) + ", which expects only its peer " + to_text(link.peer) +
-                       "; let the firewall keep others from port " + std::to_string(link.info.port));
+                   text_of(reasons::heartbeat_from_unknown_host(to_text(source), to_text(link.own), to_text(link.peer), link.info.port)));
     }
 
-    void drop(Link& link, Drop kind, std::string text) {
-        count_drop(link.drops[static_cast<std::size_t>(kind)], loop.now().mono, text);
-        rarely(link, std::move(text));
+    void drop(Link& link, Drop kind, Reason const& reason) {
+        count_drop(link.drops[static_cast<std::size_t>(kind)], loop.now().mono, text_of(reason));
+        rarely(link, reason);
     }
 
     std::vector<std::string> warnings() const {
@@ -298,11 +285,11 @@ struct Links::Impl {
         return all;
     }
 
-    void rarely(Link& link, std::string text) {
+    void rarely(Link& link, Reason const& reason) {
         Instant const now = loop.now().mono;
         if (now - link.noted < note_pause) return;
         link.noted = now;
-        note(Severity::warning, std::move(text));
+        note(Severity::warning, reason);
     }
 
     bool up(Link const& link) const {

@@ -1,6 +1,7 @@
 // See networks.hpp.
 #include "clusterd/adapters/link/networks.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/net/subnets.hpp"
 #include "clusterd/adapters/link/interfaces.hpp"
 #include "clusterd/adapters/link/neighbour_probe.hpp"
@@ -62,12 +63,12 @@ struct Networks::Impl {
         }
         if (networks.empty()) return;
         interfaces = std::make_unique<Interfaces>(
-            loop, [this] { interfaces_changed(); }, [this](std::string why) { note(std::move(why)); });
+            loop, [this] { interfaces_changed(); }, [this](std::string const& why) { note(reasons::interfaces_not_monitored(why)); });
         ping_later();
     }
 
-    void note(std::string text) {
-        if (callbacks.note) callbacks.note(Severity::warning, std::move(text));
+    void note(Reason const& reason) {
+        if (callbacks.note) callbacks.note(Severity::warning, text_of(reason));
     }
 
     static std::string interface_name(Network const& n) { return n.spec.interface.empty() && n.interface ? n.interface->name : n.spec.interface; }
@@ -141,8 +142,7 @@ struct Networks::Impl {
         n.pinger->ping();
         if (n.pinger->able() || n.told_unable) return;
         n.told_unable = true;
-        note("network " + n.spec.name + ": its ping targets can't be pinged, " + n.pinger->why_unable() + "; only the carrier of " +
-             (n.interface ? n.interface->name : "its interface") + " counts");
+        note(reasons::ping_not_permitted(n.spec.name, n.pinger->why_unable(), n.interface ? n.interface->name : "its interface"));
     }
 
     // An interface that was found by subnet is kept when it loses its addresses.

@@ -1,6 +1,7 @@
 // See replica.hpp. A frame is u8 kind, then: the message (encode_sync), a configuration's XML, or what the shell sent.
 #include "clusterd/adapters/link/replica.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/bytes.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/shared_text.hpp"
@@ -71,8 +72,8 @@ struct Replica::Impl {
         return c;
     }
 
-    void note(Severity severity, std::string text) {
-        if (callbacks.note) callbacks.note(severity, std::move(text));
+    void note(Severity severity, Reason const& reason) {
+        if (callbacks.note) callbacks.note(severity, text_of(reason));
     }
 
     bool send(SyncMessage const& m) {
@@ -105,8 +106,7 @@ struct Replica::Impl {
         Config const& config = *pointer;
         if (peer_has == config.hash) return true;
         if (config.xml.size() > wire::max_xml) {
-            note(Severity::error, "the configuration is " + std::to_string(config.xml.size()) +
-                                      " bytes long and can't be sent to the peer: the limit is " + std::to_string(wire::max_xml));
+            note(Severity::error, reasons::sync_config_too_large(config.xml.size(), wire::max_xml));
             return false;
         }
         if (!channel.send(framed(Kind::configuration, config.xml))) return false;
@@ -116,7 +116,7 @@ struct Replica::Impl {
     }
 
     void take(std::string_view frame) {
-        if (frame.empty()) return note(Severity::error, "the peer sent an empty sync frame; it is ignored");
+        if (frame.empty()) return note(Severity::error, reasons::sync_message_invalid("the frame is empty"));
         std::string_view const payload = frame.substr(1);
         switch (frame[0]) {
             case Kind::message:
@@ -135,7 +135,7 @@ struct Replica::Impl {
                     if (auto const last = std::exchange(ordered, {})) send(*last);
                 return;
             default:
-                note(Severity::error, "the peer sent a sync frame of unknown kind; install the same clusterd on both nodes");
+                note(Severity::error, reasons::sync_message_invalid("the frame is of unknown kind; install the same clusterd on both nodes"));
         }
     }
 
@@ -165,15 +165,13 @@ struct Replica::Impl {
 
     void take_configuration(std::string_view xml) {
         if (xml.size() > wire::max_xml)
-            return note(Severity::error, "the peer sent a configuration that is too long; it is ignored");
+            return note(Severity::error, reasons::sync_message_invalid("its configuration is too long"));
         Hash const hash = hash_config(xml);
         peer_has = hash;
         if (ConfigPtr known = at_hand(hash)) return remember(std::move(known));  // whoever knows it now may forget it
         parse(std::string(xml), [this, hash](Result<ConfigPtr> const& parsed) {
             if (parsed && *parsed) return remember(*parsed);
-            note(Severity::error, "the configuration " + to_hex(hash).substr(0, 12) + " that the peer sent can't be used here: " +
-                                      (parsed ? "nothing came of it" : parsed.error()) +
-                                      "; install the same clusterd on both nodes");
+            note(Severity::error, reasons::sync_config_unusable(to_hex(hash).substr(0, 12), parsed ? "it is empty" : parsed.error()));
         });
     }
 
@@ -201,7 +199,7 @@ struct Replica::Impl {
     }
 
     void take_message(Result<DecodedSync> decoded) {
-        if (!decoded) return note(Severity::error, "from the peer: " + decoded.error());
+        if (!decoded) return note(Severity::error, reasons::sync_message_invalid(decoded.error()));
         if (decoded->decision) {
             DecodedDecision& d = *decoded->decision;
             if (d.config != Hash{}) d.decision.config = find(d.config);
@@ -209,10 +207,7 @@ struct Replica::Impl {
             if (std::holds_alternative<sync::StoreDecision>(decoded->message)) order = decision;
             if (d.config != Hash{}) {
                 if (!decision->config)
-                    return note(Severity::error, "decision " + std::to_string(decision->id.term) + "." +
-                                                     std::to_string(decision->id.index) + " of the peer's names configuration " +
-                                                     to_hex(d.config).substr(0, 12) +
-                                                     ", which isn't to be had here; the decision is not stored");
+                    return note(Severity::error, reasons::sync_config_missing(decision->id.term, decision->id.index, to_hex(d.config).substr(0, 12)));
                 peer_has = d.config;
             }
             set_decision(decoded->message, decision);
@@ -220,7 +215,7 @@ struct Replica::Impl {
         auto const* forwarded = std::get_if<sync::CommandForward>(&decoded->message);
         if (!forwarded || !forwarded->command.config) return callbacks.message(std::move(decoded->message));
         parse(forwarded->command.config->xml, [this, apply = *forwarded](Result<ConfigPtr> const& config) mutable {
-            if (!config) note(Severity::error, "from the peer: a configuration to apply can't be read here: " + config.error());
+            if (!config) note(Severity::error, reasons::sync_apply_unusable(config.error()));
             apply.command.config = config ? *config : nullptr;  // the core refuses it
             callbacks.message(std::move(apply));
         });

@@ -2,6 +2,7 @@
 #include "clusterd/adapters/link/sync_channel.hpp"
 
 #include "clusterd/adapters/link/session.hpp"
+#include "clusterd/core/model/catalogue.hpp"
 
 #include <netinet/in.h>
 #include <algorithm>
@@ -95,19 +96,19 @@ struct SyncChannel::Impl : Session::Owner {
         for (auto const& s : pending) s->abandon();
     }
 
-    void note(Severity severity, std::string text) {
-        if (callbacks.note) callbacks.note(severity, std::move(text));
+    void note(Severity severity, Reason const& reason) {
+        if (callbacks.note) callbacks.note(severity, text_of(reason));
     }
-    void note_once(std::string const& text) {
-        if (told.size() < 64 && told.insert(text).second) note(Severity::warning, text);
+    void note_once(Reason const& reason) {
+        if (told.size() < 64 && told.insert(text_of(reason)).second) note(Severity::warning, reason);
     }
     bool heartbeats_on(int link) const { return !callbacks.link_up || callbacks.link_up(link); }
-    void note_connect_failure(int link, std::string const& text) {
+    void note_connect_failure(int link, Reason const& reason) {
         Instant const now = loop.now().mono;
         bool heard = false;
         for (std::size_t i = 0; i < ends.size(); ++i) heard = heard || heartbeats_on(static_cast<int>(i));
         failing_since = heard ? std::min(failing_since, now) : forever;
-        if (heartbeats_on(link) && now - failing_since >= quiet_retries) note_once(text);
+        if (heartbeats_on(link) && now - failing_since >= quiet_retries) note_once(reason);
     }
 
     // A stalled session ends after `dead` on the side that sends, and after at most 2.5 times that on the other side.
@@ -136,9 +137,7 @@ struct SyncChannel::Impl : Session::Owner {
         }
         stalls = {again ? std::min(stalls.count, stalls_that_tell) + 1 : 1, ended.link(), ended.peer(), now};
         if (stalls.count != stalls_that_tell) return;
-        note(Severity::warning, "the sync channel with " + to_text(ends[static_cast<std::size_t>(ended.link())].peer) +
-                                    " stalls repeatedly although heartbeats arrive. The link probably drops full-size packets: check the MTU "
-                                    "of both nodes and of the switches between them");
+        note(Severity::warning, reasons::sync_stalls(to_text(ends[static_cast<std::size_t>(ended.link())].peer)));
     }
     bool listens() const { return identity.self == NodeIndex::a; }
 
@@ -152,8 +151,7 @@ struct SyncChannel::Impl : Session::Owner {
         bool const good = fd && ::bind(fd.get(), end.own.get(), end.own.length) == 0 && ::listen(fd.get(), 8) == 0;
         if (!good) {
             if (end.told_errno != errno && errno != EADDRNOTAVAIL)
-                note(Severity::warning,
-                     "the sync channel can't listen on " + to_text(end.own) + ": " + std::strerror(errno) + "; trying again");
+                note(Severity::warning, reasons::sync_listen_failed(to_text(end.own), std::strerror(errno)));
             end.told_errno = errno;
             end.retry = loop.at(loop.now().mono + listen_retry, [this, i] { listen(i); });
             return;
@@ -177,7 +175,7 @@ struct SyncChannel::Impl : Session::Owner {
             if (!fd) {
                 if (errno == EAGAIN || errno == EWOULDBLOCK) return;
                 if (errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM) {
-                    note_once(std::string("the sync channel can't take the peer's connection: ") + std::strerror(errno) + "; until it can, nothing is decided. What takes them all? ls /proc/$(pidof clusterd-worker)/fd");
+                    note_once(reasons::sync_accept_failed(std::strerror(errno)));
                     // It stays readable: look again in a while instead of at once and for ever.
                     end.watch.reset();
                     end.retry = loop.at(loop.now().mono + listen_retry, [this, i] { watch(i); });
@@ -187,8 +185,7 @@ struct SyncChannel::Impl : Session::Owner {
             }
             if (!same_host(source, end.peer)) {
                 ++info.refused;
-                note_once("a connection to the sync channel from " + to_text(source) + " was refused: the peer is " +
-                          to_text(end.peer));
+                note_once(reasons::sync_from_unknown_host(to_text(source), to_text(end.peer)));
                 continue;
             }
             begin(std::move(fd), static_cast<int>(i), false);
@@ -240,7 +237,7 @@ struct SyncChannel::Impl : Session::Owner {
         reinterpret_cast<sockaddr_in&>(from.storage).sin_port = 0;
         bool const bound = fd && ::bind(fd.get(), from.get(), from.length) == 0;
         if (!bound || (::connect(fd.get(), end.peer.get(), end.peer.length) != 0 && errno != EINPROGRESS)) {
-            note_connect_failure(static_cast<int>(i), "sync channel to " + to_text(end.peer) + ": " + std::strerror(errno));
+            note_connect_failure(static_cast<int>(i), reasons::sync_connect_failed(to_text(end.peer), std::strerror(errno)));
             return connect_later();
         }
         begin(std::move(fd), static_cast<int>(i), true);
@@ -295,9 +292,10 @@ struct SyncChannel::Impl : Session::Owner {
         }
         if (!take_pending(session)) return;
         ++info.refused;
-        info.problem = "sync channel with " + where + ": " + reason;
-        if (listens()) note_once(info.problem);
-        else note_connect_failure(session.link(), info.problem);
+        Reason const failure = reasons::sync_connect_failed(where, reason);
+        info.problem = text_of(failure);
+        if (listens()) note_once(failure);
+        else note_connect_failure(session.link(), failure);
         connect_later();
     }
 };
