@@ -174,7 +174,7 @@ TEST_P(Spawning, RunsOneMainProcessOfAResource) {
     ASSERT_TRUE(agent->guard->spawn(world.sleeper("web")));
     auto const second = agent->guard->spawn(world.sleeper("web"));
     ASSERT_FALSE(second);
-    EXPECT_THAT(second.error(), HasSubstr("runs already"));
+    EXPECT_THAT(second.error(), HasSubstr("is already running"));
 }
 
 TEST_P(Spawning, SignalsTheMainProcess) {

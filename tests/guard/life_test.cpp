@@ -138,7 +138,7 @@ TEST_P(Life, SighupWithAProgramThatIsGoneChangesNothing) {
     start();
     std::filesystem::rename(world.dir + "/bin/clusterd", world.dir + "/bin/away");
     world.signal(SIGHUP);
-    EXPECT_TRUE(until([&] { return world.log().find("the reload is not done") != std::string::npos; }));
+    EXPECT_TRUE(until([&] { return world.log().find("The reload is cancelled") != std::string::npos; }));
     EXPECT_TRUE(alive(worker->pid));
     EXPECT_TRUE(until([&] { return *agent->guard->count("ip") == 0; }));  // what is amid its exec counts, the agent itself
     std::filesystem::rename(world.dir + "/bin/away", world.dir + "/bin/clusterd");  // the world's end needs it
@@ -207,7 +207,7 @@ TEST_P(Life, TheNextStartSweepsWhatAKilledGuardLeft) {
     EXPECT_FALSE(alive(web)) << "before the worker was started";
     EXPECT_FALSE(alive(web_daemon));
     EXPECT_TRUE(!network || std::system("ip -o address show dev lo | grep -q 10.9.9.4") != 0);
-    EXPECT_THAT(world.log(), HasSubstr("swept"));
+    EXPECT_THAT(world.log(), HasSubstr("cleaned up"));
 }
 
 // What the service manager is told.

@@ -75,7 +75,7 @@ TEST_F(UnitCgroup, IsOwnedOnlyWithAPermitAndOnlyIfItIsAUnits) {
     for (char const* bad : {"/", "/system.slice", "system.slice/web.service", "/web.service", "/system.slice/../web.service", "//x/web.service", "/system.slice/.service", ""}) {
         auto const refused = agent->guard->own_cgroup("web", bad, true);
         ASSERT_FALSE(refused) << bad;
-        EXPECT_THAT(refused.error(), HasSubstr("no cgroup of a service")) << bad;
+        EXPECT_THAT(refused.error(), HasSubstr("not the cgroup of a service")) << bad;
     }
     EXPECT_TRUE(agent->guard->own_cgroup("web", unit_, true));
     EXPECT_THAT(text_of(world.dir + "/run/owned/res-web"), HasSubstr("cgroup " + unit_));
@@ -125,7 +125,7 @@ TEST_F(UnitCgroup, EndsWithThePermitAndWhatIsStartedLaterToo) {
     EXPECT_TRUE(until([&] { return worker->shared->emergency_done_ns.load() != 0; }));
     pid_t const late = start_unit();  // systemd was asked before, and does it now
     EXPECT_TRUE(ended(late));
-    EXPECT_TRUE(until([&] { return world.log().find("processes of web in " + unit_ + " run without a permit") != std::string::npos; }));
+    EXPECT_TRUE(until([&] { return world.log().find("processes of web in " + unit_ + " are running without a permit") != std::string::npos; }));
     kill(worker->pid, SIGCONT);
 }
 
@@ -134,8 +134,8 @@ TEST_F(UnitCgroup, FoundRunningWithoutAPermitIsEnded) {
     pid_t const pid = start_unit();
     ASSERT_TRUE(agent->guard->own_cgroup("web", unit_, false));
     EXPECT_TRUE(ended(pid));
-    EXPECT_TRUE(until([&] { return world.log().find("processes of web in " + unit_ + " run without a permit") != std::string::npos; }));
-    EXPECT_THAT(world.log(), Not(HasSubstr("the permit's end"))) << "there never was one";
+    EXPECT_TRUE(until([&] { return world.log().find("processes of web in " + unit_ + " are running without a permit") != std::string::npos; }));
+    EXPECT_THAT(world.log(), Not(HasSubstr("the permit's expiry"))) << "there never was one";
     EXPECT_EQ(*worker->guard->count("web"), 0);
 }
 
@@ -160,7 +160,7 @@ TEST_F(UnitCgroup, IsSweptByTheNextStart) {
     world.start();
     auto const next = world.worker();
     EXPECT_TRUE(ended(pid)) << "before the worker was started";
-    EXPECT_THAT(world.log(), HasSubstr("swept"));
+    EXPECT_THAT(world.log(), HasSubstr("cleaned up"));
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ TEST_F(WatchdogDevice, IsFedAndDisarmedByACleanEnd) {
     worker->order("exit 0");
     EXPECT_EQ(world.wait_exit(), 0);
     EXPECT_THAT(text_of(device_), EndsWith("V"));
-    EXPECT_THAT(world.log(), Not(HasSubstr("is fed no more"))) << "agents that end in time are no reason for an alarm";
+    EXPECT_THAT(world.log(), Not(HasSubstr("is not fed until"))) << "agents that end in time are no reason for an alarm";
 }
 
 TEST_F(WatchdogDevice, GoesOnWhenTheWorkerDiesAndTheGuardRenewsItself) {
@@ -161,7 +161,7 @@ TEST_F(WatchdogDevice, ThatHangsKeepsNothingFromBeingStopped) {
     ASSERT_TRUE(agent->guard->spawn(world.sleeper("web")));
     pid_t const web = world.pid_in("web-main"), feeder = child_called("clusterd-feeder", world.pid);
     hangs(true);
-    EXPECT_TRUE(until([&] { return world.log().find("has taken no feeding for") != std::string::npos; }));
+    EXPECT_TRUE(until([&] { return world.log().find("could not be fed for") != std::string::npos; }));
     EXPECT_TRUE(alive(web));
     worker->shared->permit_end_ns = boot_ns() + 300'000'000;
     EXPECT_TRUE(until([&] { return !alive(web); }));
@@ -169,7 +169,7 @@ TEST_F(WatchdogDevice, ThatHangsKeepsNothingFromBeingStopped) {
     EXPECT_EQ(child_called("clusterd-feeder", world.pid), feeder) << "it runs nothing of a resource";
     hangs(false);
     EXPECT_TRUE(is_fed());
-    EXPECT_THAT(world.log(), HasSubstr("answers again"));
+    EXPECT_THAT(world.log(), HasSubstr("responds again"));
 }
 
 // Also where it hangs from the first request on, and when it is no longer wanted.
@@ -276,7 +276,7 @@ TEST_F(WatchdogDevice, IsNotFedWhileSomethingRunsThatShouldHaveStopped) {
     });
     EXPECT_TRUE(is_fed());
     worker->shared->permit_end_ns = boot_ns() + 300'000'000;
-    EXPECT_TRUE(until([&] { return world.log().find("is fed no more") != std::string::npos; }, 90s));
+    EXPECT_TRUE(until([&] { return world.log().find("is not fed until") != std::string::npos; }, 90s));
     // On a busy machine the group may be empty for a moment, and that stop is over; the one that can't be proven is looked at.
     std::ptrdiff_t at_its_begin = 0;
     auto stops = worker->shared->emergency_stops.load() - 1;

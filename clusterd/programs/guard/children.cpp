@@ -88,7 +88,7 @@ void worker_died(int status) {
     }
     w.quick_deaths = now - w.started < quick && !wanted ? w.quick_deaths + 1 : 0;
     if (!g.was_ready && w.quick_deaths >= give_up_after) {
-        log(Level::error, "the worker %s. It has now failed %d times during startup, so clusterd exits", how.s, w.quick_deaths);
+        log(Level::error, "the worker %s. It has now failed %d times during startup; start refused", how.s, w.quick_deaths);
         begin_finish(1);
         return;
     }

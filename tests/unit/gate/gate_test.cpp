@@ -84,7 +84,7 @@ TEST_F(GateTest, AHangingNftIsKilledAtTheDeadline) {
     auto const done = gate.open();
     unlink(script);
     ASSERT_FALSE(done);
-    EXPECT_NE(done.error().find("didn't end in time"), std::string::npos) << done.error();
+    EXPECT_NE(done.error().find("did not finish in time"), std::string::npos) << done.error();
     EXPECT_LT(boot_now() - before, 5s);
 }
 

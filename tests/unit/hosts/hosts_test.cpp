@@ -158,7 +158,7 @@ TEST_F(WithAgents, OneThatCantBeKilledIsReplacedAndOnlyWhatHangsInItIsLeftAlone)
         auto const unknown = answer(4, "one");
         ASSERT_TRUE(unknown);
         EXPECT_EQ(unknown->state, ResourceState::unknown);
-        EXPECT_EQ(unknown->message, "agent host drivers can't be killed; the state of one is found out once that has ended");
+        EXPECT_EQ(unknown->message, "agent host drivers can't be killed. The state of one will be checked when that process has exited");
     }
     pid_t const second = guard.pid("drivers");
     hosts->host_gone("drivers");

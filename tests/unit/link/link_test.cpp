@@ -158,10 +158,10 @@ TEST(Links, StrangersForeignersAndMirrorsAreCountedAndDropped) {
     EXPECT_TRUE(a.heard.empty());
     EXPECT_FALSE(a.links.up(0));
     EXPECT_TRUE(a.noted("another cluster"));
-    EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.2") && a.warns("clusters on one network need addresses or ports of their own"));
+    EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.2") && a.warns("Clusters on the same network need different addresses or ports"));
     EXPECT_TRUE(a.warns("same --node on both nodes"));
     EXPECT_TRUE(a.warns("5 packets were dropped: 127.0.0.2"));
-    EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.3") && a.warns("expects only its peer"));
+    EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.3") && a.warns("accepts only its peer"));
     EXPECT_EQ(a.links.warnings().size(), 4U);
     peer.send(good, to);  // and it still works
     ASSERT_TRUE(loop.run_until([&] { return a.heard.size() == 1; }));
@@ -204,7 +204,7 @@ TEST(Links, AnAddressThatIsNotThereIsSaidOnceAndCountedAndTheOtherLinkWorks) {
     Instant const start = loop.now().mono;
     loop.run_until([&] { return loop.now().mono - start > 1s; });  // several attempts to bind
     EXPECT_EQ(a.notes.size(), 1U);
-    EXPECT_TRUE(a.noted("192.0.2.1:7780 can't be used yet: this node doesn't have the address"));
+    EXPECT_TRUE(a.noted("192.0.2.1:7780 cannot be used yet: this node does not have that address"));
     EXPECT_FALSE(a.links.info()[0].bound);
     EXPECT_EQ(a.links.info()[0].counters.send_errors, 3U);
 }
@@ -215,10 +215,10 @@ TEST(Links, APortThatGetsFreeIsUsed) {
     auto taken = std::make_unique<RawSocket>(spec.nodes[0].links[0]);
     ASSERT_TRUE(taken->bound);
     Node a(loop, spec, NodeIndex::a), b(loop, spec, NodeIndex::b);
-    EXPECT_TRUE(a.noted("another program has the UDP port"));
+    EXPECT_TRUE(a.noted("another program is using the UDP port"));
     taken.reset();
     ASSERT_TRUE(loop.run_until([&] { return a.links.info()[0].bound; }));
-    EXPECT_TRUE(a.noted("is there now"));
+    EXPECT_TRUE(a.noted("can be used now"));
     b.links.send(heartbeat_of(NodeIndex::b));
     ASSERT_TRUE(loop.run_until([&] { return a.heard.size() == 1; }));
 }

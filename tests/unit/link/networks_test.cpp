@@ -106,7 +106,7 @@ TEST_P(NetworksOnCables, CarrierIsSeenAtOnceAndInterfacesMayComeAndGo) {
     ASSERT_TRUE(is(0, true));
     ASSERT_TRUE(cables.run("ip link set v0 down"));
     ASSERT_TRUE(is(0, false));
-    EXPECT_NE(watched->message[0].find("switched off"), std::string::npos) << watched->message[0];
+    EXPECT_NE(watched->message[0].find("administratively down"), std::string::npos) << watched->message[0];
     ASSERT_TRUE(cables.plug("v1", 8));
     ASSERT_TRUE(is(1, true));
     ASSERT_TRUE(cables.run("ip link del v1"));

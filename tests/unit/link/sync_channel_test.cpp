@@ -137,7 +137,7 @@ TEST_F(SyncChannelTest, ANewerSessionReplacesTheOldOne) {
     ASSERT_TRUE(loop.run_until([&] { return a->peers.size() == 2 && newer->channel.up(); }));
     EXPECT_EQ(a->peers[1], 303U);
     ASSERT_EQ(a->downs.size(), 1U);
-    EXPECT_NE(a->downs[0].find("new session"), std::string::npos);
+    EXPECT_NE(a->downs[0].find("new connection"), std::string::npos);
     b.reset();  // it would come back and replace in turn
     ASSERT_TRUE(loop.run_until([&] { return a->channel.up() && newer->channel.up(); }));
     std::size_t const before = newer->frames.size();
@@ -267,7 +267,7 @@ TEST_F(SyncChannelMiddle, AChangedByteEndsTheSessionAndNothingWrongIsDelivered) 
     };
     ASSERT_TRUE(b->channel.send(std::string(1000, 'm')));
     ASSERT_TRUE(loop.run_until([&] { return !a->downs.empty(); }));
-    EXPECT_NE(a->downs[0].find("changed on its way"), std::string::npos) << a->downs[0];
+    EXPECT_NE(a->downs[0].find("modified in transit"), std::string::npos) << a->downs[0];
     EXPECT_TRUE(a->frames.empty());
     ASSERT_TRUE(loop.run_until([&] { return a->channel.up() && b->channel.up(); }));
 }
@@ -305,7 +305,7 @@ TEST_F(SyncChannelMiddle, ASilentPeerIsGivenUp) {
     ASSERT_TRUE(both_up());
     middle->to_a = [](std::string& bytes) { bytes.clear(); };
     ASSERT_TRUE(loop.run_until([&] { return !a->downs.empty(); }));
-    EXPECT_NE(a->downs[0].find("nothing was heard"), std::string::npos) << a->downs[0];
+    EXPECT_NE(a->downs[0].find("no data was received"), std::string::npos) << a->downs[0];
 }
 
 TEST_F(SyncChannelTest, AnIdleSessionStays) {

@@ -94,7 +94,7 @@ TEST(QuorumInit, WhatCarriesDataIsRefusedUnlessForceNamesItAgain) {
         write_bytes(path, c.offset, c.bytes);
         EXPECT_THAT(error_of({path, "shop", "", {}}), HasSubstr(c.name));
         EXPECT_EQ(read_bytes(path, c.offset, c.bytes.size()), c.bytes) << "nothing was written";
-        EXPECT_THAT(error_of({path, "shop", dir / "other", {}}), HasSubstr("name the same path twice")) << c.name;
+        EXPECT_THAT(error_of({path, "shop", dir / "other", {}}), HasSubstr("Give the same path twice")) << c.name;
         EXPECT_EQ(error_of({path, "shop", path, {}}), "");
         EXPECT_EQ(read_bytes(path, c.offset, c.bytes.size()) == c.bytes, false) << c.name << " would still be taken for one";
         EXPECT_TRUE(DiskSession(settings_for(path, NodeIndex::a)).read_slots());
@@ -129,7 +129,7 @@ TEST(QuorumInit, ImpossiblePathsAndNamesAreRefused) {
     EXPECT_THAT(error_of({dir.path(), "shop", "", {}}), HasSubstr("neither a block device nor a regular file"));
     EXPECT_THAT(error_of({"/dev/null", "shop", "", {}}), HasSubstr("neither"));
     EXPECT_THAT(error_of({"/dev/clusterd-there-is-no-such", "shop", "", {}}), HasSubstr("doesn't exist"));
-    EXPECT_THAT(error_of({dir / "no/such/dir", "shop", "", {}}), HasSubstr("can't be made"));
+    EXPECT_THAT(error_of({dir / "no/such/dir", "shop", "", {}}), HasSubstr("can't be created"));
     EXPECT_NE(error_of({"", "shop", "", {}}), "");
     EXPECT_NE(error_of({dir / "disk", "", "", {}}), "");
     EXPECT_NE(error_of({dir / "disk", std::string(201, 'x'), "", {}}), "");

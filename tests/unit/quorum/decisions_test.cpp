@@ -103,7 +103,7 @@ TEST_F(Decisions, ACrashBetweenStoringAndNamingLeavesTheOneBefore) {
 
 TEST_F(Decisions, TheOneThatMySlotNamesIsNeverOverwritten) {
     auto const first = commit(a, NodeIndex::a, {3, 1}, "<one/>", 0);
-    EXPECT_THAT(store(a, decision_of({3, 2}, config_of("<one/>")), 0), HasSubstr("which my slot names"));
+    EXPECT_THAT(store(a, decision_of({3, 2}, config_of("<one/>")), 0), HasSubstr("which this node's slot refers to"));
     expect_newest(b, first);
 }
 
@@ -127,7 +127,7 @@ TEST_F(Decisions, AnotherNodesOrAnOlderAreaInItsPlaceIsAnError) {
     std::string const old = read_bytes(path, g.decision(NodeIndex::a, 0), disk_block);
     commit(a, NodeIndex::a, {3, 2}, "<one/>", 1);
     write_bytes(path, g.decision(NodeIndex::a, 1), old);
-    EXPECT_THAT(load_error(b), HasSubstr("another place"));
+    EXPECT_THAT(load_error(b), HasSubstr("a different area"));
     commit(b, NodeIndex::b, {4, 1}, "<one/>", 1);
     write_bytes(path, g.decision(NodeIndex::b, 1), read_bytes(path, g.decision(NodeIndex::a, 0), disk_block));
     EXPECT_NE(load_error(b), "");

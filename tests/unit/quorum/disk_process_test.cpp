@@ -63,7 +63,7 @@ TEST_F(DiskProcess, DoesWhatTheDiskItselfWouldDo) {
         EXPECT_EQ(back.view(), words);
         auto const beyond = disk->read((*here)->facts().bytes, back);
         ASSERT_FALSE(beyond);
-        EXPECT_THAT(beyond.error(), HasSubstr("it was made shorter"));
+        EXPECT_THAT(beyond.error(), HasSubstr("it has been truncated"));
     }
     auto const missing = opener(dir / "nothing", DiskAccess::read_write);
     ASSERT_FALSE(missing);
@@ -79,7 +79,7 @@ TEST_F(DiskProcess, IsFollowedByAnotherOneWhereItIsKilled) {
     BlockBuffer block(disk_block);
     auto const lost = (*disk)->read(0, block);
     ASSERT_FALSE(lost);
-    EXPECT_THAT(lost.error(), HasSubstr("has ended; another one is started"));
+    EXPECT_THAT(lost.error(), HasSubstr("has exited. A new one will be started"));
     disk = opener(path, DiskAccess::read_write);
     ASSERT_TRUE(disk) << disk.error();
     EXPECT_TRUE((*disk)->read(0, block));

@@ -127,7 +127,7 @@ TEST_F(Disk, AHangIsSeenAndBlocksNobody) {
     a.cycle(2, slot_of(1, 1));
     ASSERT_TRUE(faults->wait_for_hang());
     EXPECT_TRUE(loop.run_until([&] { return a.health().state == QuorumState::failed; }));
-    EXPECT_THAT(a.health().message, HasSubstr("hasn't answered for"));
+    EXPECT_THAT(a.health().message, HasSubstr("has not responded for"));
     EXPECT_TRUE(a.health().in_flight.has_value());
     EXPECT_EQ(events.size(), 1u) << "no answer is made up";
     faults->set_hang(false);
@@ -182,11 +182,11 @@ TEST_F(Disk, AnotherOneTakesThePlaceOfOneThatHangs) {
     auto const* const cycle = std::get_if<event::CycleDone>(&events[1]);
     ASSERT_TRUE(cycle);
     EXPECT_FALSE(cycle->ok);
-    EXPECT_THAT(cycle->error, HasSubstr("another disk has taken its place"));
+    EXPECT_THAT(cycle->error, HasSubstr("replaced by another disk"));
     EXPECT_TRUE(std::holds_alternative<event::DiskDecisionsLoaded>(events[2]));
 
     b.cycle(4, slot_of(1, 2));
-    EXPECT_THAT(next<event::CycleDone>().error, HasSubstr("read before")) << "who asks believes it is the disk of before";
+    EXPECT_THAT(next<event::CycleDone>().error, HasSubstr("until its slots have been read")) << "who asks believes it is the disk of before";
     b.load_decisions(5);
     EXPECT_FALSE(next<event::DiskDecisionsLoaded>().ok);
     b.read(6);
@@ -213,7 +213,7 @@ TEST_F(Disk, TheSameDiskByAnotherNameWaitsForWhatHangsAndIsWrittenByOneOnly) {
     QuorumDisk b(same, loop, *a);
     a->let_go();
     b.read(4);
-    EXPECT_THAT(next<event::DiskReadDone>().error, HasSubstr("another name"));
+    EXPECT_THAT(next<event::DiskReadDone>().error, HasSubstr("another path"));
     faults->set_hang(false);
     std::uint64_t id = 5;
     event::DiskReadDone read;
@@ -236,7 +236,7 @@ TEST_F(Disk, OneMadeInThePlaceOfAnotherIsNoneForANodeThatKnowsNoCluster) {
     with.path = made;
     QuorumDisk disk(with, loop);
     disk.read(1);
-    EXPECT_THAT(next<event::DiskReadDone>().error, HasSubstr("doesn't know yet"));
+    EXPECT_THAT(next<event::DiskReadDone>().error, HasSubstr("has no stored state of that cluster"));
     disk.set_expected_uuid(header.uuid);
     disk.read(2);
     EXPECT_TRUE(next<event::DiskReadDone>().ok);

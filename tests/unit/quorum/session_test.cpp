@@ -92,7 +92,7 @@ TEST_F(Session, TheOtherNodesSlotCopiedOverMineOrBackIsRefused) {
 TEST_F(Session, ALostWriteIsNoticedInTheSameCycle) {
     ASSERT_EQ(cycle_error(a, slot_of(1, 1)), "");
     faults->lose_writes = true;
-    EXPECT_THAT(cycle_error(a, slot_of(1, 2)), HasSubstr("older than it was"));
+    EXPECT_THAT(cycle_error(a, slot_of(1, 2)), HasSubstr("gone back to an older state"));
     DiskSession restarted{settings_for(path, NodeIndex::a, faulty(faults))};
     EXPECT_THAT(cycle_error(restarted, slot_of(5, 1)), HasSubstr("lost the write"));
     faults->lose_writes = false;
@@ -105,7 +105,7 @@ TEST_F(Session, ARolledBackOrWipedSlotIsAnErrorUntilItIsWrittenAgain) {
     ASSERT_EQ(cycle_error(b, slot_of(2, 2, Role::alone, 4)), "");
     ASSERT_EQ(cycle_error(a, slot_of(1, 1)), "");
     write_bytes(path, slot_b(), old);
-    EXPECT_THAT(cycle_error(a, slot_of(1, 2)), HasSubstr("older than it was"));
+    EXPECT_THAT(cycle_error(a, slot_of(1, 2)), HasSubstr("gone back to an older state"));
     write_bytes(path, slot_b(), std::string(slot_bytes, '\0'));
     EXPECT_THAT(cycle_error(a, slot_of(1, 3)), HasSubstr("wiped"));
     ASSERT_EQ(cycle_error(b, slot_of(2, 3, Role::alone, 4)), "");
@@ -115,7 +115,7 @@ TEST_F(Session, ARolledBackOrWipedSlotIsAnErrorUntilItIsWrittenAgain) {
 TEST_F(Session, MySlotNeverTakesBackWhatItSaid) {
     ASSERT_EQ(cycle_error(a, slot_of(1, 5, Role::alone, 7)), "");
     EXPECT_THAT(cycle_error(a, slot_of(1, 6, Role::seeking, 5)), HasSubstr("alone in term 7"));
-    EXPECT_THAT(cycle_error(a, slot_of(1, 5, Role::alone, 7)), HasSubstr("written before")) << "every write advances the beat";
+    EXPECT_THAT(cycle_error(a, slot_of(1, 5, Role::alone, 7)), HasSubstr("already written")) << "every write advances the beat";
     DiskSession restarted{settings_for(path, NodeIndex::a)};
     EXPECT_THAT(cycle_error(restarted, slot_of(9, 1)), HasSubstr("alone in term 7")) << "also by a new process, which reads its slot first";
     EXPECT_EQ(cycle_error(restarted, slot_of(9, 1, Role::seeking, 7)), "");
@@ -158,7 +158,7 @@ TEST_F(Session, WhatIsMissingIsSaidWithTheCommandThatHelps) {
     EXPECT_THAT(cycle_error(blank, slot_of(1, 1)), ::testing::EndsWith("it isn't initialised"));
     EXPECT_TRUE(blank.uninitialised());
     std::filesystem::resize_file(path, min_disk_bytes / 2);
-    EXPECT_THAT(cycle_error(a, slot_of(1, 1)), HasSubstr("are needed"));
+    EXPECT_THAT(cycle_error(a, slot_of(1, 1)), HasSubstr("bytes but needs"));
 }
 
 TEST_F(Session, EveryFlippedByteOfTheHeaderIsAnError) {

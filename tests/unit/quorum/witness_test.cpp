@@ -74,7 +74,7 @@ TEST_F(Witnessed, ALateWriteOfADeadProcessIsRefused) {
     auto dead = std::make_unique<DiskSession>(on(between.url(), NodeIndex::a, 1s));
     ASSERT_EQ(cycle_error(*dead, slot_of(1, 1, Role::alone, 3)), "");
     between.does = Between::Does::hold_slot;
-    EXPECT_THAT(cycle_error(*dead, slot_of(1, 2, Role::alone, 3)), HasSubstr("no answer within 1000 ms"));
+    EXPECT_THAT(cycle_error(*dead, slot_of(1, 2, Role::alone, 3)), HasSubstr("no response within 1000 ms"));
     dead.reset();
     ASSERT_EQ(between.held, 1);
 
@@ -122,7 +122,7 @@ TEST_F(Witnessed, AServerThatFailsIsAnErrorInTime) {
         char const *words, *error;
     } const answers[] = {
         {"HTTP/1.1 503 Busy\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", "answered 503"},
-        {"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", "doesn't let this node in"},
+        {"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", "access is denied"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc", ""},
         {"HTTP/1.1 200 OK\r\nAge: 4\r\nETag: \"a\"\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc", "cache"},
         {"SSH-2.0-OpenSSH_9.2\r\n", ""},
@@ -141,7 +141,7 @@ TEST_F(Witnessed, AServerThatFailsIsAnErrorInTime) {
     }
     between.does = Between::Does::hang;
     Instant const began = boot_now();
-    EXPECT_THAT(cycle_error(a, slot_of(1, ++beat)), HasSubstr("no answer within"));
+    EXPECT_THAT(cycle_error(a, slot_of(1, ++beat)), HasSubstr("no response within"));
     EXPECT_LT(boot_now() - began, 10s);
 }
 
@@ -149,7 +149,7 @@ TEST_F(Witnessed, TwoThatRunAsOneNodeAreNoticed) {
     DiskSession one{on(server.url(), NodeIndex::a)}, two{on(server.url(), NodeIndex::a)};
     ASSERT_EQ(cycle_error(one, slot_of(1, 1)), "");
     ASSERT_EQ(cycle_error(two, slot_of(2, 1)), "");
-    EXPECT_THAT(cycle_error(one, slot_of(1, 2)), HasSubstr("second clusterd runs as this node"));
+    EXPECT_THAT(cycle_error(one, slot_of(1, 2)), HasSubstr("second clusterd is running as this node"));
     EXPECT_EQ(cycle_error(two, slot_of(2, 2)), "");
 }
 
@@ -207,7 +207,7 @@ TEST(WitnessServer, ADirectoryMustBeThere) {
     WebServer const server{lighttpd(), [](auto const& dir, int port) { return lighttpd_conf(dir, port); }};
     auto const made = quorum_init({.path = server.url() + "/no/such", .cluster = "shop"});
     ASSERT_FALSE(made);
-    EXPECT_THAT(made.error(), HasSubstr("is that directory there"));
+    EXPECT_THAT(made.error(), HasSubstr("Check that the directory exists"));
 }
 
 TEST(WitnessServer, ThatIgnoresIfMatchIsRefused) {
@@ -218,7 +218,7 @@ TEST(WitnessServer, ThatIgnoresIfMatchIsRefused) {
 
 TEST(WitnessServer, ThatChecksAndWritesInTwoStepsIsRefused) {
     WebServer const apache{{"/usr/sbin/apache2", "-DFOREGROUND", "-f"}, [](auto const& dir, int port) { return apache_conf(dir, port, "Digest"); }};
-    EXPECT_THAT(refusal(apache), HasSubstr("in two steps"));
+    EXPECT_THAT(refusal(apache), HasSubstr("in one atomic step"));
     EXPECT_FALSE(std::filesystem::exists(apache.file("header")));
 }
 
@@ -234,7 +234,7 @@ TEST(WitnessServer, ThatAsksForAPasswordGetsItFromAFile) {
                                                     "auth.backend = \"plain\"\nauth.backend.plain.userfile = \"" + dir +
                                                         "/users\"\nauth.require = (\"\" => (\"method\" => \"basic\", \"realm\" => \"w\", \"require\" => \"valid-user\"))\n");
                            }};
-    EXPECT_THAT(refusal(server), HasSubstr("doesn't let this node in"));
+    EXPECT_THAT(refusal(server), HasSubstr("access is denied"));
     std::string const file = server.path("header-file");
     std::ofstream(file) << "# alpha:secret\nAuthorization: Basic YWxwaGE6c2VjcmV0\n";
     ::chmod(file.c_str(), 0644);
@@ -295,7 +295,7 @@ TEST(S3Witness, DISABLED_EachNodeReadsWhatTheOtherWrote) {
     expect_each_reads_the_other(a, b);
     DiskSession second{on(url, NodeIndex::a, 20s, access)};  // of the same node: the first one's writes are refused from now on
     EXPECT_EQ(cycle_error(second, slot_of(9, 1, Role::alone, 7)), "");
-    EXPECT_THAT(cycle_error(a, slot_of(1, 51, Role::alone, 9)), HasSubstr("was written by somebody else"));
+    EXPECT_THAT(cycle_error(a, slot_of(1, 51, Role::alone, 9)), HasSubstr("was changed by another writer"));
 }
 
 TEST(WitnessServer, AndNodeProveThemselvesByCertificates) {
