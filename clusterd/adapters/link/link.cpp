@@ -120,7 +120,7 @@ struct Links::Impl {
     }
 
     void note(Severity severity, Reason const& reason) {
-        if (callbacks.note) callbacks.note(severity, text_of(reason));
+        if (callbacks.note) callbacks.note(severity, reason);
     }
 
     void add(int index, LinkSpec const& mine, LinkSpec const& theirs) {

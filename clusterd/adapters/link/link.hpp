@@ -40,7 +40,7 @@ class Links {
 public:
     struct Callbacks {
         std::function<void(Heartbeat const&, int link)> heartbeat;
-        std::function<void(Severity, std::string)> note;  // for the record: an address that isn't there yet, a foreign key, ...
+        std::function<void(Severity, Reason const&)> note;  // for the record: an address that isn't there yet, a foreign key, ...
     };
 
     // Binds each link's socket now, or as soon as its address appears.

@@ -68,7 +68,7 @@ struct Networks::Impl {
     }
 
     void note(Reason const& reason) {
-        if (callbacks.note) callbacks.note(Severity::warning, text_of(reason));
+        if (callbacks.note) callbacks.note(Severity::warning, reason);
     }
 
     static std::string interface_name(Network const& n) { return n.spec.interface.empty() && n.interface ? n.interface->name : n.spec.interface; }

@@ -23,7 +23,7 @@ public:
         // Once for each network as soon as it is known (where it has ping targets: once one answers, or all are silent), then at each change. `network`
         // counts as in the file.
         std::function<void(int network, bool well, std::string message)> changed;
-        std::function<void(Severity, std::string)> note;  // for the record; may be empty
+        std::function<void(Severity, Reason const&)> note;  // for the record; may be empty
     };
 
     // For one network: the ping targets that are reached through a floating address or route, each with its next hop.

@@ -73,7 +73,7 @@ struct Replica::Impl {
     }
 
     void note(Severity severity, Reason const& reason) {
-        if (callbacks.note) callbacks.note(severity, text_of(reason));
+        if (callbacks.note) callbacks.note(severity, reason);
     }
 
     bool send(SyncMessage const& m) {

@@ -24,7 +24,7 @@ public:
         std::function<Result<ConfigPtr>(std::string const& xml)> parse;  // called only for what isn't known
         // The same for a long one, off the loop; `done` is called on it, later, while this Replica is there. May be empty.
         std::function<void(std::string xml, std::function<void(Result<ConfigPtr> const&)> done)> parse_aside;
-        std::function<void(Severity, std::string)> note;                 // for the record; may be empty
+        std::function<void(Severity, Reason const&)> note;                 // for the record; may be empty
         std::function<bool(int link)> link_up;                           // may be empty
     };
 

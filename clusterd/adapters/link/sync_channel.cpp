@@ -97,7 +97,7 @@ struct SyncChannel::Impl : Session::Owner {
     }
 
     void note(Severity severity, Reason const& reason) {
-        if (callbacks.note) callbacks.note(severity, text_of(reason));
+        if (callbacks.note) callbacks.note(severity, reason);
     }
     void note_once(Reason const& reason) {
         if (told.size() < 64 && told.insert(text_of(reason)).second) note(Severity::warning, reason);

@@ -43,7 +43,7 @@ public:
         std::function<void(Incarnation peer)> up;
         std::function<void(std::string const& reason)> down;
         std::function<void(std::string_view frame)> message;
-        std::function<void(Severity, std::string)> note;  // for the record; may be empty
+        std::function<void(Severity, Reason const&)> note;  // for the record; may be empty
         std::function<bool(int link)> link_up;            // which links work, for the choice; may be empty
     };
 

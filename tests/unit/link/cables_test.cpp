@@ -89,7 +89,7 @@ TEST_F(OnCables, ALinkWhoseAddressComesLaterIsUsed) {
     int heard = 0;
     Links a(loop, spec, NodeIndex::a, test_key(),
             {[&](Heartbeat const&, int link) { heard += link == 0; },
-             [&](Severity, std::string text) { notes.push_back(std::move(text)); }});
+             [&](Severity, Reason const& reason) { notes.push_back(text_of(reason)); }});
     std::unique_ptr<Links> b;
     cables.at_peer([&] {
         b = std::make_unique<Links>(loop, spec, NodeIndex::b, test_key(), Links::Callbacks{[](Heartbeat const&, int) {}, nullptr});

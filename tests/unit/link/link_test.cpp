@@ -20,7 +20,7 @@ struct Node {
     Node(TestLoop& loop, Spec const& spec, NodeIndex self, Key const& key = test_key())
         : links(loop, spec, self, key,
                 {[this](Heartbeat const& h, int link) { heard.emplace_back(h, link); },
-                 [this](Severity, std::string text) { notes.push_back(std::move(text)); }}) {}
+                 [this](Severity, Reason const& reason) { notes.push_back(text_of(reason)); }}) {}
     bool noted(std::string const& part) const {
         for (auto const& n : notes)
             if (n.find(part) != std::string::npos) return true;

@@ -24,7 +24,7 @@ struct Watched {
                         message[static_cast<std::size_t>(n)] = std::move(m);
                         ++calls;
                     },
-                    [this](Severity, std::string text) { notes.push_back(std::move(text)); }},
+                    [this](Severity, Reason const& reason) { notes.push_back(text_of(reason)); }},
                    50ms, 3, hops) {}
     std::vector<int> well;  // -1: not told yet
     std::vector<std::string> message, notes;

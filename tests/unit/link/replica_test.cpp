@@ -41,7 +41,7 @@ struct End {
             return make_config(xml);
         };
         c.parse_aside = [this](std::string xml, auto done) { readings.push_back([xml, done] { done(make_config(xml)); }); };
-        c.note = [this](Severity, std::string text) { notes.push_back(std::move(text)); };
+        c.note = [this](Severity, Reason const& reason) { notes.push_back(text_of(reason)); };
         replica = std::make_unique<Replica>(loop, spec, self, incarnation, test_key(), std::move(c));
     }
     std::vector<Incarnation> peers;

@@ -22,7 +22,7 @@ struct End {
         : channel(loop, spec, self, incarnation, key,
                   {[this](Incarnation p) { peers.push_back(p); }, [this](std::string const& why) { downs.push_back(why); },
                    [this](std::string_view f) { frames.emplace_back(f); },
-                   [this](Severity, std::string text) { notes.push_back(std::move(text)); },
+                   [this](Severity, Reason const& reason) { notes.push_back(text_of(reason)); },
                    [this](int link) { return link_up(link); }}) {}
     bool noted(std::string const& part) const {
         for (auto const& n : notes)
