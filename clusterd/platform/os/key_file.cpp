@@ -29,9 +29,10 @@ Result<Done> check_key_file_access(int fd, std::string const& path) {
         return Error{fmt::format("the key file {0} has mode {1:04o}, so other users can access it. Run: chmod 0600 {0}", path,
                                  status.st_mode & 07777)};
     if (status.st_uid != 0 && status.st_uid != ::geteuid())
-        return Error{fmt::format("the key file {0} belongs to user {1}, who could change it. It must belong to root or to the user "
-                                 "that runs clusterd. Run: chown root {0}",
-                                 path, status.st_uid)};
+        return Error{
+            fmt::format("the key file {0} belongs to user {1}, who could change it. It must belong to root or to the user "
+                        "that runs clusterd. Run: chown root {0}",
+                        path, status.st_uid)};
     return Done{};
 }
 
@@ -41,9 +42,10 @@ Result<KeyRing> load_keys(std::string const& path) {
     // Without O_NONBLOCK, opening a FIFO would wait for a writer.
     UniqueFd const file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file && errno == ENOENT)
-        return Error{fmt::format("the key file {0} is missing. Copy it from the other node. For a new cluster, create it with "
-                                 "'clusterctl key new {0}' and copy it to the same path on the other node",
-                                 path)};
+        return Error{
+            fmt::format("the key file {0} is missing. Copy it from the other node. For a new cluster, create it with "
+                        "'clusterctl key new {0}' and copy it to the same path on the other node",
+                        path)};
     if (!file) return key_file_error("open", path, errno_text());
     if (auto const allowed = check_key_file_access(file.get(), path); !allowed) return allowed.failure();
     auto text = os::read_up_to(file.get(), longest_key_file + 1);
@@ -51,18 +53,20 @@ Result<KeyRing> load_keys(std::string const& path) {
     auto const ring = text->size() > longest_key_file ? std::nullopt : parse_key_file(*text);
     sodium_memzero(text->data(), text->size());
     if (!ring)
-        return Error{fmt::format("the key file {} does not contain a valid key (64 hexadecimal digits). Copy it again from the "
-                                 "other node, or create a new key for both nodes with: clusterctl key new",
-                                 path)};
+        return Error{
+            fmt::format("the key file {} does not contain a valid key (64 hexadecimal digits). Copy it again from the "
+                        "other node, or create a new key for both nodes with: clusterctl key new",
+                        path)};
     return *ring;
 }
 
 Result<Done> write_key(std::string const& path) {
     UniqueFd const file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!file && errno == EEXIST)
-        return Error{fmt::format("{} already exists and was not changed. Both nodes need the same key, so copy this file to the "
-                                 "other node. To replace the cluster's key, remove the file first",
-                                 path)};
+        return Error{
+            fmt::format("{} already exists and was not changed. Both nodes need the same key, so copy this file to the "
+                        "other node. To replace the cluster's key, remove the file first",
+                        path)};
     if (!file) return key_file_error("create", path, errno_text());
     (void)::fchmod(file.get(), 0600);  // The umask may have removed the owner's permissions.
     if (!os::write_all(file.get(), new_key_text()) || ::fsync(file.get()) != 0) {

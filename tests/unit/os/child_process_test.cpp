@@ -125,7 +125,8 @@ TEST_P(ChildProcesses, ExcessOutputIsDroppedOrEndsTheProgram) {
     os::RunResult const dropped = run(script("head -c 3000000 /dev/zero"), {.timeout = generous_timeout, .max_output = 10});
     EXPECT_TRUE(dropped.success());
     EXPECT_EQ(dropped.output.size(), 10U);
-    os::RunResult const killed = run(command({"yes"}), {.timeout = generous_timeout, .max_output = 4, .kill_on_excess_output = true});
+    os::RunResult const killed =
+        run(command({"yes"}), {.timeout = generous_timeout, .max_output = 4, .kill_on_excess_output = true});
     EXPECT_EQ(killed.end, os::RunEnd::excess_output);
     EXPECT_EQ(killed.output, "y\ny\n");
 }

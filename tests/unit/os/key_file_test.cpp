@@ -38,7 +38,7 @@ TEST_F(KeyFile, ANewKeyCanBeLoaded) {
     auto const written = write_key(path);
     ::umask(before);
     ASSERT_TRUE(written) << written.error();
-    struct stat s {};
+    struct stat s{};
     ASSERT_EQ(::stat(path.c_str(), &s), 0);
     EXPECT_EQ(s.st_mode & 07777, 0600U);
     auto const key = load_keys(path);
@@ -56,7 +56,7 @@ TEST_F(KeyFile, HoldsTwoKeysDuringAKeyChange) {
         KeyRing const ring{random_key(), stage, stage == KeyStage::one ? Key{} : random_key()};
         auto const replaced = replace_keys(link, ring);
         ASSERT_TRUE(replaced) << replaced.error();
-        struct stat s {};
+        struct stat s{};
         ASSERT_EQ(::lstat(path.c_str(), &s), 0);
         EXPECT_EQ(s.st_mode, S_IFREG | 0600U);
         ASSERT_TRUE(load_keys(path)) << load_keys(path).error();

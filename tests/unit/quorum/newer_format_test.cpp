@@ -24,7 +24,8 @@ protected:
 
     void write_newer_peer_slot() {
         Key const key = subkey(settings_for(path, NodeIndex::b).key, Purpose::quorum_disk);
-        std::string bytes = encode_slot(slot_of(2, 1), header.binding(), NodeIndex::b, key).substr(0, slot_bytes - 2 * sizeof(Hash));
+        std::string bytes =
+            encode_slot(slot_of(2, 1), header.binding(), NodeIndex::b, key).substr(0, slot_bytes - 2 * sizeof(Hash));
         bytes[format_offset] = 2;
         append_hash(bytes, wire::blake2b(bytes));
         append_hash(bytes, wire::mac_of("slot", header.binding(), NodeIndex::b, bytes, key));
