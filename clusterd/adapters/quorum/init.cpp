@@ -41,9 +41,10 @@ std::string mounted_at(dev_t device) {
 
 // The kernel grants O_EXCL on a device only where no filesystem, swap, RAID or device mapper has it, in any namespace.
 Result<Done> refuse_if_in_use(std::string const& path, struct stat const& st, int fd) {
+    int const open_error = errno;  // Reading the mount table changes errno.
     if (std::string const point = mounted_at(st.st_rdev); !point.empty()) return Error{path + " is mounted at " + point + ". Unmount it, or use another device"};
-    if (fd < 0 && errno == EBUSY) return Error{path + " or one of its partitions is in use (mounted, swap, RAID or LVM). Use another device"};
-    if (fd < 0) return Error{path + " can't be opened: " + errno_text()};
+    if (fd < 0 && open_error == EBUSY) return Error{path + " or one of its partitions is in use (mounted, swap, RAID or LVM). Use another device"};
+    if (fd < 0) return Error{path + " can't be opened: " + errno_text(open_error)};
     return Done{};
 }
 

@@ -122,7 +122,7 @@ TEST_P(NetworksOnCables, ASilentTargetIsNoticedAndItsReturnToo) {
     watch({network("v0", {"10.7.0.2"}), network("v0", {"fd00:7::2"}), network("v0", {"10.7.0.99", "fd00:7::2"}),
            network("v0", {"10.7.0.99"})});
     ASSERT_TRUE(is(3, false));  // nobody has that address
-    EXPECT_EQ(watched->message[3], "network net-v0: no ping target answers on v0 (10.7.0.99)");
+    EXPECT_EQ(watched->message[3], "network net-v0: no ping target responds on v0 (10.7.0.99)");
     ASSERT_TRUE(settled({1, 1, 1, 0}));  // finding the neighbours for the first time can cost more than three pings of 50 ms
     ASSERT_TRUE(cables.at_peer("ip addr del 10.7.0.2/24 dev v0"));
     ASSERT_TRUE(is(0, false));
@@ -181,7 +181,7 @@ TEST_P(NetworksOnCables, ATargetMustAnswerOverThatVeryInterface) {
     ASSERT_TRUE(cables.at_peer("echo 1 > /proc/sys/net/ipv4/conf/all/arp_ignore"));
     watch({network("v0", {"10.8.0.2"}), network("v1", {"10.8.0.2"})});  // reachable, but over v1
     ASSERT_TRUE(is(0, false));
-    EXPECT_NE(watched->message[0].find("no ping target answers on v0"), std::string::npos);
+    EXPECT_NE(watched->message[0].find("no ping target responds on v0"), std::string::npos);
     ASSERT_TRUE(is(1, true));
 }
 

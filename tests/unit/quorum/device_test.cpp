@@ -123,7 +123,7 @@ TEST(Device, TooShortOnesAreRefused) {
     NEEDS_DEVICE(device);
     auto const report = quorum_init({device.path(), "shop", "", {}});
     ASSERT_FALSE(report);
-    EXPECT_THAT(report.error(), HasSubstr("needs 8388608"));
+    EXPECT_THAT(report.error(), HasSubstr("needs at least 8388608"));
 }
 
 TEST(Device, OneInUseIsRefusedEvenWithForce) {

@@ -121,7 +121,7 @@ TEST_F(Witnessed, AServerThatFailsIsAnErrorInTime) {
     struct {
         char const *words, *error;
     } const answers[] = {
-        {"HTTP/1.1 503 Busy\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", "answered 503"},
+        {"HTTP/1.1 503 Busy\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", "with status 503"},
         {"HTTP/1.1 401 No\r\nContent-Length: 0\r\nConnection: close\r\n\r\n", "access is denied"},
         {"HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc", ""},
         {"HTTP/1.1 200 OK\r\nAge: 4\r\nETag: \"a\"\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc", "cache"},
@@ -191,7 +191,7 @@ TEST(WitnessServer, WhatIsMissingIsAnErrorNeverFree) {
 }
 
 TEST_F(Witnessed, InitKeepsWhatIsThereUnlessForced) {
-    EXPECT_THAT(refusal(server), HasSubstr("carries the witness of the cluster 'shop'"));
+    EXPECT_THAT(refusal(server), HasSubstr("contains the witness of the cluster 'shop'"));
     DiskSession a{on(server.url(), NodeIndex::a)};
     ASSERT_EQ(cycle_error(a, slot_of(1, 1)), "");
     auto const view = quorum_show(server.url(), nullptr);
