@@ -197,6 +197,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     void action_done(Connection& c, host::ActionDone& done) {
         InFlight was;
         if (!c.finish(done.ticket, was)) return;
+        end_later_if_unneeded(c);
         if (was.kind == ActionKind::start) c.announcing_until = loop.now().mono + announcing;
         if (was.kind == ActionKind::prepare) return;
         auto const it = resources.find(was.resource);
@@ -213,6 +214,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void abandoned(Connection& c, InFlight const& a, std::string const& why) {
+        end_later_if_unneeded(c);
         if (a.kind == ActionKind::start) c.announcing_until = loop.now().mono;
         if (a.kind == ActionKind::prepare) return;
         auto const it = resources.find(a.resource);
@@ -284,7 +286,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             return was->second != is->second;
         };
         std::unordered_map<std::string_view, ResourceSpec const*> wanted(resources.size());
-        std::set<std::string> needed;
+        needed.clear();
         for (GroupSpec const& g : spec.groups) {
             for (ResourceSpec const& r : g.resources) {
                 wanted[r.name] = &r;
@@ -319,7 +321,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (reserves(*r.spec) || r.spec->type == "ip-address") by_permit.push_back(&r);
         if (other_permit) tell_addresses_again();
         for (std::string const& name : needed) connection(name).open();
-        end_unneeded(needed);
+        end_unneeded();
     }
 
     void introduce(ResourceSpec const& r) {
@@ -329,7 +331,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     // Hosts of resources that were isolated. The two common ones stay: they cost little.
-    void end_unneeded(std::set<std::string> const& needed) {
+    void end_unneeded() {
         for (auto it = connections.begin(); it != connections.end();) {
             if (needed.contains(it->first) || !it->first.starts_with("r-") || it->second->in_flight() != 0) {
                 ++it;
@@ -342,6 +344,14 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         }
         std::erase_if(retired, [](auto const& c) { return c->retired(); });
     }
+    // A host that was busy when the configuration dropped it ends after its last action, but not within its own callback.
+    void end_later_if_unneeded(Connection const& c) {
+        if (needed.contains(c.name())) return;
+        loop.post([self = weak_from_this()] {
+            if (auto const impl = self.lock()) impl->end_unneeded();
+        });
+    }
+    std::set<std::string> needed;  // the hosts that the configuration needs
     std::vector<std::unique_ptr<Connection>> retired;
 
     void perform(effect::ResourceAction const& a) {

@@ -291,6 +291,42 @@ TEST_F(WithAgents, AChangedConfigurationReachesTheHosts) {
     EXPECT_EQ(state_after(4, ActionKind::start, "new"), ResourceState::online);
 }
 
+// A fence device has a host of its own and is probed regularly, so a configuration change can remove it during an action.
+class WithARemovedBusyDevice : public WithAgents {
+protected:
+    void SetUp() override {
+        spec.fences.emplace_back().device = resource("device", {}, true);
+        spec.groups.clear();
+        begin(guard);
+        ASSERT_EQ(state_after(1, ActionKind::probe, "device"), ResourceState::offline);
+        host = guard.pid("r-device");
+        ASSERT_GT(host, 0);
+        kill(host, SIGSTOP);
+        act(2, ActionKind::probe, "device");
+        spec.fences.clear();
+        hosts->configure(spec);
+        drain();
+        ASSERT_TRUE(has_host()) << "a busy host must finish its action";
+    }
+    bool has_host() const {
+        auto const states = hosts->states();
+        return std::any_of(states.begin(), states.end(), [](auto const& state) { return state.name == "r-device"; });
+    }
+    pid_t host = 0;
+};
+
+TEST_F(WithARemovedBusyDevice, ItsHostEndsWhenTheActionIsDone) {
+    kill(host, SIGCONT);
+    EXPECT_TRUE(answer(2, "device"));
+    EXPECT_TRUE(until([&] { return !has_host() && guard.pid("r-device") == 0; }));
+}
+
+TEST_F(WithARemovedBusyDevice, ItsHostIsNotRestartedAfterACrash) {
+    kill(host, SIGKILL);
+    EXPECT_TRUE(answer(2, "device"));
+    EXPECT_TRUE(until([&] { return !has_host() && guard.pid("r-device") == 0; }));
+}
+
 TEST_F(WithAgents, AHostThatCantBeStartedIsSaidAndTriedAgain) {
     guard.refuse = true;
     resource("one");
