@@ -60,12 +60,6 @@ bool readable(int fd, Duration limit) {
 
 }  // namespace
 
-Instant boot_now() {
-    timespec now{};
-    clock_gettime(CLOCK_BOOTTIME, &now);
-    return {now.tv_sec * 1'000'000'000 + now.tv_nsec};
-}
-
 // ---- the loop
 
 struct PollLoop::Watch : Loop::Handle {

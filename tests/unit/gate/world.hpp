@@ -3,6 +3,7 @@
 #pragma once
 
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/platform/os/clock.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -15,8 +16,6 @@
 #include <vector>
 
 namespace clusterd::test {
-
-Instant boot_now();
 
 class PollLoop : public Loop {
 public:
