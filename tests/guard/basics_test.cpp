@@ -184,7 +184,7 @@ TEST_P(Spawning, SignalsTheMainProcess) {
     EXPECT_EQ(WTERMSIG(agent->wait_event(GuardEvent::Kind::exited).process.wait_status), SIGTERM);
     auto const none = agent->guard->signal("web", "main", SIGTERM);
     ASSERT_FALSE(none);
-    EXPECT_THAT(none.error(), HasSubstr("no main process of web runs"));
+    EXPECT_THAT(none.error(), HasSubstr("no main process of web is running"));
 }
 
 TEST_P(Spawning, KillsAllOfAResourceAndNothingElse) {

@@ -15,7 +15,6 @@ namespace clusterd {
 namespace {
 
 using namespace std::chrono_literals;
-using test::boot_now;
 using test::World;
 
 class GateTest : public testing::Test {

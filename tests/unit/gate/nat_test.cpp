@@ -53,12 +53,12 @@ protected:
     void serve() {
         ASSERT_TRUE(gate->open());
         for (char const* address : addresses) ASSERT_TRUE(gate->allow(address));
-        gate->permit(test::boot_now() + 1h);
+        gate->permit(boot_now() + 1h);
         for (char const* address : addresses) ASSERT_TRUE(world->comes_to_answer(address)) << address;
     }
     // From here on only the kernel acts, as if all of clusterd were frozen.
     void let_permit_expire() {
-        gate->permit(test::boot_now() + 100ms);
+        gate->permit(boot_now() + 100ms);
         std::this_thread::sleep_for(200ms);
     }
     void expect_silence_after_the_permit() {
