@@ -1,6 +1,7 @@
 // The health-agent interface: one check, run once. Scheduling, counting and consequences are elsewhere (host, core).
 //
 // ok, degraded (shown, moves nothing), failed, unknown (could not be run: never taken as ok). A check may block until `deadline`.
+// docs/internals/adding-a-type.md shows how to add a check.
 #pragma once
 
 #include "clusterd/core/model/report.hpp"

@@ -4,7 +4,7 @@
 #include "config/depends.hpp"
 #include "config/fence_agents.hpp"
 #include "config/problems.hpp"
-#include "config/words.hpp"
+#include "config/types.hpp"
 
 #include <algorithm>
 #include <set>
@@ -19,13 +19,7 @@ Problem advice_for(ResourceSpec const& resource, std::string const& text) {
 
 bool provides_storage(ResourceSpec const& resource) {
     if (resource.type == "ocf") return resource.attributes.at("agent").ends_with(":Filesystem");
-    return resource.type == "filesystem" || resource.type == "disk" || resource.type == "mirror";
-}
-
-bool may_use_storage(ResourceSpec const& resource) {
-    std::string const& type = resource.type;
-    return type == "process" || type == "service" || type == "script" || type == "ocf" || type == "file-share" ||
-           type == "filesystem";
+    return resource.traits.uses_block_device();
 }
 
 // A group with only storage and addresses needs no order, and neither do filesystems that are mounted side by side.
@@ -35,9 +29,9 @@ void advise_on_unused_storage(GroupSpec const& group, std::vector<Problem>& advi
         for (std::string const& name : names_in(resource.depends)) needed.insert(name);
     for (ResourceSpec const& storage : group.resources) {
         if (!provides_storage(storage) || needed.contains(storage.name)) continue;
-        bool const block_device = storage.type == "disk" || storage.type == "mirror";
+        bool const block_device = storage.traits.reservable || storage.traits.mirrored;
         auto const user = std::find_if(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
-            return may_use_storage(other) && (block_device || !provides_storage(other)) && !needed.contains(other.name);
+            return descriptor_of(other).may_use_storage && (block_device || !provides_storage(other)) && !needed.contains(other.name);
         });
         if (user == group.resources.end()) continue;
         advice.push_back(advice_for(storage, "nothing depends on " + storage.name + ", so " + quoted(user->name) +
@@ -47,34 +41,13 @@ void advise_on_unused_storage(GroupSpec const& group, std::vector<Problem>& advi
     }
 }
 
-// Plugins are named check_* or live in a plugin directory. They may be wrapped in sudo, timeout or an interpreter. A script that
-// says `exit 2` follows their convention as well.
-bool looks_like_a_plugin(std::string const& command) {
-    for (std::string_view const sign : {"/nagios/", "/nagios-plugins/", "/monitoring-plugins/", "/icinga", "exit 2"})
-        if (command.find(sign) != std::string::npos) return true;
-    auto const words = split_words(command);
-    return words && std::any_of(words->begin(), words->end(), [](std::string const& word) {
-               // keepalived's track scripts are often called check_NAME.sh, and report a failure with exit status 1.
-               bool const track_script = word.ends_with(".sh") || word.find("keepalived") != std::string::npos;
-               return word.substr(word.rfind('/') + 1).starts_with("check_") && !track_script;
-           });
-}
-
-void advise_on_checks(ResourceSpec const& resource, std::vector<Problem>& advice) {
-    for (HealthSpec const& check : resource.health) {
-        if (check.type == "tcp" && check.attributes.at("port") == "3306")
-            advice.push_back(
-                advice_for(resource,
-                           "<health type=\"tcp\"> on port 3306 disconnects without logging in. MariaDB and MySQL count "
-                           "that as an error, and block the node's address after max_connect_errors (100) of them. Use "
-                           "<health type=\"mariadb\">"));
-        if (check.type != "exec" || looks_like_a_plugin(check.attributes.at("command"))) continue;
-        advice.push_back(
-            advice_for(resource,
-                       "the command of <health type=\"exec\"> does not look like a monitoring plugin. Its exit status 1 "
-                       "only means degraded, which restarts and moves nothing; only 2 means failed. Use <health "
-                       "type=\"command\"> if every status other than 0 is a failure"));
-    }
+void advise_on_resource(GroupSpec const& group, ResourceSpec const& resource, std::vector<Problem>& advice) {
+    auto const add = [&](std::optional<std::string> const& warning) {
+        if (warning) advice.push_back(advice_for(resource, *warning));
+    };
+    for (HealthSpec const& check : resource.health)
+        if (auto const advise = descriptor_of(check).advise_on_check) add(advise(check));
+    if (auto const advise = descriptor_of(resource).advise) add(advise(group, resource));
 }
 
 }  // namespace
@@ -85,11 +58,7 @@ std::vector<Problem> advice_on(Spec const& spec) {
         for (std::string const& warning : fence_warnings(fence, spec)) advice.push_back(advice_for(fence.device, warning));
     for (GroupSpec const& group : spec.groups) {
         advise_on_unused_storage(group, advice);
-        for (ResourceSpec const& resource : group.resources) {
-            advise_on_checks(resource, advice);
-            if (resource.type != "ocf") continue;
-            if (auto const warning = ocf_outlives_permit(group, resource)) advice.push_back(advice_for(resource, *warning));
-        }
+        for (ResourceSpec const& resource : group.resources) advise_on_resource(group, resource, advice);
     }
     return advice;
 }

@@ -5,7 +5,6 @@
 #include "config/depends.hpp"
 #include "config/nearest.hpp"
 #include "config/secrets.hpp"
-#include "config/shares.hpp"
 
 #include <algorithm>
 
@@ -34,7 +33,7 @@ bool contains(std::vector<std::string_view> const& names, std::string_view name)
 Spec SpecBuilder::build(Element const& root) {
     if (std::string_view(root.Name()) != "cluster") {
         problems_.error(root.GetLineNum(),
-                        "<" + std::string(root.Name()) + ">: a configuration is one element <cluster name=\"...\">");
+                        "<" + std::string(root.Name()) + ">: the root element must be <cluster name=\"...\">");
         return {};
     }
     ElementAttributes const given(root, {&element("cluster").attributes}, problems_);
@@ -54,23 +53,20 @@ Spec SpecBuilder::build(Element const& root) {
     if (!spec_.watchdog.device.empty() && spec_.watchdog.timeout.count() == 0)  // not before the guard's own enforcement has had its time
         spec_.watchdog.timeout = std::chrono::ceil<std::chrono::seconds>(spec_.timing.permit + std::chrono::seconds(1));
     if (!spec_.watchdog.device.empty() && spec_.watchdog.timeout < spec_.timing.permit)
-        problems_.newer_rule(watchdog_line_, "<watchdog>: attribute 'timeout': " + format_duration(spec_.watchdog.timeout) + " is less than a permit (" + format_duration(spec_.timing.permit) + "): it would reset a node that still has the right to run everything; leave it out, or give at least that");
+        problems_.newer_rule(watchdog_line_, "<watchdog>: attribute 'timeout': " + format_duration(spec_.watchdog.timeout) + " is shorter than the permit (" + format_duration(spec_.timing.permit) + "), so the watchdog could reset a node whose permit is still valid. Remove the attribute, or set it to at least the permit's length");
     check_references();
     check_fences();
     check_depends();
-    check_disks();
-    check_protection();
+    for (TypeInfo const& type : resource_types())
+        if (type.validate_file != nullptr && attributes_.contains(&type)) type.validate_file(spec_, validation_);
     check_warm();
     check_possible();
     check_room();
     check_addresses();
-    check_share_depends();
-    check_network_names();
-    check_routes();
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
         problems_.warning(
             root.GetLineNum(),
-            "<cluster>: there is no <quorum disk=\"...\"/>; without it no node takes over by itself when the other is lost");
+            "<cluster>: there is no <quorum disk=\"...\"/>; without a quorum disk or witness, there is no automatic failover when a node is lost");
     }
     return std::move(spec_);
 }
@@ -78,7 +74,7 @@ Spec SpecBuilder::build(Element const& root) {
 void SpecBuilder::children(Element const& of, Children const& known, std::function<void(Element const&)> const& other) {
     for (auto const* child = of.FirstChild(); child != nullptr; child = child->NextSibling()) {
         if (child->ToText() != nullptr) {
-            problems_.error(child->GetLineNum(), describe(of) + ": text isn't read; values stand in attributes");
+            problems_.error(child->GetLineNum(), describe(of) + ": text between tags is not allowed; put values in attributes");
         }
         Element const* const inner = child->ToElement();
         if (inner == nullptr) continue;
@@ -100,15 +96,15 @@ void SpecBuilder::unknown_child(Element const& child, Element const& of, std::ve
     std::string message = describe(of) + ": unknown element " + describe(child);
     std::string const near = problems_.full() ? std::string() : did_you_mean(name, known);
     if (std::string_view(of.Name()) == "cluster" && contains(planned_elements(), name)) {
-        message = describe(of) + ": <" + std::string(name) + "> is known to the design, but not in this version; take it out";
+        message = describe(of) + ": <" + std::string(name) + "> is not supported in this version; remove it";
     } else if (find_type(name) != nullptr || contains(planned_types(), name)) {
-        message += "; resources stand in a <group>";
+        message += "; resources belong in a <group>";
     } else if (auto const& all = elements(); near.empty() && std::any_of(all.begin(), all.end(), [&](auto const& e) {
                                                  return e.name == name && name != "resource";
                                              })) {
-        message += "; it stands in " + std::string(element(name).parents);
+        message += "; it belongs in " + std::string(element(name).parents);
     } else {
-        message += near + (near.empty() ? "; " : " ") + (known.empty() ? "it has no elements" : "known are " + list_of(known));
+        message += near + (near.empty() ? "; " : " ") + (known.empty() ? "no elements are allowed here" : "valid elements: " + list_of(known));
     }
     problems_.error(child.GetLineNum(), std::move(message));
 }
@@ -128,9 +124,9 @@ void SpecBuilder::node(Element const& e) {
     claim(made.name, "node", given.line("name"), e.Name());
     children(e, {{"link", [&](Element const& l) { link(l, made); }}});
     if (e.FirstChildElement("link") == nullptr) {
-        problems_.error(e.GetLineNum(), given.what() + ": no <link address=\"...\"/>; a node has at least one");
+        problems_.error(e.GetLineNum(), given.what() + ": no <link address=\"...\"/>; a node needs at least one");
     } else if (made.links.size() > config_max_links) {
-        problems_.error(e.GetLineNum(), given.what() + ": more than " + std::to_string(config_max_links) + " links");
+        problems_.error(e.GetLineNum(), given.what() + ": too many links; the limit is " + std::to_string(config_max_links) + " per node");
     }
     nodes_.push_back(std::move(made));
     node_lines_.push_back(e.GetLineNum());
@@ -152,20 +148,20 @@ void SpecBuilder::quorum(Element const& e) {
     if (!once(e, quorum_line_)) return;
     ElementAttributes const given(e, {&element("quorum").attributes}, problems_);
     children(e, {});
-    if (given.written("disk") == given.written("url")) return problems_.error(e.GetLineNum(), given.what() + ": either disk= or url= is expected");
+    if (given.written("disk") == given.written("url")) return problems_.error(e.GetLineNum(), given.what() + ": set exactly one of disk= and url=");
     if (given.given("disk")) spec_.quorum_disk = given.text("disk");
     if (given.given("url")) spec_.quorum_disk = given.text("url");
     spec_.witness = {given.text("header-file"), given.text("ca-file"), given.text("certificate-file"), given.text("certificate-key-file"), given.text("s3-key-file"), given.text("s3-region")};
-    if (given.written("disk") && spec_.witness != WitnessSpec{}) problems_.error(e.GetLineNum(), given.what() + ": its files are for a url=; a disk needs none");
+    if (given.written("disk") && spec_.witness != WitnessSpec{}) problems_.error(e.GetLineNum(), given.what() + ": the header, certificate and S3 attributes apply only to url=; remove them when you use disk=");
     if (given.written("certificate-file") != given.written("certificate-key-file"))
-        problems_.error(e.GetLineNum(), given.what() + ": certificate-file= and certificate-key-file= go together");
-    if (given.written("s3-region") && !given.written("s3-key-file")) problems_.error(given.line("s3-region"), given.what() + ": attribute 's3-region' belongs to an s3-key-file=");
+        problems_.error(e.GetLineNum(), given.what() + ": certificate-file= and certificate-key-file= must be used together");
+    if (given.written("s3-region") && !given.written("s3-key-file")) problems_.error(given.line("s3-region"), given.what() + ": attribute 's3-region' needs s3-key-file=");
     if (given.written("s3-key-file") && given.written("header-file"))
-        problems_.error(given.line("header-file"), given.what() + ": either s3-key-file= or header-file=: signed requests carry no further headers");
+        problems_.error(given.line("header-file"), given.what() + ": use either s3-key-file= or header-file=, not both; signed requests cannot have additional headers");
     if (given.text("url").find_first_of("?#") != std::string::npos)
-        problems_.error(given.line("url"), given.what() + ": attribute 'url': the address of a directory is expected, without '?' and '#'");
+        problems_.error(given.line("url"), given.what() + ": attribute 'url': use the URL of a directory, without '?' or '#'");
     if (given.text("url").rfind("http://", 0) == 0 && spec_.witness.header_file != "")
-        problems_.warning(given.line("url"), given.what() + ": what stands in header-file goes over the network for all to read; use https://");
+        problems_.warning(given.line("url"), given.what() + ": the contents of header-file are sent unencrypted; use https://");
 }
 
 void SpecBuilder::watchdog(Element const& e) {
@@ -175,9 +171,9 @@ void SpecBuilder::watchdog(Element const& e) {
     spec_.watchdog.device = given.text("device");
     if (given.given("timeout")) spec_.watchdog.timeout = given.duration("timeout");
     if (spec_.watchdog.device.find(' ') != std::string::npos)
-        problems_.error(given.line("device"), given.what() + ": attribute 'device': a path without blanks is expected");
+        problems_.error(given.line("device"), given.what() + ": attribute 'device': the path must not contain spaces");
     if (spec_.watchdog.timeout.count() % Duration(std::chrono::seconds(1)).count() != 0)
-        problems_.error(given.line("timeout"), given.what() + ": attribute 'timeout': watchdogs count whole seconds; " + format_duration(spec_.watchdog.timeout) + " are given");
+        problems_.error(given.line("timeout"), given.what() + ": attribute 'timeout': use whole seconds, not " + format_duration(spec_.watchdog.timeout));
 }
 
 // The device becomes a resource for the agent hosts, which nobody owns and no group has.
@@ -195,7 +191,7 @@ void SpecBuilder::fence(Element const& e) {
     std::string const agent = given.text("agent");
     bool const named = agent.starts_with("fence_") && agent.find('/') == std::string::npos;
     if (given.given("agent") && ((!named && !agent.starts_with('/')) || agent.find(' ') != std::string::npos))
-        problems_.error(given.line("agent"), given.what() + ": attribute 'agent': a fence agent such as fence_ipmilan, or a path, is expected");
+        problems_.error(given.line("agent"), given.what() + ": attribute 'agent': use the name of a fence agent, such as fence_ipmilan, or an absolute path without spaces");
     if (given.text("cuts") == "power" && is_storage_fence_agent(agent))
         problems_.error(given.line("cuts"), given.what() + ": attribute 'cuts': " + agent + " cuts only storage access; remove the attribute");
     if (given.text("cuts") == "storage" || is_storage_fence_agent(agent)) device.attributes["cuts"] = "storage", device.attributes["action"] = "off";
@@ -224,7 +220,7 @@ void SpecBuilder::network(Element const& e) {
     children(e, {});
     NetworkSpec made{given.text("name"), given.text("interface"), {}};
     if (!made.name.empty() && !network_names_.insert(made.name).second) {
-        problems_.error(given.line("name"), given.what() + ": another network has this name; names of networks are unique");
+        problems_.error(given.line("name"), given.what() + ": another network has this name; network names must be unique");
     }
     for (std::string const& target : split_blanks(given.text("ping"))) {
         auto const address = parse_address(target);
@@ -233,7 +229,7 @@ void SpecBuilder::network(Element const& e) {
         ping_addresses_.push_back({*address, 0, given.what() + ": attribute 'ping'", {}, given.line("ping")});
     }
     if (!given.written("interface") && !given.written("ping"))
-        problems_.error(e.GetLineNum(), given.what() + ": there is nothing to watch; add the attribute 'interface', 'ping' or both");
+        problems_.error(e.GetLineNum(), given.what() + ": there is nothing to monitor; add the attribute 'interface', 'ping' or both");
     network_lines_.push_back(e.GetLineNum());
     spec_.networks.push_back(std::move(made));
 }
@@ -262,7 +258,7 @@ void SpecBuilder::group(Element const& e) {
     for (char const* attribute : {"apart", "after"})
         if (given.given(attribute)) group_references_.push_back({given.what(), attribute, given.text(attribute), given.line(attribute), index, {}});
     if (index == config_max_groups)
-        problems_.error(e.GetLineNum(), given.what() + ": more than " + std::to_string(config_max_groups) + " groups");
+        problems_.error(e.GetLineNum(), given.what() + ": too many groups; the limit is " + std::to_string(config_max_groups));
     children(e, {}, [&](Element const& r) { resource(r, made); });
     if (given.text("order") == "listed") order_as_listed(made);
     if (e.FirstChildElement() == nullptr)
@@ -283,15 +279,15 @@ void SpecBuilder::unknown_resource(Element const& e, GroupSpec const& of) {
     std::string message = "<group name=" + quoted(of.name) + ">: ";
     if (contains(planned_types(), type)) {
         message += describe(e) + ": the type " + std::string(type) +
-                   " is known to the design, but not in this version; known are " + list_of(type_names());
+                   " is not supported in this version; valid types: " + list_of(type_names());
     } else if (other) {
-        message += "<" + std::string(type) + "> doesn't stand in a group; it stands in " + std::string(element(type).parents);
+        message += "<" + std::string(type) + "> is not allowed in a group; it belongs in " + std::string(element(type).parents);
     } else {
         std::vector<std::string_view> near = type_names();
         near.insert(near.end(), planned_types().begin(), planned_types().end());
         std::string const hint = problems_.full() ? std::string() : did_you_mean(type, near);
         message +=
-            "unknown resource type " + describe(e) + hint + (hint.empty() ? "; " : " ") + "known are " + list_of(type_names());
+            "unknown resource type " + describe(e) + hint + (hint.empty() ? "; " : " ") + "valid types: " + list_of(type_names());
     }
     problems_.error(e.GetLineNum(), std::move(message));
 }
@@ -300,7 +296,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     TypeInfo const* const type = find_type(e.Name());
     if (++resources_ > config_max_resources) {
         if (!resources_refused_)
-            problems_.error(e.GetLineNum(), describe(e) + ": more than " + std::to_string(config_max_resources) + " resources");
+            problems_.error(e.GetLineNum(), describe(e) + ": too many resources; the limit is " + std::to_string(config_max_resources));
         resources_refused_ = true;
         return;
     }
@@ -318,7 +314,8 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.affects_group = given.yes("affects-group");
     made.retry_after = given.duration("retry-after");
     if (!given.given("retry-after")) made.retry_at_most = std::chrono::seconds(15);
-    made.repairable = made.type == "ip-address" || made.type == "route" || made.type == "file-share";
+    made.traits = type->traits;
+    made.repairable = type->repairable;
     made.online_timeout = given.duration("online-timeout");
     made.offline_timeout = given.duration("offline-timeout");
     made.isolate = given.yes("isolate");
@@ -333,20 +330,13 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
             node_references_.push_back({given.what(), "possible", name, given.line("possible"), group_index, index});
         }
     }
-    if (type->name == "ip-address") {
+    if (type->traits.floating_address) {
         if (auto const prefix = parse_address_prefix(given.text("address"))) {
             ip_addresses_.push_back(
                 {prefix->address, 0, given.what() + ": attribute 'address'", "address of " + given.what(), given.line("address")});
         }
     }
-    if (type->name == "service" && given.given("unit")) {
-        auto const [first, fresh] = units_.emplace(given.text("unit"), given.what() + " at " + at(given.line("unit")));
-        if (!fresh) problems_.error(given.line("unit"), given.what() + ": attribute 'unit': " + given.text("unit") + " is also the unit of " + first->second);
-    }
-    if (type->name == "filesystem") check_filesystem(given);
-    if (type->name == "disk" && given.written("protection") && given.text("protection") == "permit") permit_is_enough_.insert(given.text("name"));
-    if (type->name == "file-share") check_share(given, made);
-    if (type->name == "print-queue") check_print_queue(given, made);
+    if (type->validate != nullptr) type->validate({given, made, given.what(), validation_});
     int restart_line = 0;
     children(e, {{"health", [&](Element const& h) { health(h, made); }},
                  {"restart", [&](Element const& r) { if (once(r, restart_line)) restart(r, made); }},
@@ -363,9 +353,9 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
         std::string known;
         for (std::string_view name : names) known += (known.empty() ? "" : ", ") + std::string(name);
         std::string const what = "<health> of resource " + quoted(of.name) + ": attribute 'type'";
-        problems_.error(e.GetLineNum(), type == nullptr ? what + " is missing; it is one of " + known
-                                                        : what + ": " + quoted(type) + " isn't an agent" +
-                                                              did_you_mean(type, names) + "; known are " + known);
+        problems_.error(e.GetLineNum(), type == nullptr ? what + " is missing; use one of " + known
+                                                        : what + ": " + quoted(type) + " isn't a health check type" +
+                                                              did_you_mean(type, names) + (nearest(type, names).empty() ? ";" : "") + " valid types: " + known);
         return;
     }
     ElementAttributes const given(e, {&element("health").attributes, &agent->attributes}, problems_);
@@ -378,43 +368,10 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
     made.timeout = given.duration("timeout");
     made.failures = static_cast<int>(given.integer("failures"));
     made.unknown_failures = static_cast<int>(given.integer("unknown-failures"));
-    bool const of_the_machine = agent->name == "disk" || agent->name == "load" || agent->name == "pressure";  // These do not wait for a server.
     made.start_period_adapts = !given.given("start-period");
-    made.start_period = given.given("start-period") ? given.duration("start-period") : of_the_machine ? Duration{0} : of.online_timeout;
-    if (agent->name == "process" && of.type != "process") {
-        problems_.error(e.GetLineNum(),
-                        what + ": the agent process counts a <process>'s processes; for <" + of.type + "> use tcp, http or exec");
-    }
-    if (given.given("max") && given.integer("max") < given.integer("min")) {
-        problems_.error(given.line("max"), what + ": attribute 'max' is less than min (" + given.text("min") + ")");
-    }
-    if (agent->name == "http" && given.given("user") != given.given("password-file")) {
-        problems_.error(e.GetLineNum(), what + ": attributes 'user' and 'password-file' go together");
-    }
-    if (agent->name == "redis" && given.given("user") && !given.given("password-file")) {  // a password alone is the default user's
-        problems_.error(e.GetLineNum(), what + ": attribute 'user' needs 'password-file'");
-    }
-    if (agent->name == "smb" && given.given("user") != given.given("password-file")) {
-        problems_.error(e.GetLineNum(), what + ": attributes 'user' and 'password-file' go together");
-    }
-    if (agent->name == "smb" && given.given("user") && !given.given("share")) {
-        problems_.error(given.line("user"), what + ": attribute 'user' needs 'share': without one nobody logs in");
-    }
-    if (agent->name == "smb" && given.text("user").find('%') != std::string::npos) {
-        problems_.error(given.line("user"), what + ": attribute 'user': no password stands here; write it to a file (root's, mode 0600) on each node and name it as password-file");
-    }
-    if (agent->name == "smb" && given.given("share")) {
-        if (auto const why = why_no_share({{"protocol", "smb"}, {"share", given.text("share")}}, "share"))
-            problems_.error(given.line("share"), what + ": attribute 'share': " + *why);
-    }
-    if ((agent->name == "postgres" || agent->name == "mariadb") && !given.given("user")) {
-        for (char const* const name : {"password-file", "database", "query"})
-            if (given.given(name)) problems_.error(given.line(name), what + ": attribute '" + name + "' needs 'user'");
-    }
-    if (agent->name == "certificate" && given.given("url") && !given.text("url").starts_with("https://")) {
-        problems_.error(given.line("url"), what + ": attribute 'url': a certificate is looked for, so it starts with https://");
-    }
-    if (of.health.size() == config_max_checks) problems_.newer_rule(e.GetLineNum(), what + ": more than " + std::to_string(config_max_checks) + " checks of one resource");
+    made.start_period = given.given("start-period") ? given.duration("start-period") : agent->checks_the_node ? Duration{0} : of.online_timeout;
+    if (agent->validate != nullptr) agent->validate({given, of, what, validation_});
+    if (of.health.size() == config_max_checks) problems_.newer_rule(e.GetLineNum(), what + ": too many health checks; the limit is " + std::to_string(config_max_checks) + " per resource");
     of.health.push_back(std::move(made));
 }
 
@@ -423,14 +380,14 @@ void SpecBuilder::param(Element const& e, ResourceSpec& of) {
     ElementAttributes const given(e, {&element("param").attributes}, problems_);
     children(e, {});
     std::string const name = given.text("name"), what = "<param name=" + quoted(name) + "> of resource " + quoted(of.name);
-    if (of.type != "ocf" && of.type != "fence-device") return problems_.error(e.GetLineNum(), what + ": only <ocf> and <fence> have parameters");
+    if (!descriptor_of(of).takes_parameters && of.type != "fence-device") return problems_.error(e.GetLineNum(), what + ": only <ocf> and <fence> have parameters");
     bool const plain = !name.empty() && name.size() <= 100 && std::all_of(name.begin(), name.end(), [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-'; });
-    if (!plain && given.given("name")) return problems_.error(given.line("name"), what + ": attribute 'name': letters, digits, '_' and '-' are expected");
-    if (given.given("value") == given.given("value-file")) return problems_.error(e.GetLineNum(), what + ": either 'value' or 'value-file' is expected");
+    if (!plain && given.given("name")) return problems_.error(given.line("name"), what + ": attribute 'name': use only letters, digits, '_' and '-', at most 100 characters");
+    if (given.given("value") == given.given("value-file")) return problems_.error(e.GetLineNum(), what + ": set exactly one of 'value' and 'value-file'");
     bool const of_a_fence = of.type == "fence-device" && (name == "login" || name == "auth");  // a user's name, and a method: what fence agents mean by them
     bool const reservation_key = of.type == "fence-device" && name == "key" && is_storage_fence_agent(of.attributes.at("agent"));  // any node can read it from the disk
     if (given.given("value") && !of_a_fence && !reservation_key && names_a_secret(name))
-        return problems_.error(given.line("value"), what + ": a secret doesn't stand in the configuration; write it to a file (root's, mode 0600) on each node and name it as value-file");
+        return problems_.error(given.line("value"), what + ": secrets are not allowed in the configuration; put the value in a file on both nodes (owned by root, mode 0600) and name that file in value-file");
     bool const fresh = !of.attributes.contains("param:" + name) && !of.attributes.contains("param-file:" + name);
     if (!fresh) return problems_.error(e.GetLineNum(), what + " is given twice");
     of.attributes[(given.given("value") ? "param:" : "param-file:") + name] = given.given("value") ? given.text("value") : given.text("value-file");

@@ -1,10 +1,12 @@
 // Makes a Spec of the elements of a file, and holds what only the whole file can tell (builder_rules.cpp). Inside config/ only.
+// The rules of single types are the hooks of their descriptors (types.hpp).
 //
 // It goes on after every error with the table's default, so that all errors come out at once; the Spec counts only without any.
 #pragma once
 
 #include "config/reader.hpp"
 #include "config/telling.hpp"
+#include "config/validation.hpp"
 #include "config/values.hpp"
 
 #include <functional>
@@ -15,7 +17,7 @@ namespace clusterd {
 
 class SpecBuilder {
 public:
-    SpecBuilder(std::string file_name, ProblemList& problems) : file_(std::move(file_name)), problems_(problems) {}
+    SpecBuilder(std::string file_name, ProblemList& problems) : problems_(problems), validation_(std::move(file_name), problems) {}
     Spec build(tinyxml2::XMLElement const& root);
     Telling const& telling() const { return telling_; }  // once it is built
 
@@ -55,25 +57,16 @@ private:
     void check_possible();
     void check_room();
     void check_addresses();
-    void check_filesystem(ElementAttributes const& given);
-    bool rests_on_a_permit(GroupSpec const& g, ResourceSpec const& r) const;
-    void check_disks();
-    void check_protection();
     void check_warm();
     void check_above_warm(GroupSpec const& g, ResourceSpec const& r, std::set<std::string> const& warm);
     void check_fences();
-    void check_share(ElementAttributes const& given, ResourceSpec const& made);
-    void check_print_queue(ElementAttributes const& given, ResourceSpec const& made);
-    void check_share_depends();
-    void check_network_names();
-    void check_routes();
     void check_link_addresses();
     void check_interfaces();  // this and the next three: builder_networks.cpp
     void check_interface_nodes(std::string const& value, std::string const& what, int line);
     void check_link_local(ResourceSpec const& resource, std::map<std::string, int>& lines);
     void check_network_use(NetworkSpec const& network, int line);
     std::optional<NodeIndex> node_of(std::string const& name) const;
-    std::string at(int line) const { return file_ + ":" + std::to_string(line); }
+    std::string at(int line) const { return validation_.place(line); }
 
     struct Named {
         std::string what;  // node, group, resource
@@ -95,20 +88,15 @@ private:
         int line = 0;
     };
 
-    std::string file_;
     ProblemList& problems_;
+    Validation validation_;
     Spec spec_;
     Telling telling_;
     std::vector<NodeSpec> nodes_;
     std::vector<int> node_lines_, network_lines_;
     std::map<std::string, Named> names_;
-    std::set<std::string> permit_is_enough_;  // disks that say so
-    std::map<std::string, Named> devices_, points_;  // of filesystems
-    std::map<std::string, Named> shares_;            // "smb docs", "nfs /media", "nfs export 77"
-    std::map<std::string, Named> print_queues_;
     std::set<std::string> network_names_;
     std::vector<Reference> node_references_, group_references_, depends_;
-    std::map<std::string, std::string> units_;  // and who has it
     std::vector<AddressUse> link_addresses_, ip_addresses_, ping_addresses_;
     std::set<std::pair<std::string, std::string>> unknown_resources_;  // (group, name) of resources whose type is refused
     std::vector<std::pair<std::string, int>> fenced_nodes_;  // of spec_.fences: the node's name, and where it stands

@@ -16,7 +16,7 @@ std::string interface_attribute(AttributeMap::Map const& attributes) {
 bool any_floating_address(Spec const& spec, std::function<bool(ResourceSpec const&)> const& matches) {
     return std::any_of(spec.groups.begin(), spec.groups.end(), [&](GroupSpec const& group) {
         return std::any_of(group.resources.begin(), group.resources.end(),
-                           [&](ResourceSpec const& resource) { return resource.type == "ip-address" && matches(resource); });
+                           [&](ResourceSpec const& resource) { return resource.traits.floating_address && matches(resource); });
     });
 }
 
@@ -41,7 +41,7 @@ void SpecBuilder::check_interface_nodes(std::string const& value, std::string co
 
 // The same link-local address may be used once on each interface.
 void SpecBuilder::check_link_local(ResourceSpec const& resource, std::map<std::string, int>& lines) {
-    if (resource.type != "ip-address" || !resource.attributes.contains("address")) return;
+    if (!resource.traits.floating_address || !resource.attributes.contains("address")) return;
     auto const prefix = parse_address_prefix(resource.attributes.at("address"));
     if (!prefix || !is_link_local(prefix->address)) return;
     std::string const address = format_address(prefix->address);

@@ -1,6 +1,5 @@
 // See builder.hpp: what no single element can tell. Names, references, cycles, addresses, timing.
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "config/builder.hpp"
 #include "config/depends.hpp"
@@ -9,7 +8,6 @@
 
 #include <algorithm>
 #include <set>
-#include <tuple>
 
 namespace clusterd {
 
@@ -39,7 +37,7 @@ bool has_alternatives_on(GroupSpec const& group, std::size_t node) {
     std::set<std::string> absent;
     for (ResourceSpec const& r : group.resources) {
         if (r.possible[node]) continue;
-        if (r.type != "ip-address" && r.type != "route") return false;
+        if (!descriptor_of(r).may_differ_per_node) return false;
         absent.insert(r.name);
     }
     if (with_dependents(group, absent) != absent) return false;
@@ -57,8 +55,8 @@ void SpecBuilder::claim(std::string const& name, std::string const& what, int li
     if (name.empty()) return;  // told already
     auto const [found, fresh] = names_.insert({name, Named{what, line}});
     if (fresh) return;
-    problems_.error(line, "<" + element + " name=" + quoted(name) + ">: the name is taken by a " + found->second.what + " at " +
-                              at(found->second.line) + "; names are unique over nodes, groups and resources");
+    problems_.error(line, "<" + element + " name=" + quoted(name) + ">: the name is already used by a " + found->second.what + " at " +
+                              at(found->second.line) + "; nodes, groups and resources must all have different names");
 }
 
 std::optional<NodeIndex> SpecBuilder::node_of(std::string const& name) const {
@@ -66,41 +64,6 @@ std::optional<NodeIndex> SpecBuilder::node_of(std::string const& name) const {
         if (nodes_[i].name == name) return i == 0 ? NodeIndex::a : NodeIndex::b;
     }
     return std::nullopt;
-}
-
-// Also the disk below may say that the permit is to be enough.
-bool SpecBuilder::rests_on_a_permit(GroupSpec const& g, ResourceSpec const& r) const {
-    auto const needed = with_dependencies(g, r.name);
-    return std::any_of(needed.begin(), needed.end(), [this](std::string const& name) { return permit_is_enough_.contains(name); });
-}
-
-void SpecBuilder::check_filesystem(ElementAttributes const& given) {
-    std::string point = given.text("mount");
-    while (point.size() > 1 && point.back() == '/') point.pop_back();
-    bool const plain = std::none_of(point.begin(), point.end(), [](unsigned char c) { return c <= ' ' || c == '\\' || c == 0x7f; });
-    bool const as_the_kernel_says_it = point.find("//") == std::string::npos && (point + "/").find("/./") == std::string::npos;
-    std::string const wrong = given.what() + ": attribute 'mount': " + quoted(point) + " can't be one; a directory without blanks, backslashes, // and . or .. is needed";
-    if (given.given("mount") && (!plain || point == "/" || point.find("/..") != std::string::npos))
-        problems_.error(given.line("mount"), wrong);
-    else if (given.given("mount") && !as_the_kernel_says_it)
-        problems_.newer_rule(given.line("mount"), wrong);
-    for (auto const& [attribute, value, seen] : {std::tuple{"device", given.text("device"), &devices_}, {"mount", point, &points_}}) {
-        if (!given.given(attribute)) continue;
-        auto const [other, fresh] = seen->insert({value, Named{given.what(), given.line(attribute)}});
-        if (!fresh)
-            problems_.error(given.line(attribute), given.what() + ": attribute '" + attribute + "': " + quoted(value) + " is also that of " +
-                                                       other->second.what + " at " + at(other->second.line));
-    }
-}
-
-// A filesystem's writes are ended by the disk below it, or by nothing but the permit, which then has to be said.
-void SpecBuilder::check_protection() {
-    for (GroupSpec const& g : spec_.groups)
-        for (ResourceSpec const& r : g.resources)
-            if (r.type == "filesystem" && !r.attributes.contains("protection") && !rests_on_reservation(g, r) && !rests_on_mirror(g, r) && !rests_on_a_permit(g, r) && !waits_for_fence(g))
-                problems_.error(r.line, "<filesystem name=" + quoted(r.name) +
-                                            ">: nothing but the permit would end its writes on a node that goes dark; let it depend on a <disk ... protection=\"reservation\"/> (or \"fence\"), "
-                                            "or, if the permit is to be enough, say protection=\"permit\"");
 }
 
 // What may run on both nodes can't rest on what is on one at a time.
@@ -113,8 +76,8 @@ void SpecBuilder::check_warm() {
         for (ResourceSpec const& r : g.resources) {
             if (!warm.contains(r.name)) check_above_warm(g, r, warm);
             else if (ResourceSpec const* const needed = keeps_from_being_warm(g, r))
-                problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: warm=\"yes\" lets it run on both nodes at once, and it needs " + quoted(needed->name) + " (" + needed->type +
-                                            "), which doesn't; leave warm out, or, where that may as well, say it there, too");
+                problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: warm=\"yes\" lets it run on both nodes at once, but it depends on " + quoted(needed->name) + " (" + needed->type +
+                                            "), which is not warm. Remove the attribute, or make that resource warm too if it can run on both nodes");
         }
     }
 }
@@ -127,7 +90,7 @@ void SpecBuilder::check_above_warm(GroupSpec const& g, ResourceSpec const& r, st
         if (!warm.contains(below)) continue;
         for (std::string const& needed : with_dependencies(g, below)) {
             if (warm.contains(needed) || direct.contains(needed)) continue;
-            return problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: it needs " + quoted(below) + ", which is warm and may run without " + quoted(needed) + "; name " + quoted(needed) + " in its depends, too");
+            return problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: it depends on " + quoted(below) + ", which is warm and may run without " + quoted(needed) + "; add " + quoted(needed) + " to its attribute 'depends'");
         }
     }
 }
@@ -139,7 +102,7 @@ void SpecBuilder::check_fences() {
         auto const& [name, line] = fenced_nodes_[i];
         auto const node = node_of(name);
         if (!node) {
-            problems_.error(line, "<fence name=" + quoted(spec_.fences[i].device.name) + ">: attribute 'node': " + quoted(name) + " is no node of this cluster");
+            problems_.error(line, "<fence name=" + quoted(spec_.fences[i].device.name) + ">: attribute 'node': " + quoted(name) + " is not a node of this cluster");
             continue;
         }
         spec_.fences[i].node = *node;
@@ -151,66 +114,31 @@ void SpecBuilder::check_fences() {
             if (protection == r.attributes.end() || protection->second != "fence") continue;
             for (auto n : {NodeIndex::a, NodeIndex::b})
                 if (!fenced[clusterd::at(n)] && r.possible[clusterd::at(n)])
-                    problems_.error(r.line, "resource " + quoted(r.name) + ": protection=\"fence\" needs a <fence node=" + quoted(spec_.nodes[clusterd::at(n)].name) + " .../>: else nobody takes it over when that node is lost");
+                    problems_.error(r.line, "resource " + quoted(r.name) + ": protection=\"fence\" needs a <fence node=" + quoted(spec_.nodes[clusterd::at(n)].name) + " .../>; without one, the resource cannot fail over when that node is lost");
         }
-}
-
-// What is said twice of one device: by its disk, and by the filesystem on it.
-void SpecBuilder::check_disks() {
-    struct Disk {
-        std::string group, name;
-        int line;
-    };
-    std::map<std::string, Disk> disks;
-    auto const device_of = [](ResourceSpec const& r) {
-        auto const it = r.attributes.find("device");
-        return it == r.attributes.end() ? std::string() : it->second;
-    };
-    auto const what = [](ResourceSpec const& r) { return "<" + r.type + " name=" + quoted(r.name) + ">: "; };
-    for (GroupSpec const& g : spec_.groups) {
-        for (ResourceSpec const& r : g.resources) {
-            std::string const device = device_of(r);
-            if (device.empty() || (r.type != "disk" && r.type != "filesystem")) continue;
-            if (device == spec_.quorum_disk) problems_.error(r.line, what(r) + device + " is the quorum disk, which is for the cluster's own use");
-            if (r.type != "disk") continue;
-            auto const [other, fresh] = disks.insert({device, Disk{g.name, r.name, r.line}});
-            if (!fresh) problems_.error(r.line, what(r) + device + " is also that of resource " + quoted(other->second.name) + " at " + at(other->second.line));
-        }
-    }
-    for (GroupSpec const& g : spec_.groups) {
-        for (ResourceSpec const& r : g.resources) {
-            auto const disk = r.type == "filesystem" ? disks.find(device_of(r)) : disks.end();
-            if (disk == disks.end()) continue;
-            Disk const& on = disk->second;
-            if (on.group != g.name)
-                problems_.error(r.line, what(r) + "its disk " + quoted(on.name) + " at " + at(on.line) + " is in another group; a disk and what is on it move together");
-            else if (!with_dependencies(g, r.name).contains(on.name))
-                problems_.warning(r.line, what(r) + "it is on the disk " + quoted(on.name) + " and doesn't depend on it; say depends=" + quoted(on.name));
-        }
-    }
 }
 
 void SpecBuilder::check_nodes(int line) {
     if (nodes_.size() != 2) {
         int const where = nodes_.size() > 2 ? node_lines_[2] : line;
-        problems_.error(where, "<cluster>: exactly two <node> are needed, not " + std::to_string(nodes_.size()));
+        problems_.error(where, "<cluster>: exactly two <node> elements are needed, not " + std::to_string(nodes_.size()));
     }
     check_link_addresses();
     if (nodes_.size() < 2) return;
     spec_.nodes = {nodes_[0], nodes_[1]};
     auto const& [a, b] = spec_.nodes;
     if (a.links.size() != b.links.size()) {
-        problems_.error(node_lines_[1], "<node name=" + quoted(b.name) + ">: " + std::to_string(b.links.size()) +
-                                            " links, and node " + quoted(a.name) + " has " + std::to_string(a.links.size()) +
-                                            "; the first of one talks to the first of the other, and so on");
+        problems_.error(node_lines_[1], "<node name=" + quoted(b.name) + ">: this node has " + std::to_string(b.links.size()) +
+                                            " links, but node " + quoted(a.name) + " has " + std::to_string(a.links.size()) +
+                                            "; both nodes need the same number of links, which are paired in order");
         return;
     }
     for (std::size_t i = 0; i < a.links.size(); ++i) {
         auto const mine = parse_address(a.links[i].address), theirs = parse_address(b.links[i].address);
         if (mine && theirs && mine->v6 != theirs->v6) {
             problems_.error(node_lines_[1], "<node name=" + quoted(b.name) + ">: link " + std::to_string(i + 1) + " (" +
-                                                b.links[i].address + ") can't talk to " + a.links[i].address + " of node " +
-                                                quoted(a.name) + "; both are IPv4 or both IPv6");
+                                                b.links[i].address + ") cannot connect to " + a.links[i].address + " of node " +
+                                                quoted(a.name) + "; both must be IPv4 or both must be IPv6");
         }
     }
 }
@@ -222,7 +150,7 @@ void SpecBuilder::check_link_addresses() {
         auto const [first, fresh] = seen.insert({{use.address, use.port}, &use});
         if (fresh) continue;
         problems_.error(use.line, use.from + ": " + format_address(use.address) + " with port " + std::to_string(use.port) +
-                                      " is taken by a " + first->second->what + " at " + at(first->second->line));
+                                      " is already used by a " + first->second->what + " at " + at(first->second->line));
     }
 }
 
@@ -233,10 +161,10 @@ void SpecBuilder::check_timing() {
     if (t.suspect <= t.heartbeat) {
         problems_.error(timing_line_,
                         "<timing>: suspect (" + text(t.suspect) + ") must be more than heartbeat (" + text(t.heartbeat) +
-                            "), else the peer is suspected between any two heartbeats; three times as much is wanted");
+                            "), or the peer would be suspected between any two heartbeats; use at least three times the heartbeat");
     } else if (t.suspect < 3 * t.heartbeat) {
         problems_.warning(timing_line_, "<timing>: suspect (" + text(t.suspect) + ") is less than three heartbeats (" +
-                                            text(t.heartbeat) + "); one lost packet may make the peer suspected");
+                                            text(t.heartbeat) + "); a single lost packet may make the peer appear to have failed");
     }
     Duration const required = t.suspect + t.heartbeat + t.kill;
     Duration const wanted = 2 * t.suspect + t.kill;
@@ -244,10 +172,10 @@ void SpecBuilder::check_timing() {
         problems_.error(timing_line_, "<timing>: suspect + heartbeat + kill = " + text(t.suspect) + " + " + text(t.heartbeat) +
                                           " + " + text(t.kill) + " = " + text(required) + " must be less than permit (" +
                                           text(t.permit) +
-                                          "), and leave room for two disk cycles; raise permit or lower the others");
+                                          "), with enough time left for two quorum disk cycles; raise permit or lower the other values");
     } else if (wanted >= t.permit) {
-        problems_.warning(timing_line_, "<timing>: 2 suspect + kill = " + text(wanted) + " should be less than permit (" +
-                                            text(t.permit) + "); now a second loss of heartbeats in a row may cost the permit");
+        problems_.warning(timing_line_, "<timing>: 2 * suspect + kill = " + text(wanted) + " should be less than permit (" +
+                                            text(t.permit) + "); otherwise the permit may expire if heartbeats are interrupted twice in a row");
     }
 }
 
@@ -286,7 +214,7 @@ void SpecBuilder::check_group_references() {
             problems_.error(
                 r.line, place + quoted(r.name) + " isn't a group" + (problems_.full() ? "" : did_you_mean(r.name, views(names))));
         } else if (r.name == spec_.groups[r.group].name) {
-            problems_.error(r.line, place + "a group can't name itself");
+            problems_.error(r.line, place + "a group cannot refer to itself");
         } else if (r.attribute == "after") {
             after[spec_.groups[r.group].name].push_back(r.name);
             lines[spec_.groups[r.group].name] = r.line;
@@ -300,7 +228,7 @@ void SpecBuilder::check_group_references() {
     auto const cycle = find_cycle(after);
     if (!cycle.empty()) {
         problems_.error(lines[cycle.front()],
-                        "<group name=" + quoted(cycle.front()) + ">: attribute 'after' goes in a circle: " + joined(cycle, " -> "));
+                        "<group name=" + quoted(cycle.front()) + ">: attribute 'after' forms a dependency cycle: " + joined(cycle, " -> "));
     }
 }
 
@@ -329,7 +257,7 @@ void SpecBuilder::check_depends() {
                 else if (elsewhere->second.what != "resource")
                     why += " but a " + elsewhere->second.what;
                 else
-                    why += "; it is in another group, and dependencies stay within one";
+                    why += "; it is in another group, and a resource can depend only on resources of its own group";
                 problems_.error(r.line, place + quoted(name) + why);
             }
         }
@@ -346,7 +274,7 @@ void SpecBuilder::check_cycle(std::string const& group, std::map<std::string, st
         if (g.name == group && g.resources[*r.resource].name == cycle.front()) line = r.line;
     }
     problems_.error(line, "<group name=" + quoted(group) +
-                              ">: attribute 'depends' of its resources goes in a circle: " + joined(cycle, " -> "));
+                              ">: attribute 'depends' of its resources forms a dependency cycle: " + joined(cycle, " -> "));
 }
 
 void SpecBuilder::check_possible() {
@@ -359,29 +287,28 @@ void SpecBuilder::check_possible() {
             group.possible = {true, true};
         std::string const what = "<group name=" + quoted(group.name) + ">: ";
         if (!group.possible[0] && !group.possible[1]) {
-            problems_.error(group.line, what + "no node is possible for all of its resources. A group runs all of its resources on one node. Only addresses and routes "
+            problems_.error(group.line, what + "no node is allowed to run all of its resources. A group runs all of its resources on one node. Only addresses and routes "
                                                "may differ per node, if another resource depends on them with 'or'. Change their attribute 'possible', or use one group per node");
         } else if (group.preferred && !group.possible[clusterd::at(*group.preferred)]) {
             problems_.error(group.line, what + "attribute 'preferred': node " +
                                             quoted(nodes_[clusterd::at(*group.preferred)].name) +
-                                            " isn't possible for all of its resources");
+                                            " is not allowed to run all of the group's resources; see their attribute 'possible'");
         }
     }
 }
 
 // A node may have to run all that is possible there.
 void SpecBuilder::check_room() {
-    struct Row {
-        char const* type;
-        std::size_t most;
-    };
-    for (auto const& [type, most] : {Row{"ip-address", config_max_addresses}, Row{"service", config_max_services}, Row{"filesystem", config_max_filesystems}}) {
+    for (TypeInfo const& info : resource_types()) {
+        std::string_view const type = info.name;
+        std::size_t const most = info.max_per_node;
+        if (most == 0) continue;
         std::array<std::size_t, 2> there{};
         for (GroupSpec const& group : spec_.groups)
             for (ResourceSpec const& r : group.resources)
                 for (std::size_t i = 0; i < 2; ++i)
                     if (r.type == type && group.possible[i] && ++there[i] == most + 1)
-                        problems_.newer_rule(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: more than " + std::to_string(most) + " of this type are possible on " + nodes_[i].name);
+                        problems_.newer_rule(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: too many resources of this type can run on " + nodes_[i].name + "; the limit is " + std::to_string(most) + " per node");
     }
 }
 
@@ -394,7 +321,7 @@ void SpecBuilder::check_addresses() {
         auto const link = links.find(use.address);
         if (link != links.end()) {
             problems_.error(use.line, use.from + ": " + format_address(use.address) + " is the address of a " + link->second->what +
-                                          " at " + at(link->second->line) + "; a cluster address belongs to no node");
+                                          " at " + at(link->second->line) + "; a virtual IP address must not be a node's own address");
         }
         auto const [first, fresh] = addresses.insert({use.address, &use});
         if (!fresh) {
@@ -406,7 +333,7 @@ void SpecBuilder::check_addresses() {
         auto const own = addresses.find(use.address);
         if (own == addresses.end()) continue;
         problems_.error(use.line, use.from + ": " + format_address(use.address) + " is the " + own->second->what + " at " +
-                                      at(own->second->line) + ", which moves; name a router or another machine");
+                                      at(own->second->line) + ", which moves between the nodes; ping a router or another host instead");
     }
 }
 

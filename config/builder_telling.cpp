@@ -24,10 +24,10 @@ void SpecBuilder::alert(Element const& e) {
     children(e, {});
     auto const count = [&](auto const&... names) { return (int{given.written(names)} + ...); };
     if (count("command", "webhook", "webhook-file") != 1)
-        problems_.error(e.GetLineNum(), given.what() + ": exactly one of command=, webhook= and webhook-file= is expected");
+        problems_.error(e.GetLineNum(), given.what() + ": set exactly one of command=, webhook= and webhook-file=");
     if (given.written("header-file") && given.written("command"))
-        problems_.error(given.line("header-file"), given.what() + ": attribute 'header-file' is for webhooks; a command can read its secrets from files of its own");
-    if (telling_.alerts.size() == most_alerts) problems_.error(e.GetLineNum(), given.what() + ": more than " + std::to_string(most_alerts) + " alerts");
+        problems_.error(given.line("header-file"), given.what() + ": attribute 'header-file' applies only to webhooks; a command can read secrets from its own files");
+    if (telling_.alerts.size() == most_alerts) problems_.error(e.GetLineNum(), given.what() + ": too many alerts; the limit is " + std::to_string(most_alerts));
     auto const& severities = element("alert").attributes;
     auto const row = std::find_if(severities.begin(), severities.end(), [](Attribute const& a) { return a.name == "severity"; });
     auto const from = std::find(row->choices.begin(), row->choices.end(), given.text("severity"));

@@ -35,7 +35,7 @@ public:
     explicit Parser(std::string_view text) : tokens_(tokens_of(text)) {}
 
     Result<Dependency> run() {
-        if (tokens_.empty()) return Error{"is empty; leave it out where nothing is needed"};
+        if (tokens_.empty()) return Error{"is empty; remove the attribute if there are no dependencies"};
         Dependency result = any(0);
         if (error_.empty() && at_ < tokens_.size()) error_ = "has ) without (";
         if (!error_.empty()) return Error{error_};

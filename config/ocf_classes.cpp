@@ -14,7 +14,7 @@ struct OcfClass {
 };
 
 constexpr OcfClass ocf_classes[] = {
-    {" IPaddr IPaddr2 IPv6addr VIPArip ", "its address isn't silenced, and both nodes may then respond on it", "<ip-address>",
+    {" IPaddr IPaddr2 IPv6addr VIPArip ", "its address is not blocked, and both nodes may then respond on it", "<ip-address>",
      false},
     {" Filesystem ", "its filesystem stays mounted, and both nodes may then write to it", "<filesystem>", true},
     {" LVM LVM-activate ZFS Raid1 mdraid ManageRAID ServeRAID ICP EvmsSCC LinuxSCSI crypt vdo-vol iscsi rbd ",

@@ -98,15 +98,15 @@ std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec
         if (p == metadata.parameters.end())
             wrong.push_back(fmt::format("the agent has no parameter \"{}\"{}", name, did_you_mean(name, known)));
         else if (!from_file && !of_type(p->type, value))
-            wrong.push_back(fmt::format("parameter \"{}\": \"{}\" is no {}", name, value.substr(0, 64), p->type));
+            wrong.push_back(fmt::format("parameter \"{}\": \"{}\" is not a valid {}", name, value.substr(0, 64), p->type));
     }
     for (auto const& p : metadata.parameters)
         if (p.required && !resource.attributes.contains("param:" + p.name) && !resource.attributes.contains("param-file:" + p.name))
             wrong.push_back(fmt::format("the agent's parameter \"{}\" is missing", p.name));
     if (metadata.start_timeout > resource.online_timeout)
-        wrong.push_back(fmt::format("online-timeout is {}; the agent wants {} for its start", format_duration(resource.online_timeout), format_duration(metadata.start_timeout)));
+        wrong.push_back(fmt::format("online-timeout is {}; the agent recommends {} for its start", format_duration(resource.online_timeout), format_duration(metadata.start_timeout)));
     if (metadata.stop_timeout > resource.offline_timeout)
-        wrong.push_back(fmt::format("offline-timeout is {}; the agent wants {} for its stop", format_duration(resource.offline_timeout), format_duration(metadata.stop_timeout)));
+        wrong.push_back(fmt::format("offline-timeout is {}; the agent recommends {} for its stop", format_duration(resource.offline_timeout), format_duration(metadata.stop_timeout)));
     return wrong;
 }
 

@@ -26,7 +26,7 @@ ParseResult parse_standard_text(std::string_view xml, std::string const& file_na
     SpecBuilder builder(file_name, problems);
     Spec spec = builder.build(*document.RootElement());
     if (spec.quorum_disk && xml.size() > small_disk_holds)
-        problems.warning(1, "the file has " + std::to_string(xml.size()) + " bytes, more than a quorum disk of less than 64 MiB can hold, and what it doesn't hold can't be taken over: use a larger one");
+        problems.warning(1, "the file has " + std::to_string(xml.size()) + " bytes, which is too large for a quorum disk smaller than 64 MiB. A takeover needs the configuration on the quorum disk, so use a disk of at least 64 MiB");
     for (GroupSpec& g : spec.groups) g.resources.shrink_to_fit();  // it is kept for as long as it counts
     result.telling = builder.telling();
     if (!problems.any_error()) result.spec = std::move(spec);

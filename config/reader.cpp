@@ -47,13 +47,13 @@ std::optional<std::string> why_not_integer(Attribute const& row, std::string con
 std::optional<std::string> why_not_command(std::string const& value) {
     auto const words = split_words(value);
     if (!words) return words.error();
-    if (words->empty() || words->front().empty()) return "names no program";
+    if (words->empty() || words->front().empty()) return "contains no program name";
     return std::nullopt;
 }
 
 std::optional<std::string> why_not_addresses(std::string const& value) {
     auto const words = split_blanks(value);
-    if (words.empty()) return "names no address";
+    if (words.empty()) return "contains no address";
     for (std::string const& word : words) {
         if (auto const address = parse_address(word); !address) return "has " + quoted(word) + ", which " + address.error();
     }
@@ -71,7 +71,7 @@ std::optional<std::string> why_not_unit(std::string const& value) {
     bool const well = typed && value.size() <= 255 && value[0] != '.' &&
                       std::all_of(value.begin(), value.end(), [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || std::strchr(":_.\\@-", c); });
     if (well && value.find("@.") == std::string::npos) return std::nullopt;
-    return "isn't " + std::string(kind_allowed(Kind::unit)) + (well ? "; of a template the instance is named: NAME@INSTANCE.service" : "");
+    return "isn't " + std::string(kind_allowed(Kind::unit)) + (well ? "; for a template unit, include the instance: NAME@INSTANCE.service" : "");
 }
 
 std::optional<std::string> why_not_ocf_agent(std::string const& value) {
@@ -86,7 +86,7 @@ std::optional<std::string> why_not_ocf_agent(std::string const& value) {
 }
 
 std::optional<std::string> why_not_path(std::string const& value) {
-    if (value.empty() || value[0] != '/') return "isn't an absolute path (it starts with /)";
+    if (value.empty() || value[0] != '/') return "isn't an absolute path (it must start with /)";
     return std::nullopt;
 }
 
@@ -113,7 +113,7 @@ std::optional<std::string> why_not(Attribute const& row, std::string const& valu
             if (auto error = check_name(value)) return error->message;
             return std::nullopt;
         case Kind::names:
-            return split_blanks(value).empty() ? std::optional<std::string>("names nothing") : std::nullopt;
+            return split_blanks(value).empty() ? std::optional<std::string>("contains no name") : std::nullopt;
         case Kind::text:
             return std::nullopt;
         case Kind::escaped_text:
@@ -131,7 +131,7 @@ std::optional<std::string> why_not(Attribute const& row, std::string const& valu
         case Kind::choice: {
             if (std::find(row.choices.begin(), row.choices.end(), value) != row.choices.end()) return std::nullopt;
             if (std::find(row.planned.begin(), row.planned.end(), value) != row.planned.end())
-                return "isn't there yet in this version; it is " + allowed_text(row);
+                return "is not supported in this version; use " + allowed_text(row);
             return "isn't " + allowed_text(row) + did_you_mean(value, row.choices);
         }
         case Kind::dns_name:
@@ -196,7 +196,7 @@ ElementAttributes::ElementAttributes(tinyxml2::XMLElement const& element, Tables
     for (auto const* table : tables_) {
         for (Attribute const& wanted : *table) {
             if (wanted.required && !written(wanted.name))
-                problems.error(line_, what_ + ": attribute '" + std::string(wanted.name) + "' is missing; it is " + allowed_text(wanted));
+                problems.error(line_, what_ + ": attribute '" + std::string(wanted.name) + "' is missing; it must be " + allowed_text(wanted));
         }
     }
 }
@@ -251,15 +251,15 @@ void ElementAttributes::unknown(tinyxml2::XMLElement const& element, std::string
         std::string const own = name + "-file";
         std::string const form = row(own) != nullptr ? own + "=" : secret_forms;
         problems.error(line, what_ + ": attribute '" + name.substr(0, 64) +
-                                 "' holds a secret, and secrets never stand in the configuration; " +
-                                 (form.empty() ? "they have only a -file form (environment-file=, password-file=), and <" +
-                                                     std::string(element.Name()) + "> takes none"
+                                 "' holds a secret, and secrets are not allowed in the configuration; " +
+                                 (form.empty() ? "they go in files (environment-file=, password-file=), but <" +
+                                                     std::string(element.Name()) + "> has no such attribute"
                                                : "use " + form));
         return;
     }
     std::string const near = problems.full() ? std::string() : did_you_mean(name, known);
     problems.error(line, what_ + ": unknown attribute '" + name.substr(0, 64) + "'" + near +
-                             (near.empty() ? "; known are " : " known are ") + (list.empty() ? "none" : list));
+                             (near.empty() ? "; valid attributes: " : " valid attributes: ") + (list.empty() ? "none" : list));
 }
 
 bool ElementAttributes::written(std::string_view name) const {

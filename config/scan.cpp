@@ -45,8 +45,8 @@ public:
     std::optional<Problem> run() {
         if (xml_.size() > config_max_bytes) {
             return Problem{1, false,
-                           "the file has " + std::to_string(xml_.size()) + " bytes; at most " + std::to_string(config_max_bytes) +
-                               " are read"};
+                           "the file has " + std::to_string(xml_.size()) + " bytes; the limit is " + std::to_string(config_max_bytes) +
+                               " bytes"};
         }
         if (!check_characters()) return problem_;
         if (starts("\xef\xbb\xbf")) skip(3);
@@ -59,7 +59,7 @@ public:
             else if (auto const comment = starts_text() ? foreign_comment(xml_.substr(at_)) : std::nullopt)
                 fail(*comment);
             else if (open_.empty())
-                fail("text outside of <cluster>");
+                fail("text outside of <cluster> is not allowed");
             else if (xml_[at_] == '&')
                 reference();
             else
@@ -69,7 +69,7 @@ public:
         if (!open_.empty())
             fail("<" + std::string(open_.back().name) + "> of line " + std::to_string(open_.back().line) + " is never closed");
         else if (elements_ == 0)
-            fail("there is no element; a configuration is <cluster name=\"...\"> ... </cluster>");
+            fail("the file has no XML element; a configuration has the form <cluster name=\"...\"> ... </cluster>");
         return problem_;
     }
 
@@ -108,11 +108,11 @@ private:
             auto const c = static_cast<unsigned char>(xml_[i]);
             std::size_t const length = c < 0x80 ? 1 : character_at(xml_, i).bytes;
             if (c == 0)
-                problem_ = Problem{line, false, "a NUL byte; a configuration is text"};
+                problem_ = Problem{line, false, "this line contains a NUL byte; a configuration must be a text file"};
             else if ((c < ' ' && !blank(xml_[i])) || c == 0x7f)
-                problem_ = Problem{line, false, "a control character (" + std::to_string(c) + ")"};
+                problem_ = Problem{line, false, "this line contains a control character (" + std::to_string(c) + "); delete it"};
             else if (c >= 0x80 && length == 1)
-                problem_ = Problem{line, false, "bytes that aren't UTF-8; save the file as UTF-8"};
+                problem_ = Problem{line, false, "this line contains bytes that aren't UTF-8; save the file as UTF-8"};
             if (problem_) return false;
             line += c == '\n';
             i += length;
@@ -123,7 +123,7 @@ private:
     // Moves behind `end`.
     bool skip_to(std::string_view end, char const* what) {
         std::size_t const found = xml_.find(end, at_);
-        if (found == std::string_view::npos) return fail(std::string(what) + " isn't closed (" + std::string(end) + ")");
+        if (found == std::string_view::npos) return fail(std::string(what) + " isn't closed; add " + std::string(end));
         skip(found + end.size() - at_);
         return true;
     }
@@ -138,7 +138,7 @@ private:
         if (encoding == std::string::npos || text.find("\"utf-8\"", encoding) != std::string::npos ||
             text.find("\"us-ascii\"", encoding) != std::string::npos)
             return true;
-        return fail("an encoding other than UTF-8; save the file as UTF-8");
+        return fail("the file declares an encoding other than UTF-8; save the file as UTF-8");
     }
 
     void markup() {
@@ -146,12 +146,12 @@ private:
             skip(4);
             skip_to("-->", "a comment");
         } else if (starts("<![CDATA[")) {
-            fail("CDATA isn't read; values stand in attributes");
+            fail("CDATA is not supported; put values in attributes");
         } else if (starts("<!")) {
             if (auto const odd = odd_character_in_tag(xml_.substr(at_ + 1, 8))) fail("the start of a comment " + *odd);
-            fail("DOCTYPE and entity declarations aren't read; take them out");
+            fail("DOCTYPE and entity declarations are not supported; remove them");
         } else if (starts("<?")) {
-            fail("processing instructions (<? ... ?>) aren't read; <?xml ...?> stands only at the very start");
+            fail("processing instructions (<? ... ?>) are not supported; <?xml ...?> is allowed only at the very start of the file");
         } else if (starts("</")) {
             end_tag();
         } else {
@@ -168,7 +168,7 @@ private:
         if (at_ == begin)
             fail("a name was expected here; write &lt; for the character <");
         else if (at_ - begin > 128)
-            fail("a name of more than 128 bytes");
+            fail("an element or attribute name is longer than 128 bytes");
         return xml_.substr(begin, at_ - begin);
     }
 
@@ -178,11 +178,11 @@ private:
         skip_blanks();
         if (problem_) return;
         if (at_ == xml_.size() || xml_[at_] != '>')
-            fail("</" + std::string(closed) + " isn't closed (>)");
+            fail("</" + std::string(closed) + " isn't closed; add >");
         else if (open_.empty())
-            fail("</" + std::string(closed) + "> closes nothing");
+            fail("</" + std::string(closed) + "> has no matching start tag");
         else if (open_.back().name != closed) {
-            fail("</" + std::string(closed) + "> where <" + std::string(open_.back().name) + "> of line " +
+            fail("</" + std::string(closed) + "> is not allowed here; <" + std::string(open_.back().name) + "> of line " +
                  std::to_string(open_.back().line) + " must be closed first");
         } else {
             open_.pop_back();
@@ -196,16 +196,16 @@ private:
         std::string_view const opened = name();
         if (problem_) return;
         if (open_.empty() && elements_ > 0)
-            fail("a second element <" + std::string(opened) + "> beside the first; a file holds one <cluster>");
-        if (++elements_ > config_max_elements) fail("more than " + std::to_string(config_max_elements) + " elements");
+            fail("there is a second root element <" + std::string(opened) + ">; a file must contain exactly one <cluster>");
+        if (++elements_ > config_max_elements) fail("the file has more than " + std::to_string(config_max_elements) + " elements");
         if (open_.size() + 1 > static_cast<std::size_t>(config_max_depth))
-            fail("elements nested more than " + std::to_string(config_max_depth) + " deep");
+            fail("elements are nested more than " + std::to_string(config_max_depth) + " deep");
         std::vector<std::string_view> seen;
         while (!problem_) {
             bool const apart = at_ < xml_.size() && blank(xml_[at_]);
             skip_blanks();
             if (at_ == xml_.size())
-                fail("<" + std::string(opened) + " isn't closed (>)");
+                fail("<" + std::string(opened) + " isn't closed; add >");
             else if (xml_[at_] == '>') {
                 skip(1);
                 open_.push_back({opened, line});
@@ -215,7 +215,7 @@ private:
             else if (fail_at_odd_character(opened))
                 return;
             else if (!apart)
-                fail("<" + std::string(opened) + ">: a blank was expected before the next attribute");
+                fail("<" + std::string(opened) + ">: a space was expected before the next attribute");
             else
                 attribute(opened, seen);
         }
@@ -230,7 +230,7 @@ private:
             return;
         }
         if (seen.size() == config_max_attributes) {
-            fail("<" + std::string(of) + ">: more than " + std::to_string(config_max_attributes) + " attributes");
+            fail("<" + std::string(of) + "> has more than " + std::to_string(config_max_attributes) + " attributes");
             return;
         }
         seen.push_back(attribute_name);
@@ -241,7 +241,7 @@ private:
             fail(what + " has no value; write " + std::string(attribute_name) + "=\"...\"");
         skip_blanks();
         char const quote = at_ < xml_.size() ? xml_[at_] : '\0';
-        if (quote != '"' && quote != '\'' && !fail_at_odd_character(of)) fail(what + ": the value must stand in quotes");
+        if (quote != '"' && quote != '\'' && !fail_at_odd_character(of)) fail(what + ": the value must be in quotes");
         skip(1);
         std::size_t const begin = at_;
         int const line = line_;
@@ -250,7 +250,7 @@ private:
                 line_ = line;  // the line where the quote was opened is the one to look at
                 if (auto const odd = typographic_closing_quote(xml_.substr(begin, at_ - begin))) fail(what + " " + *odd);
                 fail(what +
-                     (at_ == xml_.size() ? " has a quote that isn't closed" : " holds < (write &lt;), or its quote isn't closed"));
+                     (at_ == xml_.size() ? " has a quote that isn't closed" : " contains < (write &lt;), or its quote isn't closed"));
             } else if (at_ - begin > config_max_attribute) {
                 fail(what + " has more than " + std::to_string(config_max_attribute) + " bytes");
             } else if (xml_[at_] == quote) {
@@ -278,7 +278,7 @@ private:
         std::size_t const end = rest.find(';');
         if (end == std::string_view::npos || !reference_allowed(rest.substr(0, end))) {
             fail(
-                "& that isn't one of &lt; &gt; &amp; &quot; &apos; or the number of a character; write &amp; for the character "
+                "& must start &lt; &gt; &amp; &quot; &apos; or a numeric character reference; write &amp; for the character "
                 "itself");
             return;
         }

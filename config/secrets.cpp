@@ -48,14 +48,14 @@ std::optional<std::string> secret_in(Attribute const& row, std::string const& va
         std::size_t const from = start == std::string::npos ? 0 : start + 3;
         std::string const authority = value.substr(from, value.find_first_of("/?#", from) - from);
         if (authority.find('@') != std::string::npos) {
-            return "holds a login (user:password@), and secrets never stand in the configuration; use user= and password-file=";
+            return "holds a login (user:password@), and secrets are not allowed in the configuration; use user= and password-file=";
         }
     }
     if (row.kind == AttributeKind::header) {
         std::string name = lower(value.substr(0, value.find(':')));
         while (!name.empty() && name.back() == ' ') name.pop_back();
         if (name == "cookie" || name == "set-cookie" || ends_with(name, "authorization") || names_a_secret(name)) {
-            return "holds a secret (" + name + "), and secrets never stand in the configuration; use request-header-file=";
+            return "holds a secret (" + name + "), and secrets are not allowed in the configuration; use request-header-file=";
         }
     }
     if (row.kind == AttributeKind::environment) {
@@ -63,7 +63,7 @@ std::optional<std::string> secret_in(Attribute const& row, std::string const& va
         if (!environment) return std::nullopt;  // said by why_not
         for (auto const& [name, text] : *environment) {
             if (names_a_secret(name) && !text.empty()) {
-                return "holds a secret (" + name + "), and secrets never stand in the configuration; use environment-file=";
+                return "holds a secret (" + name + "), and secrets are not allowed in the configuration; use environment-file=";
             }
         }
     }
@@ -77,7 +77,7 @@ std::optional<std::string> command_trap(std::string const& value) {
         for (std::string_view shell : {"|", "||", "&&", "&", ";", ">", ">>", "<", "2>&1"}) {
             if (word == shell) {
                 return "has the word " + quoted(word) +
-                       ", which only a shell understands, and none is run; use sh -c '...' where that is meant";
+                       ", which only a shell understands, but no shell runs the command; use sh -c '...' if you need one";
             }
         }
     }

@@ -56,11 +56,11 @@ Result<ShareOptions> parse_options(std::string_view text, std::pair<char const*,
         std::string_view const value = equals == std::string_view::npos ? std::string_view{} : trimmed(part.substr(equals + 1));
         auto const fits = [blanks](unsigned char c) { return std::isalnum(c) || c == '_' || c == '-' || (blanks && (c == ' ' || c == ':')); };
         if (name.empty() || value.empty() || name.size() > 64 || !std::all_of(name.begin(), name.end(), fits))
-            return Error{"\"" + std::string(part.substr(0, 64)) + "\" isn't NAME = VALUE; several are separated by ;"};
+            return Error{"\"" + std::string(part.substr(0, 64)) + "\" isn't NAME = VALUE; separate several options with semicolons"};
         for (auto const& [parameter, attribute] : taken)
             if (plain(name) == parameter)
-                return Error{*attribute ? std::string(name) + " is said by the attribute '" + attribute + "'"
-                                        : std::string(name) + " is the cluster's own matter"};
+                return Error{*attribute ? std::string(name) + " must be set with the attribute '" + attribute + "'"
+                                        : std::string(name) + " is managed by clusterd and cannot be set"};
         options.emplace_back(name, value);
     }
     return options;
@@ -69,16 +69,16 @@ Result<ShareOptions> parse_options(std::string_view text, std::pair<char const*,
 std::optional<std::string> why_no_smb_name(std::string const& name) {
     if (name.size() > 80) return "at most 80 characters are allowed";
     for (char c : name)
-        if (std::string_view(R"(%<>*?|/\+=;:",[])").find(c) != std::string_view::npos) return std::string("the character ") + c + " can't stand in a share's name";
+        if (std::string_view(R"(%<>*?|/\+=;:",[])").find(c) != std::string_view::npos) return std::string("the character ") + c + " is not allowed in a share name";
     for (char const* reserved : {"global", "homes", "printers", "print$", "ipc$"})
-        if (smb_folded(name) == reserved) return "that name has a meaning of its own in Samba; choose another";
+        if (smb_folded(name) == reserved) return "that name is reserved in Samba; choose another";
     return std::nullopt;
 }
 
 std::optional<std::string> why_no_nfs_name(std::string const& name) {
     std::string const path = name.starts_with('/') ? name : "/" + name;
     if (path == "/" || path.ends_with('/') || path.find("//") != std::string::npos || (path + "/").find("/../") != std::string::npos)
-        return "a path such as /media is expected, which clients mount; / is the server's own";
+        return "use the path that clients mount, such as /media; / is reserved for the server";
     return std::nullopt;
 }
 
@@ -92,7 +92,7 @@ std::optional<std::string> why_no_clients(std::string const& text) {
         auto const base = parse_address(address);
         bool const network = (length && base && *length >= 0 && *length <= (base->v6 ? 128 : 32)) || parse_network(client);  // that one knows 0.0.0.0/0
         bool const named = client.find('/') == std::string::npos && client.find(':') == std::string::npos && std::all_of(client.begin(), client.end(), fits);
-        if (!network && !named) return "\"" + client + "\" is no client: addresses, networks (10.0.0.0/24), names, @netgroups or * are expected, separated by blanks";
+        if (!network && !named) return "\"" + client + "\" is not a valid client; use addresses, networks (10.0.0.0/24), host names, @netgroups or *, separated by spaces";
     }
     return std::nullopt;
 }
@@ -102,7 +102,7 @@ std::optional<std::string> why_no_clients(std::string const& text) {
 Result<ShareOptions> parse_smb_options(std::string_view text) { return parse_options(text, smb_taken, true); }
 
 Result<ShareOptions> parse_ganesha_options(std::string_view text) {
-    if (text.find_first_of("{}#") != std::string_view::npos) return Error{"blocks { } and comments can't stand here"};
+    if (text.find_first_of("{}#") != std::string_view::npos) return Error{"blocks { } and comments are not allowed here"};
     return parse_options(text, ganesha_taken, false);
 }
 
@@ -115,15 +115,15 @@ std::string smb_folded(std::string_view name) {
 std::optional<std::string> why_no_share(std::map<std::string, std::string> const& all, std::string const& attribute) {
     std::string const value = text_of(all, attribute);
     bool const smb = text_of(all, "protocol") == "smb", kernel = text_of(all, "server") == "kernel";
-    if (!one_line_only(value)) return "control characters can't stand here";
-    if (smb && value.ends_with('\\')) return "it can't end with a backslash, which goes on with the next line in Samba's configuration";
+    if (!one_line_only(value)) return "control characters are not allowed here";
+    if (smb && value.ends_with('\\')) return "the value must not end with a backslash, which Samba reads as a line continuation";
     if (attribute == "path") {
-        if (value == "/" || (value + "/").find("/../") != std::string::npos) return "a directory below / without .. is expected";
+        if (value == "/" || (value + "/").find("/../") != std::string::npos) return "use a directory other than /, without .. in its path";
         if (value.find_first_of(smb ? "%" : kernel ? "\"\\ " : "\"\\#") != std::string::npos)
-            return smb ? "Samba would replace what comes after %" : "a path without quotes, backslashes and the like is expected";
+            return smb ? "the path must not contain %, because Samba reads it as a variable" : kernel ? "the path must not contain quotes, backslashes or spaces" : "the path must not contain quotes, backslashes or #";
     }
     if (attribute == "share") {
-        if (!smb && value.find_first_of("\"\\#{};") != std::string::npos) return "a path without quotes and the like is expected";
+        if (!smb && value.find_first_of("\"\\#{};") != std::string::npos) return "the path must not contain quotes, backslashes, #, {, } or ;";
         return smb ? why_no_smb_name(value) : why_no_nfs_name(value);
     }
     if (attribute == "export-id" && !kernel && export_id(all, "") == 0) return "nfs-ganesha uses 0 for its own NFSv4 root; choose another number, or use server=\"kernel\"";
@@ -135,7 +135,7 @@ std::optional<std::string> why_no_share(std::map<std::string, std::string> const
         auto const parsed = parse_ganesha_options(value);
         if (!parsed) return parsed.error();
     } else if (attribute == "options" && value.find_first_of(" ()") != std::string::npos) {
-        return "options of exports(5) are expected, separated by commas, such as sync,sec=krb5p";
+        return "use options from exports(5), separated by commas, such as sync,sec=krb5p";
     }
     return std::nullopt;
 }
@@ -149,10 +149,10 @@ std::optional<std::string> why_not_of_share(std::map<std::string, std::string> c
     std::string const protocol = text_of(all, "protocol"), server = text_of(all, "server");
     for (Row const& row : rows) {
         if (row.name != attribute) continue;
-        if (row.protocol != protocol) return "it says something of protocol=\"" + std::string(row.protocol) + "\" only";
-        if (!row.server.empty() && row.server != server) return "it says something of server=\"" + std::string(row.server) + "\" only";
+        if (row.protocol != protocol) return "it applies only to protocol=\"" + std::string(row.protocol) + "\"";
+        if (!row.server.empty() && row.server != server) return "it applies only to server=\"" + std::string(row.server) + "\"";
     }
-    if (attribute == "share" && protocol == "nfs" && server == "kernel") return "the kernel's server exports a directory by its path; it has no other name";
+    if (attribute == "share" && protocol == "nfs" && server == "kernel") return "the kernel's NFS server exports a directory only under its own path; remove the attribute";
     return std::nullopt;
 }
 

@@ -127,7 +127,7 @@ std::optional<std::string> shell_habit_in_environment(std::string const& environ
     for (auto const& [name, value] : *variables) {
         if (value.ends_with(',') || value.ends_with(';') || runs_into_next_variable(name, value))
             return "has a comma or semicolon that becomes part of the value of " + name +
-                   ". Variables are separated by spaces (blanks); put the value in quotes if it is meant as written";
+                   ". Variables are separated by spaces; put the value in quotes if it is meant as written";
     }
     return std::nullopt;
 }

@@ -54,21 +54,21 @@ std::string part(std::string_view title, std::vector<Attribute> const& rows) {
 std::string resource_type(TypeInfo const& info) {
     std::string text = fmt::format("Resource type {}: {}{}\n", info.name, info.description, info.needs_root ? " (needs root)" : "");
     if (!info.example.empty()) text += fmt::format("\n  {}\n", info.example);
-    text += part("Its own attributes, with what holds where one isn't given", info.attributes);
+    text += part("Attributes of this type, and their defaults", info.attributes);
     for (ElementInfo const& child : elements()) {
-        if (child.parents == fmt::format("<{}>", info.name)) text += part(fmt::format("<{}> in it: {}", child.name, child.description), child.attributes);
+        if (child.parents == fmt::format("<{}>", info.name)) text += part(fmt::format("Child element <{}>: {}", child.name, child.description), child.attributes);
     }
-    text += part("What every resource takes", element("resource").attributes);
-    text += "\nIn it may stand <health> (clusterctl show agents) and <restart> (clusterctl show defaults).\n";
+    text += part("Attributes of every resource", element("resource").attributes);
+    text += "\nIt may contain <health> (clusterctl show agents) and <restart> (clusterctl show defaults).\n";
     return text;
 }
 
 std::string health_agent(TypeInfo const& info) {
     std::string text = fmt::format("Health agent {}: {}{}\n", info.name, info.description, info.needs_root ? " (needs root)" : "");
     if (!info.example.empty()) text += fmt::format("\n  {}\n", info.example);
-    text += part("Its own attributes, with what holds where one isn't given", info.attributes);
-    text += part("What every check takes", element("health").attributes);
-    return text + fmt::format("\nTo run one by hand on this node: clusterctl agent try {} NAME=VALUE ...\n", info.name);
+    text += part("Attributes of this type, and their defaults", info.attributes);
+    text += part("Attributes of every health check", element("health").attributes);
+    return text + fmt::format("\nTo run this check manually on this node: clusterctl agent try {} NAME=VALUE ...\n", info.name);
 }
 
 void add_rows(std::vector<DefaultRow>& rows, std::string const& of, std::vector<Attribute> const& attributes) {
@@ -89,11 +89,11 @@ std::string timing_row(std::string_view name, Timing const& t) {
 }  // namespace
 
 std::string show_types() {
-    return list(resource_types(), "Resource types (clusterctl show type NAME tells all attributes; a page each: docs/types, /usr/share/doc/clusterd/types)");
+    return list(resource_types(), "Resource types ('clusterctl show type NAME' lists the attributes; each type has a page in /usr/share/doc/clusterd/types)");
 }
 
 std::string show_agents() {
-    return list(agents(), "Health agents: <health type=\"...\"> (clusterctl show type NAME tells all attributes)");
+    return list(agents(), "Health agents: <health type=\"...\"> ('clusterctl show type NAME' lists the attributes)");
 }
 
 std::optional<std::string> show_type(std::string_view name) {
@@ -116,10 +116,10 @@ std::string unknown_type(std::string_view name) {
     }
     auto const& planned = planned_types();
     if (std::find(planned.begin(), planned.end(), name) != planned.end()) {
-        return fmt::format("the type {} is known to the design, but not in this version; known are {}", name, names);
+        return fmt::format("the type {} is not supported in this version; valid names: {}", name, names);
     }
     std::string const near = did_you_mean(name, known);
-    return fmt::format("there is no type or agent \"{}\"{}{}known are {}", name.substr(0, 64), near, near.empty() ? "; " : " ",
+    return fmt::format("there is no type or agent \"{}\"{}{}valid names: {}", name.substr(0, 64), near, near.empty() ? "; " : " ",
                        names);
 }
 
@@ -132,7 +132,7 @@ std::vector<DefaultRow> defaults() {
 }
 
 std::string show_defaults() {
-    std::string text = fmt::format("What holds where an attribute isn't given (`resource`: every resource). {}\n", about_durations);
+    std::string text = fmt::format("Default values of all attributes (`resource` means every resource type). {}\n", about_durations);
     std::string of;
     for (DefaultRow const& row : defaults()) {
         if (row.element != of) text += fmt::format("{}\n", row.element);
@@ -145,10 +145,10 @@ std::string show_defaults() {
 
 std::string show_timing(std::optional<Timing> const& now) {
     std::string text = fmt::format("  {:<14} {:>9} {:>8} {:>7} {:>7} {:>20} {:>18}\n", "timing", "heartbeat", "suspect", "permit",
-                                   "kill", "for 2 cycles + fsync", "the same, wanted");
+                                   "kill", "max. disk I/O time", "recommended max.");
     if (now) text += timing_row("in use", *now);
     for (Timing const& profile : timing_profiles()) text += timing_row(profile.profile, profile);
-    return text;
+    return text + "  The last two columns show how long two quorum disk cycles and one fsync may take in total.\n";
 }
 
 }  // namespace clusterd

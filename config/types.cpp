@@ -16,17 +16,17 @@ struct KindRow {
 KindRow kind_row(Kind kind) {
     switch (kind) {
         case Kind::name:
-            return {"name", "a name: letters, digits, '.', '_' and '-', at most 63"};
+            return {"name", "a name of up to 63 letters, digits, '.', '_' and '-'"};
         case Kind::names:
-            return {"names", "names of nodes, separated by blanks"};
+            return {"names", "node names, separated by spaces"};
         case Kind::text:
             return {"text", "text"};
         case Kind::escaped_text:
-            return {"escaped-text", R"(text; \r \n \t \0 \\ \xHH are understood)"};
+            return {"escaped-text", R"(text, with the escapes \r \n \t \0 \\ \xHH)"};
         case Kind::command:
-            return {"command", "a command line; quotes as in a shell, no shell"};
+            return {"command", "a command line, quoted as in a shell but run without one"};
         case Kind::environment:
-            return {"environment", "NAME=value words, separated by blanks; quotes as in a shell"};
+            return {"environment", "NAME=value pairs, separated by spaces and quoted as in a shell"};
         case Kind::duration:
             return {"duration", "a duration"};
         case Kind::integer:
@@ -40,15 +40,15 @@ KindRow kind_row(Kind kind) {
         case Kind::address:
             return {"address", "an IPv4 or IPv6 address"};
         case Kind::addresses:
-            return {"addresses", "one or several IPv4 or IPv6 addresses, separated by blanks"};
+            return {"addresses", "one or more IPv4 or IPv6 addresses, separated by spaces"};
         case Kind::address_prefix:
             return {"address-prefix", "an address with its prefix length, such as 10.0.0.100/24 or fd00::100/64"};
         case Kind::network:
             return {"network-prefix", "a network, such as 10.1.0.0/16, fd00:1::/64, 0.0.0.0/0 or ::/0"};
         case Kind::gateway:
-            return {"gateway", "an IPv4 or IPv6 address, also a link-local one"};
+            return {"gateway", "an IPv4 or IPv6 address, which may be link-local"};
         case Kind::listen:
-            return {"listen", "an IPv4 or IPv6 address, or 0.0.0.0 or :: for all of a machine's"};
+            return {"listen", "an IPv4 or IPv6 address, or 0.0.0.0 or :: for all local addresses"};
         case Kind::interface:
             return {"interface", "a network interface's name, at most 15 characters, or one for each node, such as alpha=eth0 beta=ens18"};
         case Kind::unit:
@@ -56,304 +56,309 @@ KindRow kind_row(Kind kind) {
         case Kind::ocf_agent:
             return {"ocf-agent", "an OCF agent's provider and type, such as heartbeat:pgsql"};
         case Kind::url:
-            return {"url", "a URL that starts with http:// or https://, without a login"};
+            return {"url", "a URL that starts with http:// or https://, without a user name or password"};
         case Kind::status_range:
             return {"status-range", "an HTTP status or a range, such as 200 or 200-399"};
         case Kind::header:
-            return {"header", "a header, Name: value"};
+            return {"header", "an HTTP header in the form Name: value"};
         case Kind::times:
             return {"times", "a number of times, or always"};
         case Kind::ready:
             return {"ready", "started, tcp:PORT, http:PORT/PATH or file:/PATH"};
         case Kind::depends:
-            return {"depends", "names of resources of the group, with and, or, parentheses"};
+            return {"depends", "names of resources in the same group, combined with 'and', 'or' and parentheses"};
         case Kind::dns_name:
             return {"dns-name", "a fully qualified name, such as www.example.com"};
         case Kind::dns_zone:
-            return {"dns-zone", "a zone of DNS, such as example.com or lan"};
+            return {"dns-zone", "a DNS zone, such as example.com or lan"};
         case Kind::uuid:
-            return {"uuid", "a UUID, such as blkid prints"};
+            return {"uuid", "a UUID, as printed by blkid"};
         case Kind::failback:
-            return {"failback", "never, immediate or a window of the day such as 22:00-04:00"};
+            return {"failback", "never, immediate, or a daily time window such as 22:00-04:00"};
     }
     return {"", ""};
 }
 
+std::vector<std::string_view> agent_names() {
+    std::vector<std::string_view> names;
+    for (TypeInfo const& agent : agents()) names.push_back(agent.name);
+    return names;
+}
+
 std::vector<ElementInfo> make_elements() {
-    Attribute const description{.name = "description", .kind = Kind::text, .description = "a note for people, in any language; it has no effect"};
+    Attribute const description{.name = "description", .kind = Kind::text, .description = "a comment in any language; it has no effect"};
     return {
         {"cluster",
-         "the file itself",
-         "the pair and everything it runs",
+         "the top level of the file",
+         "the root element, which contains the two nodes and everything that they run",
          {{.name = "name", .kind = Kind::name, .description = "the cluster's name", .required = true},
           {.name = "version",
            .kind = Kind::integer,
-           .description = "counted up by whoever changes the file",
+           .description = "a version number; increase it when you change the file",
            .default_value = "1",
            .min = "1"},
           description}},
         {"node",
          "<cluster>",
-         "a machine of the pair; exactly two",
-         {{.name = "name", .kind = Kind::name, .description = "the node's name, given to clusterd as --node", .required = true}, description}},
+         "one machine of the cluster; exactly two are required",
+         {{.name = "name", .kind = Kind::name, .description = "the node's name, which is passed to clusterd as --node", .required = true}, description}},
         {"link",
          "<node>",
-         "a network path for heartbeats; the first of one node talks to the first of the other, and so on",
-         {{.name = "address", .kind = Kind::address, .description = "this node's own address on it", .required = true},
+         "a network path for heartbeats; the links of the two nodes are paired in the order in which they are listed",
+         {{.name = "address", .kind = Kind::address, .description = "this node's own address on the link", .required = true},
           {.name = "port",
            .kind = Kind::integer,
-           .description = "UDP and TCP port",
+           .description = "the port for heartbeats (UDP) and the sync channel (TCP)",
            .default_value = "7780",
            .min = "1",
            .max = "65535"}}},
         {"quorum",
          "<cluster>",
-         "the third vote; at most one",
+         "the quorum disk or HTTP witness that provides the third vote; at most one is allowed",
          {{.name = "disk",
            .kind = Kind::path,
-           .description = "the small shared disk: a block device, the same path on both nodes"},
-          {.name = "url", .kind = Kind::url, .description = "without a shared disk: a directory of a web server on a third machine, the HTTP witness"},
+           .description = "the quorum disk, a small shared block device with the same path on both nodes"},
+          {.name = "url", .kind = Kind::url, .description = "the HTTP witness, a directory on a web server on a third machine; use it instead of a quorum disk"},
           {.name = "header-file",
            .kind = Kind::path,
-           .description = "a file with further headers of each request, a line each, such as a password's; on each node, root's, mode 0600",
+           .description = "a file with additional request headers, such as Authorization, one per line; needed on both nodes, owned by root with mode 0600",
            .secret_file = true},
-          {.name = "ca-file", .kind = Kind::path, .description = "certificates (PEM) to trust instead of the system's"},
-          {.name = "certificate-file", .kind = Kind::path, .description = "this node's own certificate (PEM), where the witness asks for one"},
+          {.name = "ca-file", .kind = Kind::path, .description = "a file with CA certificates (PEM) to trust instead of the system's"},
+          {.name = "certificate-file", .kind = Kind::path, .description = "this node's client certificate (PEM), if the witness requires one"},
           {.name = "certificate-key-file",
            .kind = Kind::path,
-           .description = "the private key (PEM) of that certificate; on each node, root's, mode 0600",
+           .description = "the private key (PEM) of the client certificate; needed on both nodes, owned by root with mode 0600",
            .secret_file = true},
           {.name = "s3-key-file",
            .kind = Kind::path,
-           .description = "of an S3 bucket: a file with a line ACCESS-KEY:SECRET-KEY, by which requests are signed; on each node, root's, mode 0600",
+           .description = "for an S3 bucket, a file with the line ACCESS-KEY:SECRET-KEY, used to sign requests; needed on both nodes, owned by root with mode 0600",
            .secret_file = true},
-          {.name = "s3-region", .kind = Kind::name, .description = "the bucket's region, as its server calls it (default: us-east-1)"}}},
+          {.name = "s3-region", .kind = Kind::name, .description = "the S3 bucket's region; by default us-east-1"}}},
         {"timing",
          "<cluster>",
-         "how fast a failure is seen and acted on; at most one",
+         "how quickly the failure of a node is detected and handled; at most one is allowed",
          {{.name = "profile",
            .kind = Kind::choice,
-           .description = "where the values that aren't given come from",
+           .description = "the set of defaults for the other attributes",
            .default_value = "default",
            .choices = {"default", "fast", "wan"}},
           {.name = "heartbeat",
            .kind = Kind::duration,
-           .description = "H: interval of heartbeats, and of disk cycles while seeking",
+           .description = "the interval between heartbeats, and between quorum disk accesses while a node has no quorum; by default, the profile's value",
            .min = "1ms",
            .max = "1min"},
           {.name = "suspect",
            .kind = Kind::duration,
-           .description = "no grant of the peer's for this long: it is suspected",
+           .description = "the peer is suspected to have failed if it has not renewed this node's permit for this long; by default, the profile's value",
            .min = "2ms",
            .max = "10min"},
-          {.name = "permit", .kind = Kind::duration, .description = "P: how long a permit lasts", .min = "10ms", .max = "1h"},
+          {.name = "permit", .kind = Kind::duration, .description = "how long a permit (the lease to run resources) is valid; by default, the profile's value", .min = "10ms", .max = "1h"},
           {.name = "kill",
            .kind = Kind::duration,
-           .description = "K: the emergency stop starts this long before the permit ends",
+           .description = "the emergency stop begins this long before the permit expires; by default, the profile's value",
            .min = "1ms",
            .max = "10min"}}},
         {"watchdog",
          "<cluster>",
-         "the machine's watchdog device, which resets it when clusterd can't stop what it must; at most one",
-         {{.name = "device", .kind = Kind::path, .description = "the same path on both nodes; nothing else may use it", .required = true},
+         "a watchdog device that resets the node if clusterd cannot stop its resources; at most one is allowed",
+         {{.name = "device", .kind = Kind::path, .description = "the watchdog device; it must have the same path on both nodes, and no other program may use it", .required = true},
           {.name = "timeout",
            .kind = Kind::duration,
-           .description = "reset so long after it was last fed, in whole seconds; a permit and a second where not given",
+           .description = "the node is reset if the watchdog is not fed for this long, in whole seconds; by default, the permit's length plus 1s",
            .min = "1s",
            .max = "10min"}}},
         {"fence",
          "<cluster>",
-         "a device that can take a node's power away; those of one node are tried in the file's order",
+         "a fence device (STONITH) that powers off a node or cuts its storage access; a node's devices are tried in the listed order",
          {{.name = "name", .kind = Kind::name, .description = "the device's name", .required = true},
-          {.name = "node", .kind = Kind::name, .description = "the node that it switches off", .required = true},
-          {.name = "agent", .kind = Kind::text, .description = "which of Debian's fence-agents, such as fence_ipmilan, or a path", .required = true},
-          {.name = "action", .kind = Kind::choice, .description = "reboot: it is switched on again at once", .default_value = "reboot", .choices = {"reboot", "off"}},
-          {.name = "cuts", .kind = Kind::choice, .description = "what the node loses; storage for fence_scsi, fence_mpath and SAN switches, otherwise power", .choices = {"power", "storage"}},
+          {.name = "node", .kind = Kind::name, .description = "the node that this device fences", .required = true},
+          {.name = "agent", .kind = Kind::text, .description = "a fence agent from the package fence-agents, such as fence_ipmilan, or the path of one", .required = true},
+          {.name = "action", .kind = Kind::choice, .description = "reboot: the fenced node is powered on again immediately; off: it stays powered off", .default_value = "reboot", .choices = {"reboot", "off"}},
+          {.name = "cuts", .kind = Kind::choice, .description = "what the device cuts off; by default, storage for fence_scsi, fence_mpath and SAN switches, and power for all others", .choices = {"power", "storage"}},
           {.name = "always",
            .kind = Kind::yes_no,
-           .description = "a lost node is switched off also where no group waits for that",
+           .description = "whether to fence a lost node even if no group is waiting for fencing",
            .default_value = "no"},
-          {.name = "timeout", .kind = Kind::duration, .description = "of one attempt; the default is longer for cloud agents and with a power_timeout parameter", .default_value = "30s", .min = "1s", .max = "1h"},
-          {.name = "every", .kind = Kind::duration, .description = "the other node tries whether the device answers", .default_value = "1min", .min = "1s", .max = "1d"},
+          {.name = "timeout", .kind = Kind::duration, .description = "the time limit for one attempt; the default is longer for cloud agents and with a power_timeout parameter", .default_value = "30s", .min = "1s", .max = "1h"},
+          {.name = "every", .kind = Kind::duration, .description = "the interval at which the other node checks that the device responds", .default_value = "1min", .min = "1s", .max = "1d"},
           description}},
         {"metrics",
          "<cluster>",
-         "metrics for Prometheus on a TCP port of each node, beside the API's socket; at most one",
+         "serves Prometheus metrics on a TCP port of each node, in addition to the API socket; at most one is allowed",
          {{.name = "address",
            .kind = Kind::listen,
-           .description = "where each node listens",
+           .description = "the address on which each node listens",
            .default_value = "127.0.0.1"},
-          {.name = "port", .kind = Kind::integer, .description = "TCP port", .default_value = "9780", .min = "1", .max = "65535"}}},
+          {.name = "port", .kind = Kind::integer, .description = "the TCP port on which each node listens", .default_value = "9780", .min = "1", .max = "65535"}}},
         {"alert",
          "<cluster>",
-         "whom a node tells of its events: one of command, webhook and webhook-file; several are allowed",
-         {{.name = "command", .kind = Kind::command, .description = "run for each event, which stands in its environment"},
-          {.name = "webhook", .kind = Kind::url, .description = "each event is sent there as JSON, by POST"},
+         "sends events to a command or a webhook; set exactly one of command, webhook and webhook-file; several alerts are allowed",
+         {{.name = "command", .kind = Kind::command, .description = "a command to run for each event; the event is passed in environment variables"},
+          {.name = "webhook", .kind = Kind::url, .description = "a URL to which each event is posted as JSON"},
           {.name = "webhook-file",
            .kind = Kind::path,
-           .description = "a file whose first line is the URL, where that is a secret itself; on each node, root's, mode 0600",
+           .description = "a file whose first line is the webhook URL, for a URL that is secret; needed on both nodes, owned by root with mode 0600",
            .secret_file = true},
           {.name = "header-file",
            .kind = Kind::path,
-           .description = "a file with further headers of the request, a line each, for secrets; on each node, root's, mode 0600",
+           .description = "a file with secret headers for the webhook request, one per line; needed on both nodes, owned by root with mode 0600",
            .secret_file = true},
           {.name = "severity",
            .kind = Kind::choice,
-           .description = "events of this severity and worse",
+           .description = "the lowest severity of the events that are sent",
            .default_value = "warning",
            .choices = {"info", "warning", "error", "critical"}},
           {.name = "timeout",
            .kind = Kind::duration,
-           .description = "a try that takes longer has failed",
+           .description = "the time limit for one attempt to deliver an alert",
            .default_value = "10s",
            .min = "100ms",
            .max = "5min"}}},
         {"network",
          "<cluster>",
-         "a network that clients come from, watched on both nodes",
-         {{.name = "name", .kind = Kind::name, .description = "for messages", .required = true},
-          {.name = "interface", .kind = Kind::interface, .description = "the interface to watch; without it, the one in the subnet of a ping target"},
+         "a network that clients use; both nodes monitor it",
+         {{.name = "name", .kind = Kind::name, .description = "the network's name, which is used in messages", .required = true},
+          {.name = "interface", .kind = Kind::interface, .description = "the interface to monitor; by default, the one in the subnet of a ping target"},
           {.name = "ping",
            .kind = Kind::addresses,
-           .description = "well while one of these answers; without it only the carrier counts"},
+           .description = "the network is up while one of these addresses responds; without them, only the carrier is monitored"},
           description}},
         {"group",
          "<cluster>",
-         "resources that live and move together",
+         "a set of resources that run on the same node and fail over together",
          {{.name = "name", .kind = Kind::name, .description = "the group's name", .required = true},
-          {.name = "preferred", .kind = Kind::name, .description = "the node it is started on first and comes home to"},
+          {.name = "preferred", .kind = Kind::name, .description = "the node on which the group starts, and to which it fails back"},
           {.name = "failback",
            .kind = Kind::failback,
-           .description = "when it moves home by itself after a failover (the node's local time)",
+           .description = "when the group automatically moves back to its preferred node after a failover; a time window is in local time",
            .default_value = "never"},
           {.name = "failover-limit",
            .kind = Kind::integer,
-           .description = "failovers by failure within failover-period; 0: never. If not set, further failovers are delayed instead",
+           .description = "how many failovers failed resources may cause within failover-period; 0 means none. If not set, further failovers are delayed instead of forbidden",
            .default_value = "2",
            .min = "0",
            .max = "1000"},
           {.name = "failover-period",
            .kind = Kind::duration,
-           .description = "the sliding window of failover-limit",
+           .description = "the sliding time window for failover-limit",
            .default_value = "6h",
            .min = "1s"},
           {.name = "ride-out",
            .kind = Kind::duration,
-           .description = "how long the group stays on a node without carrier, or another precondition, while the other node has it",
+           .description = "how long the group waits before it fails over when its node loses the carrier or another precondition that the other node still has",
            .default_value = "500ms",
            .max = "1h"},
           {.name = "start",
            .kind = Kind::choice,
-           .description = "at the cluster's start",
+           .description = "auto: a new group starts automatically; manual: it stays offline until you bring it online; as-was is the same as auto",
            .default_value = "auto",
            .choices = {"auto", "manual", "as-was"}},
           {.name = "priority",
            .kind = Kind::integer,
-           .description = "of groups that start on a node at the same time, those with a higher one come online first",
+           .description = "if several groups start on a node at the same time, those with a higher priority start first",
            .default_value = "0",
            .min = "-1000",
            .max = "1000"},
-          {.name = "apart", .kind = Kind::name, .description = "a group that it isn't to share a node with while there are two"},
-          {.name = "after", .kind = Kind::name, .description = "a group that is to be online before this one starts, on whichever node"},
+          {.name = "apart", .kind = Kind::name, .description = "a group that should run on the other node while both nodes are available (anti-affinity)"},
+          {.name = "after", .kind = Kind::name, .description = "a group that must be online, on either node, before this one starts"},
           {.name = "order",
            .kind = Kind::choice,
-           .description = "depends: only depends orders its resources; listed: each also depends on the one listed before it",
+           .description = "depends: only the attribute 'depends' orders the resources; listed: each resource also depends on the one listed before it",
            .default_value = "depends",
            .choices = {"depends", "listed"}},
           description}},
         {"resource",
          "<group>",
-         "what every resource has, whatever its type",
-         {{.name = "name", .kind = Kind::name, .description = "unique over nodes, groups and resources", .required = true},
+         "the attributes that all resource types have",
+         {{.name = "name", .kind = Kind::name, .description = "the resource's name; it must differ from the names of all nodes, groups and other resources", .required = true},
           {.name = "depends",
            .kind = Kind::depends,
-           .description = "what must be online before it; blanks mean and, which binds tighter than or"},
-          {.name = "possible", .kind = Kind::names, .description = "the nodes it may run on; without it both"},
+           .description = "the resources that must be online before this one starts; a space means 'and', which binds more tightly than 'or'"},
+          {.name = "possible", .kind = Kind::names, .description = "the nodes on which the resource may run; by default, both"},
           {.name = "affects-group",
            .kind = Kind::yes_no,
-           .description = "its failure makes the group fail over",
+           .description = "whether a failure of this resource can make the group fail over",
            .default_value = "yes"},
           {.name = "retry-after",
            .kind = Kind::duration,
-           .description = "the delay before a failed resource is tried again; doubles up to 15s, or up to 1h if set",
+           .description = "the delay before a failed resource is tried again; it doubles each time, up to 15s by default and up to 1h if you set this attribute",
            .default_value = "2s",
            .min = "100ms",
            .max = "1d"},
           {.name = "online-timeout",
            .kind = Kind::duration,
-           .description = "coming online takes longer: failed",
+           .description = "the resource fails if its start takes longer than this",
            .default_value = "3min",
            .min = "10ms",
            .max = "1d"},
           {.name = "offline-timeout",
            .kind = Kind::duration,
-           .description = "going offline takes longer: killed",
+           .description = "the resource is killed if its stop takes longer than this",
            .default_value = "3min",
            .min = "10ms",
            .max = "1d"},
           {.name = "isolate",
            .kind = Kind::yes_no,
-           .description = "a process of its own for its driver and checks",
+           .description = "whether the resource's driver and health checks run in a separate process",
            .default_value = "no"},
           description}},
         {"param",
          "<ocf>, <fence>",
-         "a parameter of the agent, as its meta-data names it; several are allowed",
+         "a parameter of the agent, with the name that the agent's meta-data uses; several are allowed",
          {{.name = "name", .kind = Kind::text, .description = "the parameter's name", .required = true},
-          {.name = "value", .kind = Kind::text, .description = "its value; no secrets (see value-file)"},
+          {.name = "value", .kind = Kind::text, .description = "the parameter's value; put a secret in value-file instead"},
           {.name = "value-file",
            .kind = Kind::path,
-           .description = "a file whose first line is its value, for secrets; on each node, root's, mode 0600",
+           .description = "a file whose first line is the secret value; needed on both nodes, owned by root with mode 0600",
            .secret_file = true}}},
         {"health",
          "any resource",
-         "a check of the resource while it is online; several are allowed",
+         "a health check that runs while the resource is online; several are allowed",
          {{.name = "type",
            .kind = Kind::choice,
-           .description = "which agent checks",
+           .description = "the type of health check",
            .required = true,
-           .choices = {"http", "tcp", "process", "exec", "command", "ping", "arp", "dns", "redis", "postgres", "mariadb", "nfs", "smb", "unit", "certificate", "disk",
-                       "pressure", "load"}},
-          {.name = "every", .kind = Kind::duration, .description = "how often", .default_value = "1s", .min = "10ms", .max = "1d"},
+           .choices = agent_names()},
+          {.name = "every", .kind = Kind::duration, .description = "the interval between checks", .default_value = "1s", .min = "10ms", .max = "1d"},
           {.name = "timeout",
            .kind = Kind::duration,
-           .description = "a check that takes longer has failed",
+           .description = "the check fails if it takes longer than this",
            .default_value = "1s",
            .min = "1ms",
            .max = "1h"},
           {.name = "failures",
            .kind = Kind::integer,
-           .description = "so many failed in a row make the resource fail",
+           .description = "the resource fails after this many failed checks in a row",
            .default_value = "2",
            .min = "1",
            .max = "1000"},
           {.name = "unknown-failures",
            .kind = Kind::integer,
-           .description = "so many unknown in a row do, too; 0: never",
+           .description = "the resource fails after this many unknown results in a row; 0 means never",
            .default_value = "0",
            .min = "0",
            .max = "1000"},
           {.name = "start-period",
            .kind = Kind::duration,
-           .description = "failures are ignored for this long after a start, until the check has passed once; default: online-timeout",
+           .description = "failures are ignored for this long after a start, or until the check has passed once; by default, online-timeout (0s for disk, load and pressure)",
            .max = "1d"}}},
         {"restart",
          "any resource",
-         "what a failure does first; at most one",
+         "how a failed resource is restarted before its group fails over; at most one is allowed",
          {{.name = "limit",
            .kind = Kind::integer,
-           .description = "restarts on the same node within period, then the group fails over",
+           .description = "the number of restarts on the same node within period; after that, the group fails over",
            .default_value = "3",
            .min = "0",
            .max = "1000"},
           {.name = "period",
            .kind = Kind::duration,
-           .description = "the sliding window of limit",
+           .description = "the sliding time window for limit",
            .default_value = "15min",
            .min = "1s"},
           {.name = "delay",
            .kind = Kind::duration,
-           .description = "wait this long before a restart",
+           .description = "the delay before each restart",
            .default_value = "0s",
            .max = "1h"}}},
     };
@@ -398,6 +403,16 @@ ElementInfo const& element(std::string_view name) {
     }
     assert(false && "an element that isn't in the table");
     return elements().front();
+}
+
+std::vector<std::string_view> const& planned_types() {
+    static std::vector<std::string_view> const names{};  // none at present
+    return names;
+}
+
+std::vector<std::string_view> const& planned_elements() {
+    static std::vector<std::string_view> const names{"emergency"};
+    return names;
 }
 
 std::vector<Timing> const& timing_profiles() {

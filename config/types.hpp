@@ -1,7 +1,7 @@
-// The one table of what a configuration may say: elements, resource types, health agents, their attributes and defaults.
+// What a configuration may contain: elements, resource types, health checks, their attributes and defaults.
 //
-// parse.cpp checks files against it, show.cpp prints it (clusterctl show types|type|agents|defaults), and a unit test holds
-// cluster.xsd against it. A new type is one more block in types_resources.cpp, its element in cluster.xsd, and its driver.
+// Each resource type and health check has a descriptor (TypeInfo) in resource_types/ or health_checks/, and a line in registry.inc.
+// parse.cpp checks files against them and show.cpp prints them. cluster.xsd and the tables in docs/ are generated from them.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
@@ -63,18 +63,56 @@ struct Attribute {
 // "a duration from 1ms to 1h", "one of: yes, no": made from the row.
 std::string allowed_text(Attribute const& attribute);
 
-// A resource type or a health agent.
+class Validation;          // validation.hpp
+struct ElementValidation;  // validation.hpp
+
+// The descriptor of a resource type or a health check. Everything after `example` is optional.
+// C++ requires the initializers in the order of the members.
 struct TypeInfo {
     std::string_view name;
     std::string_view description;
     bool needs_root = false;
     std::vector<Attribute> attributes;  // its own, beside those of every resource (or every <health>)
     std::string_view example = {};
+
+    // Traits of a resource type, for the core and the validation.
+    ResourceTraits traits = {};
+    bool repairable = false;           // If it disappears, it is started again without stopping its dependents.
+    bool may_differ_per_node = false;  // A group may have one for each node, as the branches of an `or`.
+    std::size_t max_per_node = 0;      // 0 means that there is no limit.
+    bool takes_parameters = false;     // It may contain <param> elements.
+
+    // Traits of a resource type, for the advice, the readiness checks and the worker.
+    bool runs_program = false;       // It runs a program that the administrator has chosen.
+    bool is_server = false;          // That program itself listens on the ports that its health checks use.
+    bool may_use_storage = false;    // It may need one of its group's disks or filesystems.
+    bool holds_shared_data = false;  // Its files move with the group, so user and group numbers must match on both nodes.
+    bool may_be_provided = false;    // A program that it depends on may bring its device or server along.
+    bool has_settings = false;       // Its readiness check also runs on the owner, to collect settings that must match.
+    // The systemd units that it works through, by Debian's and Fedora's names. At shutdown they are stopped after clusterd.
+    std::vector<std::string> server_units = {};
+    // Whether a stop may be requested again after the agent host was lost during the first one. Null means no.
+    bool (*may_repeat_stop)(ResourceSpec const& resource) = nullptr;
+
+    // Traits of a health check.
+    bool checks_the_node = false;           // It waits for no server, so by default it has no start period.
+    bool agent_reads_start_period = false;  // The agent gets the start period as the attribute `start-period`.
+
+    // Called for each element of this type, after its attributes were read.
+    void (*validate)(ElementValidation const& element) = nullptr;
+    // Called once if the file has a resource of this type, after all elements were read. It may fill in derived attributes.
+    void (*validate_file)(Spec& spec, Validation& file) = nullptr;
+    // These return a warning about a valid resource or check that probably does not do what its author expects (advice.hpp).
+    std::optional<std::string> (*advise)(GroupSpec const& group, ResourceSpec const& resource) = nullptr;
+    std::optional<std::string> (*advise_on_check)(HealthSpec const& check) = nullptr;
 };
 std::vector<TypeInfo> const& resource_types();
 std::vector<TypeInfo> const& agents();
 TypeInfo const* find_type(std::string_view name);  // null = unknown
 TypeInfo const* find_agent(std::string_view name);
+// For an unknown type, and for a fence device, these return a descriptor without any attributes or traits.
+TypeInfo const& descriptor_of(ResourceSpec const& resource);
+TypeInfo const& descriptor_of(HealthSpec const& check);
 
 // Types and cluster-wide elements that the design names and this version doesn't have.
 std::vector<std::string_view> const& planned_types();

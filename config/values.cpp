@@ -48,7 +48,7 @@ std::optional<int> clock_time(std::string_view text) {
 std::string unusable(IpAddress const& a) {
     auto const& b = a.bytes;
     if (!a.v6) {
-        if (b[0] == 0) return "is in 0.0.0.0/8, which no machine can have";
+        if (b[0] == 0) return "is in 0.0.0.0/8, which is not a valid host address";
         if (b[0] >= 224 && b[0] <= 239) return "is a multicast address";
         if (b[0] >= 240) return "is in a reserved range";
         return {};
@@ -56,7 +56,7 @@ std::string unusable(IpAddress const& a) {
     if (std::all_of(b.begin(), b.end(), [](std::uint8_t x) { return x == 0; })) return "is the unspecified address";
     if (b[0] == 0xff) return "is a multicast address";
     if (b[0] == 0xfe && (b[1] & 0xc0) == 0x80)
-        return "is link-local, which means nothing without an interface; use a global or unique local one";
+        return "is link-local, which is not supported here; use a global or unique local address";
     bool const mapped =
         std::all_of(b.begin(), b.begin() + 10, [](std::uint8_t x) { return x == 0; }) && b[10] == 0xff && b[11] == 0xff;
     if (mapped) return "is an IPv4-mapped address; write it as IPv4";
@@ -113,11 +113,11 @@ Result<bool> parse_yes_no(std::string_view text) {
 
 std::optional<Error> check_name(std::string_view text) {
     static constexpr char const* allowed =
-        "a name is letters, digits, '.', '_' and '-', starts with a letter or digit and has at most 63";
+        "use up to 63 letters, digits, '.', '_' and '-', and start with a letter or digit";
     if (text.empty() || text.size() > longest_name || !alnum(text[0])) return Error{std::string("isn't a name; ") + allowed};
     auto const fits = [](char c) { return alnum(c) || c == '.' || c == '_' || c == '-'; };
     if (!std::all_of(text.begin(), text.end(), fits)) return Error{std::string("isn't a name; ") + allowed};
-    if (text == "and" || text == "or" || text == "not") return Error{"is a word of depends and can't be a name"};
+    if (text == "and" || text == "or" || text == "not") return Error{"is a keyword of the attribute 'depends' and can't be a name"};
     return std::nullopt;
 }
 
@@ -127,7 +127,7 @@ Result<IpAddress> parse_address(std::string_view text) {
     if (copy.find('\0') != std::string::npos) return Error{allowed};
     IpAddress address;
     address.v6 = copy.find(':') != std::string::npos;
-    if (copy.find('/') != std::string::npos) return Error{"has a prefix length; here it is the address alone"};
+    if (copy.find('/') != std::string::npos) return Error{"has a prefix length; write only the address here"};
     if (copy.find('%') != std::string::npos) return Error{"has a zone (%); link-local addresses can't be used"};
     if (inet_pton(address.v6 ? AF_INET6 : AF_INET, copy.c_str(), address.bytes.data()) != 1) return Error{allowed};
     if (std::string why = unusable(address); !why.empty()) return Error{why};
@@ -152,7 +152,7 @@ Result<IpPrefix> parse_address_prefix(std::string_view text) {
         std::from_chars(length_text.data(), length_text.data() + length_text.size(), length);
     if (length < 1 || length > most) return Error{"has a prefix length outside 1.." + std::to_string(most)};
     bool const has_network = length < most - 1;  // /31, /32, /127, /128 have neither
-    if (has_network && host_bits_are(*address, length, false)) return Error{"is the network's own number, not an address in it"};
+    if (has_network && host_bits_are(*address, length, false)) return Error{"is the network address, not a host address"};
     if (has_network && !address->v6 && host_bits_are(*address, length, true)) return Error{"is the network's broadcast address"};
     return IpPrefix{*address, length};
 }
@@ -160,7 +160,7 @@ Result<IpPrefix> parse_address_prefix(std::string_view text) {
 Result<IpPrefix> parse_network(std::string_view text) {
     static constexpr char const* allowed = "isn't a network, such as 10.1.0.0/16, fd00:1::/64 or 0.0.0.0/0";
     std::size_t const slash = text.find('/');
-    if (slash == std::string_view::npos) return Error{text.empty() ? allowed : "has no prefix length, such as /16; a single machine is a /32 (IPv6: /128)"};
+    if (slash == std::string_view::npos) return Error{text.empty() ? allowed : "has no prefix length, such as /16; a single host is a /32 (IPv6: /128)"};
     std::string const address_text(text.substr(0, slash));
     std::string_view const length_text = text.substr(slash + 1);
     IpPrefix network;
@@ -172,7 +172,7 @@ Result<IpPrefix> parse_network(std::string_view text) {
     network.length = -1;
     if (digits(length_text) && length_text.size() <= 3) std::from_chars(length_text.data(), length_text.data() + length_text.size(), network.length);
     if (network.length < 0 || network.length > most) return Error{"has a prefix length outside 0.." + std::to_string(most)};
-    if (!host_bits_are(network.address, network.length, false)) return Error{"has bits set beyond its prefix length: it is an address in the network, not the network"};
+    if (!host_bits_are(network.address, network.length, false)) return Error{"has bits set beyond its prefix length: write the network address, not a host address"};
     return network;
 }
 
@@ -194,10 +194,10 @@ Result<FailbackSpec> parse_failback(std::string_view text) {
     if (dash != std::string_view::npos) {
         auto const from = clock_time(text.substr(0, dash));
         auto const to = clock_time(text.substr(dash + 1));
-        if (from && to && *from == *to) return Error{"is an empty window; use never or immediate, or two different times"};
+        if (from && to && *from == *to) return Error{"is an empty time window; use never or immediate, or two different times"};
         if (from && to) return FailbackSpec{Kind::window, *from, *to};
     }
-    return Error{"isn't never, immediate or a window of the day such as 22:00-04:00"};
+    return Error{"isn't never, immediate, or a daily time window such as 22:00-04:00"};
 }
 
 namespace {
@@ -230,7 +230,7 @@ Result<std::string> parse_dns_name(std::string_view text) {
 
 Result<std::string> parse_dns_zone(std::string_view text) {
     if (text.ends_with('.')) text.remove_suffix(1);
-    if (dns_labels(text) < 1) return Error{"isn't a zone of DNS, such as example.com or lan"};
+    if (dns_labels(text) < 1) return Error{"isn't a DNS zone, such as example.com or lan"};
     return std::string(text);
 }
 
@@ -325,7 +325,7 @@ Result<Url> parse_url(std::string_view text) {
         url.host = std::string(authority.substr(0, colon));
         if (url.host.find(':') != std::string::npos) return Error{"has an IPv6 address without [ and ]"};
     }
-    if (url.host.empty()) return Error{"names no machine"};
+    if (url.host.empty()) return Error{"has no host name"};
     if (colon != std::string_view::npos) {
         url.port = port_of(authority.substr(colon + 1));
         if (url.port == 0) return Error{"has a port outside 1..65535"};

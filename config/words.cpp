@@ -38,7 +38,7 @@ Result<std::vector<std::string>> split_words(std::string_view line) {
     char quote = 0;
     for (std::size_t i = 0; i < line.size(); ++i) {
         char const c = line[i];
-        if (c == '\0') return Error{"holds a NUL byte"};
+        if (c == '\0') return Error{"contains a NUL byte"};
         if (quote == '\'') {
             if (c == '\'')
                 quote = 0;
@@ -100,7 +100,7 @@ Result<Environment> parse_environment(std::string_view line) {
         std::size_t const equals = word.find('=');
         // The word itself isn't told: it may be half of a secret.
         std::string const nth = "word " + std::to_string(environment.size() + 1) + " ";
-        if (equals == std::string::npos) return Error{nth + "isn't NAME=value; quote values with blanks: NAME='two words'"};
+        if (equals == std::string::npos) return Error{nth + "isn't NAME=value; quote values that contain spaces: NAME='two words'"};
         std::string name = word.substr(0, equals);
         if (!environment_name(name)) return Error{nth + "has a name that isn't letters, digits and _ (not starting with a digit)"};
         auto const same = [&](auto const& pair) { return pair.first == name; };
@@ -143,7 +143,7 @@ Result<std::string> unescape(std::string_view text) {
                 break;
             }
             default:
-                return Error{std::string("has \\") + text[i] + "; known are \\r \\n \\t \\0 \\\\ \\xHH"};
+                return Error{std::string("has \\") + text[i] + "; the valid escapes are \\r \\n \\t \\0 \\\\ \\xHH"};
         }
     }
     return bytes;

@@ -5,6 +5,7 @@
 // any thread of the host; different resources' calls run at the same time.
 // What a driver puts into the world it first names to the guard (GuardClient: spawn in the resource's cgroup, own_address), so
 // that it can be ended when driver, host and worker are gone.
+// docs/internals/adding-a-type.md shows how to add a type.
 #pragma once
 
 #include "clusterd/core/model/report.hpp"

@@ -1,21 +1,18 @@
-// Which driver a type has. Called by the agent host; config/types.hpp has the same names.
-#include "resources/storage/disk.hpp"
-#include "resources/driver.hpp"
-#include "resources/commands/dummy.hpp"
+// The driver and the readiness check of each resource type, as config/registry.inc lists them.
+#include "config/types.hpp"
 #include "resources/commands/fence_device.hpp"
-#include "resources/shares/file_share.hpp"
-#include "resources/storage/filesystem.hpp"
-#include "resources/network/ip_address.hpp"
-#include "resources/storage/mirror.hpp"
-#include "resources/network/network_name.hpp"
-#include "resources/commands/ocf.hpp"
-#include "resources/shares/print_queue.hpp"
-#include "resources/commands/process.hpp"
-#include "resources/network/route.hpp"
-#include "resources/commands/script.hpp"
-#include "resources/commands/service.hpp"
+#include "resources/common/readiness_check.hpp"
+#include "resources/driver.hpp"
 
 namespace clusterd {
+
+#define RESOURCE_TYPE(descriptor, factory, readiness)      \
+    DriverPtr factory(ResourceSpec const&, DriverContext); \
+    void readiness(ReadinessCheck&);
+#define HEALTH_CHECK(descriptor, factory)
+#include "config/registry.inc"
+#undef RESOURCE_TYPE
+
 namespace {
 
 // Where worker and host are of different versions: nothing of the type can be found out or done here.
@@ -24,7 +21,7 @@ public:
     explicit Unknown(ResourceSpec const& r)
         : outcome_{ResourceState::unknown,
                    "resource " + r.name + ": this cluster-agent doesn't know type " + r.type +
-                       "; install the same version as clusterd's",
+                       "; install the same version of cluster-agent and clusterd",
                    false} {}
     DriverOutcome probe(Instant) override { return outcome_; }
     DriverOutcome start(Instant) override { return {ResourceState::failed, outcome_.message, false}; }
@@ -35,31 +32,33 @@ private:
 };
 
 struct Type {
-    char const* name;
     DriverPtr (*make)(ResourceSpec const&, DriverContext);
+    void (*check_readiness)(ReadinessCheck&);
 };
+// In the same order as resource_types().
 constexpr Type types[] = {
-    {"disk", make_disk_driver},
-    {"dummy", make_dummy_driver},
-    {"fence-device", make_fence_device_driver},
-    {"file-share", make_file_share_driver},
-    {"filesystem", make_filesystem_driver},
-    {"ip-address", make_ip_address_driver},
-    {"mirror", make_mirror_driver},
-    {"network-name", make_network_name_driver},
-    {"ocf", make_ocf_driver},
-    {"print-queue", make_print_queue_driver},
-    {"process", make_process_driver},
-    {"route", make_route_driver},
-    {"script", make_script_driver},
-    {"service", make_service_driver},
+#define RESOURCE_TYPE(descriptor, factory, readiness) {factory, readiness},
+#include "config/registry.inc"
+#undef RESOURCE_TYPE
+#undef HEALTH_CHECK
 };
+
+Type const* registered_type(ResourceSpec const& resource) {
+    TypeInfo const* const info = find_type(resource.type);
+    return info == nullptr ? nullptr : &types[info - resource_types().data()];
+}
 
 }  // namespace
 
+void no_readiness_check(ReadinessCheck&) {}
+
+void check_readiness_of_type(ReadinessCheck& check) {
+    if (Type const* const type = registered_type(check.resource)) type->check_readiness(check);
+}
+
 DriverPtr make_driver(ResourceSpec const& resource, DriverContext context) {
-    for (Type const& t : types)
-        if (resource.type == t.name) return t.make(resource, std::move(context));
+    if (Type const* const type = registered_type(resource)) return type->make(resource, std::move(context));
+    if (resource.type == "fence-device") return make_fence_device_driver(resource, std::move(context));  // <fence> is no resource type.
     return std::make_unique<Unknown>(resource);
 }
 

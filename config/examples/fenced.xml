@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A database on a shared disk that can't be reserved. It is taken from a lost node only once its power is off: by the node's own management board, or,
-     if that has lost its power as well, by the outlet. -->
+<!-- A database on a shared disk that does not support reservations. The group is taken over only after the lost node has been powered off:
+     by its management controller or, if that has lost power too, by its switched power outlet. -->
 <cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>

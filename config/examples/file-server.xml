@@ -1,10 +1,10 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A file server: Samba and NFS on one filesystem, with one address. Samba (smbd) and nfs-ganesha run on both nodes all the time, started at
-     boot; only what they offer moves. smb.conf includes /run/samba/clusterd.conf: docs/types/file-share.md has the lines.
+<!-- A file server: Samba and NFS on one filesystem, with one virtual IP address. Samba (smbd) and nfs-ganesha start at boot and run on both
+     nodes all the time; only the shares move. smb.conf must include /run/samba/clusterd.conf: see docs/types/file-share.md.
 
-     The address comes online last and goes first. What a client asks for while the group moves gets no answer, and it asks again: an answer that
-     there is no such share would be an error to its programs. It is the only thing that all of them need; `or` keeps it while one share of
-     Samba's is offline. -->
+     The address starts last and stops first. During a move, a client therefore gets no response and retries. If the server reported a missing
+     share instead, the client's programs would see an error. All shares need the address, so its `or` keeps it online while one of the Samba
+     shares is offline. -->
 <cluster name="office" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>
@@ -14,7 +14,7 @@
   <group name="files" preferred="alpha">
     <filesystem name="files-data" device="/dev/disk/by-id/scsi-36001405b" mount="/srv/files" type="ext4" options="noatime" protection="permit"/>
 
-    <!-- For the departments' own folder a failure of it alone moves nobody. -->
+    <!-- A failure of only the departments' share does not make the group fail over. -->
     <file-share name="docs" protocol="smb" path="/srv/files/docs" comment="Documents" valid-users="@office" options="create mask = 0660; directory mask = 0770"
                 depends="files-data" affects-group="no"/>
     <file-share name="pictures" protocol="smb" path="/srv/files/pictures" read-only="yes" guest="yes" depends="files-data">

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Groups among groups. The database is one group; the shop starts after it, on whichever node that is; front and rear, two servers of
-     one kind, are kept apart while there are two nodes. Where a node takes over everything at once, the database comes online first. -->
+<!-- Relations between groups. The shop starts after the database, on either node. The groups front and rear are two servers of the same
+     kind, and run on different nodes while both nodes are available. If one node takes over everything, the database starts first. -->
 <cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>

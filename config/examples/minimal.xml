@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The least there can be: two nodes, a quorum disk and one group that does nothing. Needs no root. -->
+<!-- The smallest configuration: two nodes, a quorum disk and one group that does nothing. It does not need root. -->
 <cluster name="minimal">
   <node name="alpha"> <link address="192.168.50.1"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> </node>

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- OCF agents of Debian's package resource-agents: the same agents, and parameters, as under Pacemaker. Addresses and filesystems are better
-     left to clusterd's own types, which end with the permit of a node that goes dark; what an agent starts is ended with its cgroup. -->
+<!-- OCF agents from the package resource-agents, with the same parameters as in Pacemaker. For addresses and filesystems, prefer clusterd's
+     own types, which are also stopped when a node hangs and its permit expires. Processes that an agent starts are killed with its cgroup. -->
 <cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>

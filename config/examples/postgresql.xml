@@ -1,10 +1,10 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- PostgreSQL on a disk that both nodes reach. Debian's unit postgresql@15-main.service, not started at boot ("manual" in
-     /etc/postgresql/15/main/start.conf); data_directory = '/srv/pg/main' and listen_addresses = '*' in postgresql.conf on both nodes.
+<!-- PostgreSQL on a shared disk. It uses Debian's unit postgresql@15-main.service, which must not start at boot (write "manual" in
+     /etc/postgresql/15/main/start.conf). On both nodes, set data_directory = '/srv/pg/main' and listen_addresses = '*' in postgresql.conf.
 
-     The agent logs in as a role of its own that may do nothing: CREATE ROLE clusterd LOGIN; and in pg_hba.conf "host postgres clusterd 10.0.0.0/24 trust",
-     or a password with password-file. What PostgreSQL has acknowledged is on the disk, so that a power cut loses none of it; one that stops in order
-     (a move) makes a checkpoint first, which is what a move of a busy database takes. -->
+     The health check logs in with a role without privileges: CREATE ROLE clusterd LOGIN; add "host postgres clusterd 10.0.0.0/24 trust" to
+     pg_hba.conf, or use password-file. Committed transactions are on the disk, so a power cut loses none of them. During a move, PostgreSQL
+     writes a checkpoint before it stops, which determines how long the move of a busy database takes. -->
 <cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>
   <node name="beta">  <link address="192.168.50.2"/> <link address="10.0.0.12"/> </node>

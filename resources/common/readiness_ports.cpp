@@ -1,5 +1,6 @@
 // Finds programs on the standby that listen on a port which the resource will need. The ports are those of `ready` and of the
 // health checks that are aimed at the resource itself.
+#include "config/types.hpp"
 #include "config/values.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/readiness_parts.hpp"
@@ -48,7 +49,7 @@ void report_listeners(char const* table, NeededPorts& ports, Inspection& found) 
         bool const is_wildcard = address.find_first_not_of('0') == std::string::npos;
         bool const is_loopback = address == "0100007F" || address == "00000000000000000000000001000000";
         if (!is_wildcard && !(is_loopback && needed->second)) continue;
-        found.lacks.push_back({fmt::format("another program takes connections on port {} here", needed->first),
+        found.lacks.push_back({fmt::format("another program is listening on port {} on this node", needed->first),
                                fmt::format("ss -ltnp sport = :{}", needed->first)});
         ports.erase(needed);
     }
@@ -61,7 +62,7 @@ void inspect_ports(ResourceSpec const& resource, InspectionRequest const& reques
     if (auto const ready = parse_ready(Attributes(resource.attributes).text("ready")); ready && ready->port != 0)
         ports[ready->port] = true;
     // A script or an agent may only reconfigure a server that runs on both nodes.
-    bool const is_server = resource.type == "process" || resource.type == "service";
+    bool const is_server = descriptor_of(resource).is_server;
     for (HealthSpec const& check : resource.health)
         if (is_server || check.type == "tcp") add_checked_port(check, request, ports);
     for (char const* table : {"/proc/net/tcp", "/proc/net/tcp6"})

@@ -132,6 +132,18 @@ private:
     std::shared_ptr<Map> map_;
 };
 
+// What the core knows about a resource's type. It never looks at the type's name.
+// config/ copies the traits from the type's descriptor. They are not stored or sent, so an agent host does not have them.
+struct ResourceTraits {
+    bool floating_address = false;    // It is an IP address that moves with the group, and its start can be prepared.
+    bool leads_clients_here = false;  // It only directs traffic to the node, so a warm resource may run without it.
+    bool on_shared_disk = false;      // It uses a disk that both nodes reach, unless it depends on a mirrored resource.
+    bool reservable = false;          // With protection="reservation", the disk itself rejects the other node's writes.
+    bool mirrored = false;            // Each node has its own copy of the data, which the attribute `drbd` names.
+    bool uses_block_device() const { return on_shared_disk || mirrored; }
+    bool operator==(ResourceTraits const&) const = default;
+};
+
 struct ResourceSpec {
     std::string name;
     std::string type;
@@ -148,6 +160,7 @@ struct ResourceSpec {
     Duration offline_timeout = std::chrono::minutes(3);
     bool isolate = false;
     bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
+    ResourceTraits traits;
     bool operator==(ResourceSpec const&) const = default;
 };
 

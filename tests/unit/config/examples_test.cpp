@@ -86,6 +86,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
     http.start_period_adapts = processes.start_period_adapts = true;
     server.health = {http, processes};
     ip.repairable = true;
+    ip.traits = {.floating_address = true, .leads_clients_here = true};
     ip.retry_after = server.retry_after = 2s;
     ip.retry_at_most = server.retry_at_most = 15s;
     server.restart = {3, 15min, 0s};
@@ -93,6 +94,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
     web.name = "web";
     web.resources = {ip, server};
     web.preferred = NodeIndex::a;
+    web.failover_backoff = true;
     wanted.groups = {web};
     EXPECT_EQ(without_lines(*spec), wanted);
     EXPECT_EQ(spec->groups[0].line, 12);

@@ -47,7 +47,7 @@ TEST(InterfaceAttribute, AnAddressUsesANetworkByInterfaceOrElseBySubnet) {
     EXPECT_TRUE(is_on_network("ping='10.0.0.1 fd00::1'", "address='fd00::9/64' interface='eth0'"));
     EXPECT_FALSE(is_on_network("ping='10.0.2.1'", "address='10.0.0.9/23'"));
     expect_warning(with_network("ping='10.0.2.1'", "address='10.0.0.9/23'"), "no group fails over when this network is down");
-    expect_error(with_network("", "address='10.0.0.9/23'"), "there is nothing to watch");
+    expect_error(with_network("", "address='10.0.0.9/23'"), "there is nothing to monitor");
 }
 
 TEST(LinkLocalAddress, NeedsAnInterfaceAndIsUniqueOnIt) {

@@ -57,11 +57,11 @@ TEST(OcfMetadata, ParametersAreHeldAgainstIt) {
     EXPECT_THAT(check_against(m, with({{"param:ip", "10.0.0.1"}, {"param:count", "-5"}, {"param:fast", "Yes"}})), IsEmpty());
     EXPECT_THAT(check_against(m, with({{"param-file:ip", "/etc/ip"}})), IsEmpty());
     EXPECT_THAT(check_against(m, with({{"param:pi", "1"}, {"param:count", "many"}, {"param:fast", "maybe"}})),
-                ElementsAre("parameter \"count\": \"many\" is no integer", "parameter \"fast\": \"maybe\" is no boolean", HasSubstr("no parameter \"pi\"; did you mean \"ip\"?"),
+                ElementsAre("parameter \"count\": \"many\" is not a valid integer", "parameter \"fast\": \"maybe\" is not a valid boolean", HasSubstr("no parameter \"pi\"; did you mean \"ip\"?"),
                             "the agent's parameter \"ip\" is missing"));
     ResourceSpec quick = with({{"param:ip", "x"}});
     quick.online_timeout = 10s;
-    EXPECT_THAT(check_against(m, quick), ElementsAre("online-timeout is 10s; the agent wants 4min for its start"));
+    EXPECT_THAT(check_against(m, quick), ElementsAre("online-timeout is 10s; the agent recommends 4min for its start"));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ std::vector<std::string> cells_of(std::string const& line) {
 
 using Rows = std::map<std::string, std::string>;  // attribute -> its default's cell
 
-// The tables whose first column is headed `attribute`, in their order.
+// The tables whose first column is headed `Attribute`, in their order.
 std::vector<Rows> attribute_tables(std::string const& text) {
     std::vector<Rows> tables;
     bool in_table = false;
@@ -54,8 +54,8 @@ std::vector<Rows> attribute_tables(std::string const& text) {
             continue;
         }
         auto const cells = cells_of(line);
-        if (cells.size() >= 2 && cells[0] == "attribute") {
-            EXPECT_EQ(cells[1], "default") << "the second column of a table of attributes";
+        if (cells.size() >= 2 && cells[0] == "Attribute") {
+            EXPECT_EQ(cells[1], "Default") << "the second column of a table of attributes";
             tables.emplace_back();
             in_table = true;
         } else if (in_table && cells.size() >= 2 && cells[0].starts_with('`')) {
@@ -144,7 +144,7 @@ TEST_P(TypePage, HasTheTypesNameAndEveryAttributeWithItsDefault) {
     std::string const text = test::read(page());
     EXPECT_EQ(lines_of(text).front(), "# " + GetParam());
     auto const tables = attribute_tables(text);
-    ASSERT_FALSE(tables.empty()) << "a table headed | attribute | default | ... |";
+    ASSERT_FALSE(tables.empty()) << "a table headed | Attribute | Default | ... |";
     expect_table(tables.front(), type().attributes, page());
 }
 

@@ -28,28 +28,28 @@ TEST(Limits, SizeIsLookedAtFirst) {
     std::string const fits = cluster("<!--" + std::string(config_max_bytes - cluster("").size() - 7, 'x') + "-->");
     ASSERT_EQ(fits.size(), config_max_bytes);
     EXPECT_TRUE(parse_config(fits, "f").spec);
-    EXPECT_EQ(refusal(fits + " ").message, "the file has 4194305 bytes; at most 4194304 are read");
+    EXPECT_EQ(refusal(fits + " ").message, "the file has 4194305 bytes; the limit is 4194304 bytes");
 }
 
 TEST(Limits, DepthIsBoundedHoweverDeep) {
-    EXPECT_EQ(refusal(repeated("<a>", 33) + repeated("</a>", 33)).message, "elements nested more than 32 deep");
-    EXPECT_EQ(refusal(repeated("<a>", 1'000'000)).message, "elements nested more than 32 deep");
+    EXPECT_EQ(refusal(repeated("<a>", 33) + repeated("</a>", 33)).message, "elements are nested more than 32 deep");
+    EXPECT_EQ(refusal(repeated("<a>", 1'000'000)).message, "elements are nested more than 32 deep");
     // 32 are read, and refused for what they are.
     auto const result = parse_config(repeated("<a>", 32) + repeated("</a>", 32), "f");
-    EXPECT_EQ(told(result), "f.xml:1: <a>: a configuration is one element <cluster name=\"...\">\n");
+    EXPECT_EQ(told(result), "f.xml:1: <a>: the root element must be <cluster name=\"...\">\n");
 }
 
 TEST(Limits, ElementsAreBounded) {
-    EXPECT_EQ(refusal(cluster(repeated("<a/>", 120'000))).message, "more than 100000 elements");
+    EXPECT_EQ(refusal(cluster(repeated("<a/>", 120'000))).message, "the file has more than 100000 elements");
 }
 
 TEST(Limits, AttributesAreBoundedInNumberAndLength) {
     std::string many;
     for (int i = 0; i < 65; ++i) many += " a" + std::to_string(i) + "=''";
-    EXPECT_EQ(refusal("<cluster" + many + "/>").message, "<cluster>: more than 64 attributes");
+    EXPECT_EQ(refusal("<cluster" + many + "/>").message, "<cluster> has more than 64 attributes");
     EXPECT_EQ(refusal("<cluster name='" + std::string(4097, 'x') + "'/>").message,
               "<cluster>: attribute 'name' has more than 4096 bytes");
-    EXPECT_EQ(refusal("<cluster " + std::string(200, 'x') + "=''/>").message, "a name of more than 128 bytes");
+    EXPECT_EQ(refusal("<cluster " + std::string(200, 'x') + "=''/>").message, "an element or attribute name is longer than 128 bytes");
 }
 
 TEST(Limits, ProblemsAreToldUpToANumberAndThenCounted) {
@@ -71,12 +71,12 @@ TEST(Limits, AnErrorIsToldEvenBehindManyWarnings) {
 TEST(Limits, LinksGroupsAndResourcesAreBounded) {
     std::string links, groups, resources;
     for (int i = 1; i <= 9; ++i) links += "<link address='10.0.0." + std::to_string(i) + "'/>";
-    EXPECT_NE(told(parse_config("<cluster name='c'><node name='a'>" + links + "</node></cluster>", "f")).find("more than 8 links"),
+    EXPECT_NE(told(parse_config("<cluster name='c'><node name='a'>" + links + "</node></cluster>", "f")).find("too many links; the limit is 8 per node"),
               std::string::npos);
     for (int i = 0; i <= 2048; ++i) groups += "<group name='g" + std::to_string(i) + "'/>";
-    EXPECT_NE(told(parse_config(cluster(groups), "f")).find("more than 2048 groups"), std::string::npos);
+    EXPECT_NE(told(parse_config(cluster(groups), "f")).find("too many groups; the limit is 2048"), std::string::npos);
     for (int i = 0; i <= 16384; ++i) resources += "<dummy name='d" + std::to_string(i) + "'/>";
-    EXPECT_NE(told(parse_config(group(resources), "f")).find("more than 16384 resources"), std::string::npos);
+    EXPECT_NE(told(parse_config(group(resources), "f")).find("too many resources; the limit is 16384"), std::string::npos);
 }
 
 TEST(Limits, ALongChainOfDependenciesIsRead) {
@@ -87,40 +87,40 @@ TEST(Limits, ALongChainOfDependenciesIsRead) {
         circle += next;
     }
     EXPECT_TRUE(parse_config(group(chain), "f").spec);
-    EXPECT_NE(told(parse_config(group(circle), "f")).find("goes in a circle: d0 -> d7999 -> d7998"), std::string::npos);
+    EXPECT_NE(told(parse_config(group(circle), "f")).find("forms a dependency cycle: d0 -> d7999 -> d7998"), std::string::npos);
 }
 
 TEST(PlainXml, IsAllThatIsRead) {
-    EXPECT_EQ(refusal(std::string("<cluster>\n\0</cluster>", 21)), (Problem{2, false, "a NUL byte; a configuration is text"}));
-    EXPECT_EQ(refusal("<cluster>\n\n\x01</cluster>"), (Problem{3, false, "a control character (1)"}));
-    EXPECT_EQ(refusal("<cluster name='\xff'/>").message, "bytes that aren't UTF-8; save the file as UTF-8");
-    EXPECT_EQ(refusal("<cluster name='\xc0\xaf'/>").message, "bytes that aren't UTF-8; save the file as UTF-8");
-    EXPECT_EQ(refusal("<cluster name='\xed\xa0\x80'/>").message, "bytes that aren't UTF-8; save the file as UTF-8");
-    EXPECT_EQ(refusal("\n<!DOCTYPE x>"), (Problem{2, false, "DOCTYPE and entity declarations aren't read; take them out"}));
-    EXPECT_EQ(refusal("<cluster><![CDATA[x]]></cluster>").message, "CDATA isn't read; values stand in attributes");
+    EXPECT_EQ(refusal(std::string("<cluster>\n\0</cluster>", 21)), (Problem{2, false, "this line contains a NUL byte; a configuration must be a text file"}));
+    EXPECT_EQ(refusal("<cluster>\n\n\x01</cluster>"), (Problem{3, false, "this line contains a control character (1); delete it"}));
+    EXPECT_EQ(refusal("<cluster name='\xff'/>").message, "this line contains bytes that aren't UTF-8; save the file as UTF-8");
+    EXPECT_EQ(refusal("<cluster name='\xc0\xaf'/>").message, "this line contains bytes that aren't UTF-8; save the file as UTF-8");
+    EXPECT_EQ(refusal("<cluster name='\xed\xa0\x80'/>").message, "this line contains bytes that aren't UTF-8; save the file as UTF-8");
+    EXPECT_EQ(refusal("\n<!DOCTYPE x>"), (Problem{2, false, "DOCTYPE and entity declarations are not supported; remove them"}));
+    EXPECT_EQ(refusal("<cluster><![CDATA[x]]></cluster>").message, "CDATA is not supported; put values in attributes");
     EXPECT_NE(refusal("<cluster><?php ?></cluster>").message.find("processing instructions"), std::string::npos);
     for (char const* bad :
          {"&", "&;", "&x", "&lol;", "&#0;", "&#1;", "&#xd800;", "&#x110000;", "&#99999999999999;", "&#x;", "&#;"}) {
-        EXPECT_NE(refusal("<cluster name='" + std::string(bad) + "'/>").message.find("& that isn't one of"), std::string::npos)
+        EXPECT_NE(refusal("<cluster name='" + std::string(bad) + "'/>").message.find("& must start"), std::string::npos)
             << bad;
     }
 }
 
 TEST(PlainXml, MistakesOfWritingAreToldWithTheirLine) {
-    EXPECT_NE(refusal("").message.find("there is no element"), std::string::npos);
-    EXPECT_EQ(refusal("\njust text"), (Problem{2, false, "text outside of <cluster>"}));
-    EXPECT_EQ(refusal("<a>\n</a>\n<b/>"), (Problem{3, false, "a second element <b> beside the first; a file holds one <cluster>"}));
-    EXPECT_EQ(refusal("</a>").message, "</a> closes nothing");
+    EXPECT_NE(refusal("").message.find("the file has no XML element"), std::string::npos);
+    EXPECT_EQ(refusal("\njust text"), (Problem{2, false, "text outside of <cluster> is not allowed"}));
+    EXPECT_EQ(refusal("<a>\n</a>\n<b/>"), (Problem{3, false, "there is a second root element <b>; a file must contain exactly one <cluster>"}));
+    EXPECT_EQ(refusal("</a>").message, "</a> has no matching start tag");
     EXPECT_EQ(refusal("<a>\n\n<b x='1\n</a>"),
-              (Problem{3, false, "<b>: attribute 'x' holds < (write &lt;), or its quote isn't closed"}));
+              (Problem{3, false, "<b>: attribute 'x' contains < (write &lt;), or its quote isn't closed"}));
     EXPECT_EQ(refusal("<a x='1").message, "<a>: attribute 'x' has a quote that isn't closed");
-    EXPECT_EQ(refusal("<a x=1/>").message, "<a>: attribute 'x': the value must stand in quotes");
+    EXPECT_EQ(refusal("<a x=1/>").message, "<a>: attribute 'x': the value must be in quotes");
     EXPECT_EQ(refusal("<a x/>").message, "<a>: attribute 'x' has no value; write x=\"...\"");
-    EXPECT_EQ(refusal("<a x='1'y='2'/>").message, "<a>: a blank was expected before the next attribute");
-    EXPECT_EQ(refusal("<a").message, "<a isn't closed (>)");
-    EXPECT_EQ(refusal("<a><!-- ").message, "a comment isn't closed (-->)");
+    EXPECT_EQ(refusal("<a x='1'y='2'/>").message, "<a>: a space was expected before the next attribute");
+    EXPECT_EQ(refusal("<a").message, "<a isn't closed; add >");
+    EXPECT_EQ(refusal("<a><!-- ").message, "a comment isn't closed; add -->");
     EXPECT_EQ(refusal("<a><1/></a>").message, "a name was expected here; write &lt; for the character <");
-    EXPECT_EQ(refusal(cluster("") + "more").message, "text outside of <cluster>");
+    EXPECT_EQ(refusal(cluster("") + "more").message, "text outside of <cluster> is not allowed");
 }
 
 TEST(PlainXml, TakesWhatEditorsPutThere) {
@@ -153,8 +153,8 @@ TEST(Timing, TheRequiredInequalityIsAnErrorTheWantedOneAWarning) {
     auto const tight = parse_config(cluster("<timing permit='601ms'/>"), "f");
     EXPECT_TRUE(tight.spec);
     EXPECT_EQ(told(tight),
-              "f.xml:5: warning: <timing>: 2 suspect + kill = 850ms should be less than permit (601ms); "
-              "now a second loss of heartbeats in a row may cost the permit\n");
+              "f.xml:5: warning: <timing>: 2 * suspect + kill = 850ms should be less than permit (601ms); "
+              "otherwise the permit may expire if heartbeats are interrupted twice in a row\n");
     EXPECT_NE(told(parse_config(cluster("<timing permit='850ms'/>"), "f")), "");
     EXPECT_EQ(told(parse_config(cluster("<timing permit='851ms'/>"), "f")), "");
     EXPECT_NE(told(parse_config(cluster("<timing suspect='149ms'/>"), "f")).find("less than three heartbeats"), std::string::npos);
@@ -175,7 +175,7 @@ TEST(Telling, AnAlertHasOneReceiverAndNoSecrets) {
     EXPECT_EQ(result.telling.alerts[1], (AlertSpec{"", "https://x.example/a", "", "/etc/h", Severity::warning, 10s}));
     for (char const* wrong : {"<alert/>", "<alert command='/bin/x' webhook='https://x.example/'/>", "<alert webhook='https://x.example/' webhook-file='/etc/u'/>"})
         EXPECT_NE(told(parse_config(cluster(wrong), "f")).find("exactly one of command=, webhook= and webhook-file="), std::string::npos) << wrong;
-    EXPECT_NE(told(parse_config(cluster("<alert command='/bin/x' header-file='/etc/h'/>"), "f")).find("is for webhooks"), std::string::npos);
+    EXPECT_NE(told(parse_config(cluster("<alert command='/bin/x' header-file='/etc/h'/>"), "f")).find("applies only to webhooks"), std::string::npos);
     EXPECT_FALSE(parse_config(cluster("<alert webhook='https://me:secret@x.example/'/>"), "f").spec);
 }
 
@@ -183,9 +183,9 @@ TEST(Watchdog, ItsTimeOutIsInWholeSecondsAndLongerThanThePermit) {
     EXPECT_EQ(parse_config(cluster("<watchdog device='/dev/watchdog0'/>"), "f").spec->watchdog, (WatchdogSpec{"/dev/watchdog0", 2s}));
     EXPECT_EQ(parse_config(cluster("<timing permit='1500ms'/><watchdog device='/dev/watchdog'/>"), "f").spec->watchdog.timeout, 3s);
     EXPECT_EQ(parse_config(cluster("<watchdog device='/dev/watchdog' timeout='10s'/>"), "f").spec->watchdog.timeout, 10s);
-    EXPECT_NE(told(parse_config(cluster("<watchdog device='/dev/watchdog' timeout='1500ms'/>"), "f")).find("watchdogs count whole seconds; 1500ms"), std::string::npos);
-    EXPECT_NE(told(parse_config(cluster("<timing permit='5s'/><watchdog device='/dev/watchdog' timeout='4s'/>"), "f")).find("4s is less than a permit (5s)"), std::string::npos);
-    EXPECT_NE(told(parse_config(cluster("<watchdog device='/dev/watch dog'/>"), "f")).find("a path without blanks"), std::string::npos);
+    EXPECT_NE(told(parse_config(cluster("<watchdog device='/dev/watchdog' timeout='1500ms'/>"), "f")).find("use whole seconds, not 1500ms"), std::string::npos);
+    EXPECT_NE(told(parse_config(cluster("<timing permit='5s'/><watchdog device='/dev/watchdog' timeout='4s'/>"), "f")).find("4s is shorter than the permit (5s)"), std::string::npos);
+    EXPECT_NE(told(parse_config(cluster("<watchdog device='/dev/watch dog'/>"), "f")).find("must not contain spaces"), std::string::npos);
     EXPECT_NE(told(parse_config(cluster("<watchdog timeout='5s'/>"), "f")).find("attribute 'device' is missing"), std::string::npos);
     EXPECT_FALSE(parse_config(cluster("<watchdog device='/dev/watchdog'/><watchdog device='/dev/watchdog1'/>"), "f").spec);
     EXPECT_EQ(parse_config(cluster(""), "f").spec->watchdog, WatchdogSpec{});
@@ -202,10 +202,10 @@ TEST(Warnings, LeaveTheConfigurationValid) {
     EXPECT_TRUE(result.spec);
     EXPECT_EQ(result.spec->groups[0].after, "h");
     EXPECT_EQ(told(result),
-              "f.xml:1: warning: <cluster>: there is no <quorum disk=\"...\"/>; without it no node takes over by itself when the "
-              "other is lost\n"
-              "f.xml:4: warning: <process name=\"p\">: attribute 'command' has the word \"|\", which only a shell understands, and "
-              "none is run; use sh -c '...' where that is meant\n"
+              "f.xml:1: warning: <cluster>: there is no <quorum disk=\"...\"/>; without a quorum disk or witness, there is no automatic failover when a "
+              "node is lost\n"
+              "f.xml:4: warning: <process name=\"p\">: attribute 'command' has the word \"|\", which only a shell understands, but "
+              "no shell runs the command; use sh -c '...' if you need one\n"
               "f.xml:4: warning: <process name=\"p\">: attribute 'command' seems to contain a secret after \"--password\", which every "
               "user of the node can read in the process list; use environment-file= or the program's own configuration file\n"
               "f.xml:4: warning: <group name=\"g\">: attribute 'apart': both groups prefer alpha; the one that is placed second starts "
@@ -241,13 +241,13 @@ TEST(Quorum, IsADiskOrAWitness) {
     ASSERT_TRUE(result.spec);
     EXPECT_EQ(result.spec->quorum_disk, "https://w.example:7781/c/");
     EXPECT_EQ(result.spec->witness, (WitnessSpec{"/h", "/a", "/c", "/k"}));
-    EXPECT_EQ(told(with("<quorum/>")), "f.xml:1: <quorum>: either disk= or url= is expected\n");
-    EXPECT_EQ(told(with("<quorum disk='/d' url='http://w/c'/>")), "f.xml:1: <quorum>: either disk= or url= is expected\n");
-    EXPECT_EQ(told(with("<quorum disk='/d' ca-file='/a'/>")), "f.xml:1: <quorum>: its files are for a url=; a disk needs none\n");
-    EXPECT_EQ(told(with("<quorum url='http://w/c' certificate-file='/c'/>")), "f.xml:1: <quorum>: certificate-file= and certificate-key-file= go together\n");
-    EXPECT_EQ(told(with("<quorum url='http://w/c?a=b'/>")), "f.xml:1: <quorum>: attribute 'url': the address of a directory is expected, without '?' and '#'\n");
+    EXPECT_EQ(told(with("<quorum/>")), "f.xml:1: <quorum>: set exactly one of disk= and url=\n");
+    EXPECT_EQ(told(with("<quorum disk='/d' url='http://w/c'/>")), "f.xml:1: <quorum>: set exactly one of disk= and url=\n");
+    EXPECT_EQ(told(with("<quorum disk='/d' ca-file='/a'/>")), "f.xml:1: <quorum>: the header, certificate and S3 attributes apply only to url=; remove them when you use disk=\n");
+    EXPECT_EQ(told(with("<quorum url='http://w/c' certificate-file='/c'/>")), "f.xml:1: <quorum>: certificate-file= and certificate-key-file= must be used together\n");
+    EXPECT_EQ(told(with("<quorum url='http://w/c?a=b'/>")), "f.xml:1: <quorum>: attribute 'url': use the URL of a directory, without '?' or '#'\n");
     EXPECT_EQ(told(with("<quorum url='http://w/c' header-file='/h'/>")),
-              "f.xml:1: warning: <quorum>: what stands in header-file goes over the network for all to read; use https://\n");
+              "f.xml:1: warning: <quorum>: the contents of header-file are sent unencrypted; use https://\n");
 }
 
 TEST(Messages, ShowValuesShortenedAndPrintable) {
@@ -282,7 +282,7 @@ TEST(Disks, AFilesystemThatDoesntDependOnItsDiskIsWarnedOf) {
     std::string const both = R"(<disk name="d" device="/dev/sdb"/><filesystem name="f" device="/dev/sdb" mount="/srv/f" type="xfs" protection="permit")";
     auto const alone = parse_config(test::group(both + "/>"), "f");
     EXPECT_TRUE(alone.spec);
-    EXPECT_NE(test::told(alone).find("it is on the disk \"d\" and doesn't depend on it; say depends=\"d\""), std::string::npos) << test::told(alone);
+    EXPECT_NE(test::told(alone).find("is on the disk \"d\" but does not depend on it; add depends=\"d\""), std::string::npos) << test::told(alone);
     EXPECT_EQ(test::told(parse_config(test::group(both + " depends=\"d\"/>"), "f")), "");
 }
 
@@ -291,7 +291,7 @@ TEST(Disks, AFilesystemOnAReservedDiskNeedsNoOtherProtection) {
     std::string const fs = R"(<filesystem name="f" device="/dev/vg/f" mount="/srv/f" type="xfs" depends=)";
     EXPECT_EQ(test::told(parse_config(test::group(disk + fs + "\"d\"/>"), "f")), "");
     EXPECT_EQ(test::told(parse_config(test::group(disk + fs + "\"volume\"/>"), "f")), "");
-    EXPECT_NE(test::told(parse_config(test::group(disk + R"(<dummy name="other"/>)" + fs + "\"other\"/>"), "f")).find("let it depend on a <disk ... protection=\"reservation\"/>"), std::string::npos);
+    EXPECT_NE(test::told(parse_config(test::group(disk + R"(<dummy name="other"/>)" + fs + "\"other\"/>"), "f")).find("Make it depend on a <disk> with protection=\"reservation\""), std::string::npos);
 }
 
 TEST(Disks, ThatAPermitIsEnoughCanBeSaidOfTheDiskOrOfTheFilesystem) {

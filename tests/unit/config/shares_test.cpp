@@ -19,8 +19,8 @@ TEST(Shares, OptionsOfSambaAreNamesAndValues) {
     EXPECT_EQ(*parsed, (ShareOptions{{"veto files", "/*.tmp/"}, {"create mask", "0640"}, {"vfs objects", "recycle"}, {"recycle:keeptree", "yes"}}));
     EXPECT_TRUE(parse_smb_options("")->empty());
     for (char const* bad : {"read only", "= yes", "x =", "[global]", "a\nb = c"}) EXPECT_FALSE(parse_smb_options(bad)) << bad;
-    EXPECT_EQ(parse_smb_options("Guest OK = yes").error(), "Guest OK is said by the attribute 'guest'");
-    EXPECT_EQ(parse_smb_options("config file = /x").error(), "config file is the cluster's own matter");
+    EXPECT_EQ(parse_smb_options("Guest OK = yes").error(), "Guest OK must be set with the attribute 'guest'");
+    EXPECT_EQ(parse_smb_options("config file = /x").error(), "config file is managed by clusterd and cannot be set");
 }
 
 TEST(Shares, OptionsOfGaneshaHaveNoBlocks) {
@@ -77,9 +77,9 @@ TEST(Shares, CheckWarnsOfOneThatNothingEnds) {
     std::string const share = "<file-share name='s' protocol='smb' path='/srv/docs' depends='";
     EXPECT_EQ(warned(fs + ip + share + "fs'/>"), "");
     EXPECT_EQ(warned(fs + ip + "<dummy name='d' depends='fs'/>" + share + "d'/>"), "");
-    EXPECT_NE(warned(fs + ip + share + "ip'/>").find("it depends on no filesystem that /srv/docs lies on"), std::string::npos);
+    EXPECT_NE(warned(fs + ip + share + "ip'/>").find("does not depend on a filesystem that contains /srv/docs"), std::string::npos);
     EXPECT_NE(warned(fs + share + "fs'/>").find("its group has no ip-address"), std::string::npos);
-    EXPECT_NE(warned(fs + ip + "<file-share name='s' protocol='smb' path='/srv2/docs' depends='fs'/>").find("it depends on no filesystem"), std::string::npos);
+    EXPECT_NE(warned(fs + ip + "<file-share name='s' protocol='smb' path='/srv2/docs' depends='fs'/>").find("does not depend on a filesystem"), std::string::npos);
 }
 
 }  // namespace

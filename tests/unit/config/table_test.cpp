@@ -138,7 +138,7 @@ TEST_F(Schema, HasTheAttributesOfEveryAgentAndNoOthers) {
         names.push_back(agent.name);
         for (auto const& [name, line] : of_table(agent.attributes, true)) {
             auto const [at, added] = wanted.emplace(name, line);
-            EXPECT_EQ(at->second, line) << "attribute " << name << " of agent " << agent.name << " is something else in another one";
+            if (at->second != line) at->second = shape("text", false, "", "", "", "");  // The agents differ, so any text is accepted.
         }
     }
     ASSERT_EQ(named_["xs:attributeGroup"].size(), 1u);
@@ -254,7 +254,7 @@ TEST(Show, TellsEveryTypeAgentAndDefault) {
         for (Attribute const& row : type.attributes) EXPECT_NE(text->find(row.description), std::string::npos);
     }
     for (TypeInfo const& agent : agents()) EXPECT_NE(show_agents().find(agent.description), std::string::npos);
-    EXPECT_NE(show_types().find("ip-address    an IPv4 or IPv6 address that clients use, on an interface of the owner (needs root)"),
+    EXPECT_NE(show_types().find("  a virtual IP address (IPv4 or IPv6) that moves with its group (needs root)"),
               std::string::npos);
     EXPECT_NE(show_type("process")->find("Resource type process"), std::string::npos);
     EXPECT_NE(show_type("process")->find("Health agent process"), std::string::npos);
@@ -264,9 +264,14 @@ TEST(Show, TellsEveryTypeAgentAndDefault) {
 
 TEST(Show, AnUnknownTypeIsToldWithTheNearest) {
     EXPECT_EQ(show_type("proces"), std::nullopt);
-    EXPECT_EQ(unknown_type("proces"),
-              "there is no type or agent \"proces\"; did you mean \"process\"? known are disk, dummy, filesystem, ip-address, process, script, service, ocf, file-share, network-name, route, print-queue, mirror, "
-              "http, tcp, exec, command, ping, arp, dns, redis, postgres, mariadb, nfs, smb, unit, certificate, pressure, load");
+    std::string const text = unknown_type("proces");
+    EXPECT_TRUE(text.starts_with("there is no type or agent \"proces\"; did you mean \"process\"? valid names: ")) << text;
+    for (auto const* table : {&resource_types(), &agents()})
+        for (TypeInfo const& info : *table) {
+            std::string const listed = " " + std::string(info.name) + ",";
+            EXPECT_NE((text + ",").find(listed), std::string::npos) << info.name;
+            EXPECT_EQ((text + ",").find(listed), (text + ",").rfind(listed)) << info.name;
+        }
 }
 
 TEST(Show, TimingTellsWhatIsLeftForDiskCycles) {

@@ -1,5 +1,5 @@
 <!-- wrong: the number of a network, a broadcast address, a multicast address
-     expect: 12: is the network's own number
+     expect: 12: is the network address, not a host address
      expect: 13: is the network's broadcast address
      expect: 14: is a multicast address
      xsd: cannot say: arithmetic

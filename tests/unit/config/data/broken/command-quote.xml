@@ -1,6 +1,6 @@
 <!-- wrong: a quote that is not closed, a command of blanks
      expect: 11: attribute 'command': the value has a quote (') that isn't closed
-     expect: 12: attribute 'command': the value names no program
+     expect: 12: attribute 'command': the value contains no program
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,9 +1,9 @@
 <!-- wrong: a protection that is not there yet, the quorum disk, one device in two disks, a disk in another group, no UUID
-     expect: 16: attribute 'protection': "watchdog" isn't there yet in this version; it is one of reservation, fence, permit
-     expect: 17: /dev/quorum is the quorum disk, which is for the cluster's own use
-     expect: 18: /dev/sdb is also that of resource "a" at disk.xml:16
+     expect: 16: attribute 'protection': "watchdog" is not supported in this version; use one of reservation, fence, permit
+     expect: 17: /dev/quorum is the quorum disk, which cannot hold data
+     expect: 18: /dev/sdb is already used by <disk name="a"> at disk.xml:16
      expect: 19: attribute 'uuid': "4711" isn't a UUID
-     expect: 22: its disk "a" at disk.xml:16 is in another group; a disk and what is on it move together
+     expect: 22: its disk "a" at disk.xml:16 is in another group; put a disk and its filesystem in the same group
      expect: 23: resource "f": protection="fence" needs a <fence node="alpha"
      expect: 23: resource "f": protection="fence" needs a <fence node="beta"
      xsd: refuses

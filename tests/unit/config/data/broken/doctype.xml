@@ -1,5 +1,5 @@
 <!-- wrong: entities of one's own
-     expect: 5: DOCTYPE and entity declarations aren't read; take them out
+     expect: 5: DOCTYPE and entity declarations are not supported; remove them
      xsd: cannot say: what stands before the root element
 -->
 <!DOCTYPE cluster [<!ENTITY a "aaaaaaaaaa">]>

@@ -1,6 +1,6 @@
 <!-- wrong: a resource with the name of a node, a group with the name of a resource
-     expect: 11: <dummy name="alpha">: the name is taken by a node at
-     expect: 14: <group name="d">: the name is taken by a resource at
+     expect: 11: <dummy name="alpha">: the name is already used by a node at
+     expect: 14: <group name="d">: the name is already used by a resource at
      xsd: refuses
 -->
 <cluster name="c">

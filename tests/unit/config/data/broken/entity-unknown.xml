@@ -1,5 +1,5 @@
 <!-- wrong: an entity that XML does not have
-     expect: 10: & that isn't one of &lt; &gt; &amp; &quot; &apos;
+     expect: 10: & must start &lt; &gt; &amp; &quot; &apos;
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,6 +1,6 @@
 <!-- wrong: a window that is not one
-     expect: 10: attribute 'failback': "22-04" isn't never, immediate or a window of the day
-     expect: 11: "24:00-04:00" isn't never, immediate or a window
+     expect: 10: attribute 'failback': "22-04" isn't never, immediate, or a daily time window such as 22:00-04:00
+     expect: 11: "24:00-04:00" isn't never, immediate, or a daily time window
      xsd: refuses
 -->
 <cluster name="c">

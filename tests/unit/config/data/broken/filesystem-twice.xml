@@ -1,8 +1,8 @@
 <!-- wrong: one device in two filesystems, two filesystems at one place, places that can't be one
-     expect: 14: attribute 'device': "/dev/sdb" is also that of <filesystem name="a"> at filesystem-twice.xml:13
-     expect: 15: attribute 'mount': "/srv/a" is also that of <filesystem name="a"> at filesystem-twice.xml:13
-     expect: 16: attribute 'mount': "/srv/d d" can't be one
-     expect: 17: attribute 'mount': "/" can't be one
+     expect: 14: attribute 'device': "/dev/sdb" is already used by <filesystem name="a"> at filesystem-twice.xml:13
+     expect: 15: attribute 'mount': "/srv/a" is already used by <filesystem name="a"> at filesystem-twice.xml:13
+     expect: 16: attribute 'mount': "/srv/d d" cannot be a mount point; use a directory other than / whose path has no spaces, backslashes, //, . or ..
+     expect: 17: attribute 'mount': "/" cannot be a mount point; use a directory other than / whose path has no spaces, backslashes, //, . or ..
      xsd: cannot say: values that must differ between elements of one type
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: groups that wait for each other
-     expect: 9: attribute 'after' goes in a circle: g -> h -> g
+     expect: 9: attribute 'after' forms a dependency cycle: g -> h -> g
      xsd: cannot say: circles
 -->
 <cluster name="c">

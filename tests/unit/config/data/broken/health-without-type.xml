@@ -1,6 +1,6 @@
 <!-- wrong: a check of no type, and one of an unknown type
-     expect: 12: <health> of resource "d": attribute 'type' is missing; it is one of http, tcp, process, exec
-     expect: 13: "htp" isn't an agent; did you mean "http"?
+     expect: 12: <health> of resource "d": attribute 'type' is missing; use one of http, tcp, process, exec
+     expect: 13: "htp" isn't a health check type; did you mean "http"?
      xsd: refuses
 -->
 <cluster name="c">

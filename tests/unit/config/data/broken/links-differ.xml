@@ -1,5 +1,5 @@
 <!-- wrong: two links on one node, one on the other
-     expect: 7: 1 links, and node "alpha" has 2
+     expect: 7: 1 links, but node "alpha" has 2; both nodes need the same number of links, which are paired in order
      xsd: cannot say: counts that must be equal
 -->
 <cluster name="c">

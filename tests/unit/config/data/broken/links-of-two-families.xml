@@ -1,5 +1,5 @@
 <!-- wrong: an IPv4 link paired with an IPv6 one
-     expect: 7: link 1 (fd00::2) can't talk to 192.168.50.1
+     expect: 7: link 1 (fd00::2) cannot connect to 192.168.50.1
      xsd: cannot say: values that must fit together
 -->
 <cluster name="c">

@@ -1,6 +1,6 @@
 <!-- wrong: a network within a group, a resource outside of one
-     expect: 11: <network> doesn't stand in a group; it stands in <cluster>
-     expect: 13: unknown element <dummy name="d">; resources stand in a <group>
+     expect: 11: <network> is not allowed in a group; it belongs in <cluster>
+     expect: 13: unknown element <dummy name="d">; resources belong in a <group>
      xsd: refuses
 -->
 <cluster name="c">

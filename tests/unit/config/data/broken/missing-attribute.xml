@@ -1,5 +1,5 @@
 <!-- wrong: an ip-address without its address
-     expect: 10: <ip-address name="ip">: attribute 'address' is missing; it is an address with its prefix length
+     expect: 10: <ip-address name="ip">: attribute 'address' is missing; it must be an address with its prefix length, such as 10.0.0.100/24 or fd00::100/64
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: a name that is a word of depends
-     expect: 10: attribute 'name': "or" is a word of depends and can't be a name
+     expect: 10: attribute 'name': "or" is a keyword of the attribute 'depends' and can't be a name
      xsd: cannot say: exceptions to a pattern
 -->
 <cluster name="c">

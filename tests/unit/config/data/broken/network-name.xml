@@ -2,8 +2,8 @@
      expect: 14: attribute 'dns-name': "www" isn't a fully qualified name, such as www.example.com
      expect: 15: attribute 'dns-name': "-a.example.com" isn't a fully qualified name
      expect: 16: the name www.example.com isn't in zone example.org
-     expect: 17: nothing says what it points at; let it depend on an ip-address of its group, or give address="..."
-     expect: 18: the name www.example.com is also that of <network-name name="c"> at network-name.xml:16
+     expect: 17: the name has no address to point to; make it depend on an <ip-address> of its group, or add address="..."
+     expect: 18: the name www.example.com is already used by <network-name name="c"> at network-name.xml:16
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,6 +1,6 @@
 <!-- wrong: a node without a link
-     expect: 8: no <link address="..."/>; a node has at least one
-     expect: 8: 0 links, and node "alpha" has 1
+     expect: 8: no <link address="..."/>; a node needs at least one
+     expect: 8: 0 links, but node "alpha" has 1; both nodes need the same number of links, which are paired in order
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: a pair of one
-     expect: 5: exactly two <node> are needed, not 1
+     expect: 5: exactly two <node> elements are needed, not 1
      xsd: cannot say: how many there are of one name, where elements come in any order
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: an element of the design that this version does not have
-     expect: 9: <emergency> is known to the design, but not in this version
+     expect: 9: <emergency> is not supported in this version; remove it
      xsd: refuses
 -->
 <cluster name="c">

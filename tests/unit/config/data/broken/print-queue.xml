@@ -1,8 +1,8 @@
 <!-- wrong: a name that CUPS refuses, one queue twice, no device, a device that is none, a model and a PPD
-     expect: 14: "first floor" can't be a queue's name in CUPS
-     expect: 16: the queue "laser" is also that of <print-queue name="laser"> at print-queue.xml:15
+     expect: 14: "first floor" is not a valid CUPS queue name
+     expect: 16: the queue "laser" is already used by <print-queue name="laser"> at print-queue.xml:15
      expect: 17: attribute 'device' is missing
-     expect: 18: attribute 'device': "10.0.0.20:9100" is no device
+     expect: 18: attribute 'device': "10.0.0.20:9100" is not a printer URI such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100; 'lpinfo -v' lists the reachable printers
      expect: 19: either 'model' or 'ppd', not both
      xsd: refuses
 -->

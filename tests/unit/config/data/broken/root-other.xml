@@ -1,5 +1,5 @@
 <!-- wrong: another root element
-     expect: 5: <configuration>: a configuration is one element <cluster name="...">
+     expect: 5: <configuration>: the root element must be <cluster name="...">
      xsd: refuses
 -->
 <configuration name="c"/>

@@ -1,5 +1,5 @@
 <!-- wrong: a password in the environment
-     expect: 10: attribute 'environment' holds a secret (DB_PASSWORD), and secrets never stand in the configuration; use environment-file=
+     expect: 10: attribute 'environment' holds a secret (DB_PASSWORD), and secrets are not allowed in the configuration; use environment-file=
      xsd: cannot say: what a variable means
 -->
 <cluster name="c">

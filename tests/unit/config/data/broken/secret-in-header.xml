@@ -1,5 +1,5 @@
 <!-- wrong: an Authorization header
-     expect: 11: attribute 'request-header' holds a secret (authorization), and secrets never stand in the configuration; use request-header-file=
+     expect: 11: attribute 'request-header' holds a secret (authorization), and secrets are not allowed in the configuration; use request-header-file=
      xsd: cannot say: what a header means
 -->
 <cluster name="c">

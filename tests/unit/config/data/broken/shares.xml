@@ -1,15 +1,15 @@
 <!-- wrong: shares that can't be what they say, and two that clients couldn't tell apart
-     expect: 23: attribute 'squash': it says something of protocol="nfs" only
-     expect: 24: attribute 'share': that name has a meaning of its own in Samba
-     expect: 25: attribute 'options': guest ok is said by the attribute 'guest'
-     expect: 26: attribute 'path': a directory below / without .. is expected
-     expect: 27: the share's name "DOCS" is also that of <file-share name="docs">
-     expect: 28: attribute 'comment': it says something of protocol="smb" only
-     expect: 29: attribute 'clients': "10.0.0.0/999" is no client
-     expect: 30: attribute 'share': a path such as /media is expected
-     expect: 31: attribute 'grace': it says something of server="ganesha" only
-     expect: 32: export-id 7 is also that of <file-share name="n1">
-     expect: 33: attribute 'options': blocks { } and comments can't stand here
+     expect: 23: attribute 'squash': it applies only to protocol="nfs"
+     expect: 24: attribute 'share': that name is reserved in Samba; choose another
+     expect: 25: attribute 'options': guest ok must be set with the attribute 'guest'
+     expect: 26: attribute 'path': use a directory other than /, without .. in its path
+     expect: 27: the share name "DOCS" is already used by <file-share name="docs">
+     expect: 28: attribute 'comment': it applies only to protocol="smb"
+     expect: 29: attribute 'clients': "10.0.0.0/999" is not a valid client; use addresses, networks (10.0.0.0/24), host names, @netgroups or *, separated by spaces
+     expect: 30: attribute 'share': use the path that clients mount, such as /media; / is reserved for the server
+     expect: 31: attribute 'grace': it applies only to server="ganesha"
+     expect: 32: export-id 7 is already used by <file-share name="n1">
+     expect: 33: attribute 'options': blocks { } and comments are not allowed here
      xsd: cannot say: which attributes belong to which protocol, and what a share's name may be
 -->
 <cluster name="c">

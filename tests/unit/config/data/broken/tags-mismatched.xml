@@ -1,5 +1,5 @@
 <!-- wrong: tags that do not match
-     expect: 7: </gruop> where <group> of line 6 must be closed first
+     expect: 7: </gruop> is not allowed here; <group> of line 6 must be closed first
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: text between elements
-     expect: 10: <dummy name="d">: text isn't read; values stand in attributes
+     expect: 10: <dummy name="d">: text between tags is not allowed; put values in attributes
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: a pair of three
-     expect: 9: exactly two <node> are needed, not 3
+     expect: 9: exactly two <node> elements are needed, not 3
      xsd: cannot say: how many there are of one name, where elements come in any order
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: elements nested deeper than any configuration
-     expect: 12: elements nested more than 32 deep
+     expect: 12: elements are nested more than 32 deep
      xsd: refuses
 -->
 <cluster name="c">

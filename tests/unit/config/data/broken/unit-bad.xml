@@ -1,7 +1,7 @@
 <!-- wrong: a unit of an unsupported type, a template without an instance, and a unit that two resources have
      expect: 11: <service name="a">: attribute 'unit'
      expect: 12: <service name="b">: attribute 'unit'
-     expect: 14: <service name="d">: attribute 'unit': nginx.service is also the unit of <service name="c"> at
+     expect: 14: <service name="d">: attribute 'unit': nginx.service is already used by <service name="c"> at
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: a mistyped resource type
-     expect: 10: <group name="g">: unknown resource type <ip-adress name="ip">; did you mean "ip-address"? known are <disk>, <dummy>, <filesystem>, <ip-address>, <process>, <script>
+     expect: 10: <group name="g">: unknown resource type <ip-adress name="ip">; did you mean "ip-address"? valid types: <disk>, <dummy>, <filesystem>, <ip-address>, <process>, <script>
      xsd: refuses
 -->
 <cluster name="c">

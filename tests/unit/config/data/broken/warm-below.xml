@@ -1,5 +1,5 @@
 <!-- wrong: what needs a warm server would start before its address
-     expect: 12: <process name="proxy">: it needs "server", which is warm and may run without "ip"; name "ip" in its depends, too
+     expect: 12: <process name="proxy">: it depends on "server", which is warm and may run without "ip"; add "ip" to its attribute 'depends'
      xsd: cannot say: what another resource may do
 -->
 <cluster name="c">

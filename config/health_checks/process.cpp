@@ -1,0 +1,43 @@
+// The descriptor of <health type="process">.
+#include "config/types.hpp"
+#include "config/validation.hpp"
+
+namespace clusterd {
+namespace {
+
+void validate_process_check(ElementValidation const& element) {
+    ElementAttributes const& given = element.given;
+    if (element.resource.type != "process")
+        element.error("the check type process works only in a <process>; for <" + element.resource.type +
+                      "> use tcp, http or exec");
+    if (given.given("max") && given.integer("max") < given.integer("min"))
+        element.file.problems().error(given.line("max"),
+                                      element.tag + ": attribute 'max' is less than min (" + given.text("min") + ")");
+}
+
+}  // namespace
+
+TypeInfo process_check() {
+    std::vector<Attribute> attributes{
+        {.name = "min",
+         .kind = AttributeKind::integer,
+         .description = "the check fails if there are fewer processes",
+         .default_value = "1",
+         .min = "1",
+         .max = "1000000"},
+        {.name = "max",
+         .kind = AttributeKind::integer,
+         .description = "the result is degraded if there are more processes",
+         .min = "1",
+         .max = "1000000"},
+    };
+    return {
+        .name = "process",
+        .description = "counts the processes of a <process> resource",
+        .attributes = std::move(attributes),
+        .example = R"(<health type="process" min="2" every="5s"/>)",
+        .validate = validate_process_check,
+    };
+}
+
+}  // namespace clusterd

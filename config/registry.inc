@@ -1,0 +1,40 @@
+// The registry: one line for each resource type and each health check. See docs/internals/adding-a-type.md.
+//
+// A line names functions, and declares them too. config/ uses the descriptors, resources/registry.cpp the drivers and readiness
+// checks, and agents/registry.cpp the agents. That is how config/ can be linked without any driver.
+// The file that includes this one defines both macros. Messages list the types in this order.
+
+// RESOURCE_TYPE(descriptor, driver factory, readiness check)
+RESOURCE_TYPE(disk_type, make_disk_driver, check_disk_readiness)
+RESOURCE_TYPE(dummy_type, make_dummy_driver, no_readiness_check)
+RESOURCE_TYPE(filesystem_type, make_filesystem_driver, check_filesystem_readiness)
+RESOURCE_TYPE(ip_address_type, make_ip_address_driver, check_ip_address_readiness)
+RESOURCE_TYPE(process_type, make_process_driver, no_readiness_check)
+RESOURCE_TYPE(script_type, make_script_driver, no_readiness_check)
+RESOURCE_TYPE(service_type, make_service_driver, check_service_readiness)
+RESOURCE_TYPE(ocf_type, make_ocf_driver, check_ocf_readiness)
+RESOURCE_TYPE(file_share_type, make_file_share_driver, check_file_share_readiness)
+RESOURCE_TYPE(network_name_type, make_network_name_driver, check_network_name_readiness)
+RESOURCE_TYPE(route_type, make_route_driver, check_route_readiness)
+RESOURCE_TYPE(print_queue_type, make_print_queue_driver, check_print_queue_readiness)
+RESOURCE_TYPE(mirror_type, make_mirror_driver, check_mirror_readiness)
+
+// HEALTH_CHECK(descriptor, agent factory)
+HEALTH_CHECK(http_check, make_http_agent)
+HEALTH_CHECK(tcp_check, make_tcp_agent)
+HEALTH_CHECK(process_check, make_process_agent)
+HEALTH_CHECK(exec_check, make_exec_agent)
+HEALTH_CHECK(command_check, make_exec_agent)
+HEALTH_CHECK(ping_check, make_ping_agent)
+HEALTH_CHECK(arp_check, make_arp_agent)
+HEALTH_CHECK(dns_check, make_dns_agent)
+HEALTH_CHECK(redis_check, make_redis_agent)
+HEALTH_CHECK(postgres_check, make_postgres_agent)
+HEALTH_CHECK(mariadb_check, make_mariadb_agent)
+HEALTH_CHECK(nfs_check, make_nfs_agent)
+HEALTH_CHECK(smb_check, make_smb_agent)
+HEALTH_CHECK(unit_check, make_unit_agent)
+HEALTH_CHECK(certificate_check, make_certificate_agent)
+HEALTH_CHECK(disk_check, make_disk_agent)
+HEALTH_CHECK(pressure_check, make_pressure_agent)
+HEALTH_CHECK(load_check, make_load_agent)

@@ -1,0 +1,38 @@
+// The descriptor of the resource type <dummy>.
+#include "config/types.hpp"
+
+namespace clusterd {
+
+TypeInfo dummy_type() {
+    std::vector<Attribute> attributes{
+        {.name = "start-delay", .kind = AttributeKind::duration, .description = "how long a start takes", .default_value = "0s"},
+        {.name = "stop-delay", .kind = AttributeKind::duration, .description = "how long a stop takes", .default_value = "0s"},
+        {.name = "probe-delay",
+         .kind = AttributeKind::duration,
+         .description = "how long a probe of its state takes",
+         .default_value = "0s"},
+        {.name = "fail-start",
+         .kind = AttributeKind::times,
+         .description = "the number of starts that fail before one succeeds",
+         .default_value = "0"},
+        {.name = "fail-stop",
+         .kind = AttributeKind::times,
+         .description = "the number of stops that fail before one succeeds",
+         .default_value = "0"},
+        {.name = "state-file",
+         .kind = AttributeKind::path,
+         .description = "a file to which the resource writes `online` or `offline`"},
+        {.name = "crash-after",
+         .kind = AttributeKind::duration,
+         .description = "the resource fails this long after it has started"},
+    };
+    return {
+        .name = "dummy",
+        .description = "a resource that does nothing, for experiments and tests; it can simulate delays and failures",
+        .attributes = std::move(attributes),
+        .example = R"(<dummy name="one" start-delay="200ms"/>)",
+        .may_repeat_stop = [](ResourceSpec const&) { return true; },
+    };
+}
+
+}  // namespace clusterd

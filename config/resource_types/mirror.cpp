@@ -1,0 +1,34 @@
+// The descriptor of the resource type <mirror>.
+#include "config/types.hpp"
+
+namespace clusterd {
+
+TypeInfo mirror_type() {
+    std::vector<Attribute> attributes{
+        {.name = "drbd",
+         .kind = AttributeKind::name,
+         .description = "the name of the DRBD resource in /etc/drbd.d; it must be the same on both nodes",
+         .required = true},
+        {.name = "check-every",
+         .kind = AttributeKind::duration,
+         .description = "the interval between checks of DRBD's state while the resource is online",
+         .default_value = "5s",
+         .min = "1s",
+         .max = "1h"},
+    };
+    return {
+        .name = "mirror",
+        .description = "a disk that DRBD replicates between the two nodes; the owner is the DRBD primary",
+        .needs_root = true,
+        .attributes = std::move(attributes),
+        .example = R"(<mirror name="web-disk" drbd="r0"/>)"
+                   "\n"
+                   R"(<filesystem name="web-data" device="/dev/drbd0" mount="/srv/web" type="ext4" depends="web-disk"/>)",
+        .traits = {.mirrored = true},
+        .holds_shared_data = true,
+        .may_be_provided = true,
+        .server_units = {"drbd.service"},
+    };
+}
+
+}  // namespace clusterd

@@ -1,0 +1,111 @@
+// The descriptor of the resource type <network-name>.
+#include "clusterd/core/model/names.hpp"
+#include "config/types.hpp"
+#include "config/validation.hpp"
+#include "config/values.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
+#include <locale>
+
+namespace clusterd {
+namespace {
+
+void validate_dns_name(ResourceSpec const& resource, Validation& file) {
+    auto const lower = [](std::string const& text) { return boost::to_lower_copy(text, std::locale::classic()); };
+    std::string const name = lower(*parse_dns_name(resource.attributes.at("dns-name")));
+    file.require_unique("dns-name " + name, "the name " + name, {tag_of(resource), resource.line});
+    if (!resource.attributes.contains("zone")) return;
+    std::string const zone = *parse_dns_zone(resource.attributes.at("zone"));
+    if (name != zone && !name.ends_with("." + lower(zone))) file.error(resource, "the name " + name + " isn't in zone " + zone);
+}
+
+// The addresses, separated by spaces, of the ip-address resources that the name depends on.
+std::string addresses_below_name(GroupSpec const& group, ResourceSpec const& name) {
+    std::string addresses;
+    auto const needed = with_dependencies(group, name.name);
+    for (ResourceSpec const& other : group.resources) {
+        if (!other.traits.floating_address || !needed.contains(other.name) || !other.attributes.contains("address")) continue;
+        std::string const& address = other.attributes.at("address");
+        addresses += (addresses.empty() ? "" : " ") + address.substr(0, address.find('/'));
+    }
+    return addresses;
+}
+
+// This also fills in the attribute `address` if the file leaves it out.
+void validate_network_names(Spec& spec, Validation& file) {
+    for (GroupSpec& group : spec.groups) {
+        for (ResourceSpec& resource : group.resources) {
+            if (resource.type != "network-name" || !resource.attributes.contains("dns-name")) continue;
+            validate_dns_name(resource, file);
+            if (resource.attributes.contains("address")) continue;
+            std::string const addresses = addresses_below_name(group, resource);
+            if (addresses.empty())
+                file.error(
+                    resource,
+                    "the name has no address to point to; make it depend on an <ip-address> of its group, or add address=\"...\"");
+            else
+                resource.attributes["address"] = addresses;
+        }
+    }
+}
+
+}  // namespace
+
+TypeInfo network_name_type() {
+    std::vector<Attribute> attributes{
+        {.name = "dns-name", .kind = AttributeKind::dns_name, .description = "the DNS name to register", .required = true},
+        {.name = "zone",
+         .kind = AttributeKind::dns_zone,
+         .description = "the zone that contains the name; by default, clusterd queries the server for it"},
+        {.name = "server",
+         .kind = AttributeKind::address,
+         .description = "the DNS server that accepts updates, which is the zone's primary",
+         .required = true},
+        {.name = "port",
+         .kind = AttributeKind::integer,
+         .description = "the DNS server's port",
+         .default_value = "53",
+         .min = "1",
+         .max = "65535"},
+        {.name = "address",
+         .kind = AttributeKind::addresses,
+         .description =
+             "the addresses that the name points to; by default, those of the ip-address resources that this resource depends on"},
+        {.name = "ttl",
+         .kind = AttributeKind::duration,
+         .description = "how long resolvers may cache the records, in whole seconds",
+         .default_value = "1min",
+         .min = "1s",
+         .max = "1d"},
+        {.name = "key-file",
+         .kind = AttributeKind::path,
+         .description =
+             "the TSIG key that signs the updates, as written by tsig-keygen; needed on both nodes, owned by root with mode 0600",
+         .required = true,
+         .secret_file = true},
+        {.name = "remove",
+         .kind = AttributeKind::yes_no,
+         .description = "whether a stop removes the name from DNS; records that someone else has changed are never removed",
+         .default_value = "yes"},
+        {.name = "check-every",
+         .kind = AttributeKind::duration,
+         .description = "the interval between queries for the name while the resource is online",
+         .default_value = "1min",
+         .min = "1s",
+         .max = "1d"},
+    };
+    return {
+        .name = "network-name",
+        .description = "a DNS name that points to the group's addresses while the resource is online",
+        .attributes = std::move(attributes),
+        .example = R"(<ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>)"
+                   "\n"
+                   R"(<network-name name="web-name" dns-name="www.example.com" server="10.0.0.53" )"
+                   R"(key-file="/etc/clusterd/dns.key" depends="web-ip"/>)",
+        .traits = {.leads_clients_here = true},
+        .server_units = {"named.service"},
+        .validate_file = validate_network_names,
+    };
+}
+
+}  // namespace clusterd

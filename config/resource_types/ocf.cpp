@@ -1,0 +1,57 @@
+// The descriptor of the resource type <ocf>.
+#include "config/advice.hpp"
+#include "config/common_attributes.hpp"
+#include "config/types.hpp"
+
+namespace clusterd {
+
+TypeInfo ocf_type() {
+    std::vector<Attribute> attributes{
+        {.name = "agent",
+         .kind = AttributeKind::ocf_agent,
+         .description = "the resource agent; set its parameters with <param> elements",
+         .required = true},
+        {.name = "monitor-every",
+         .kind = AttributeKind::duration,
+         .description = "the interval between monitor actions while the resource is online; by default, the value in the agent's "
+                        "meta-data, or 10s",
+         .min = "100ms",
+         .max = "1d"},
+        {.name = "monitor-timeout",
+         .kind = AttributeKind::duration,
+         .description =
+             "a monitor action that takes longer has the result unknown; by default, the value in the agent's meta-data, or 20s",
+         .min = "100ms",
+         .max = "1h"},
+        {.name = "check-level",
+         .kind = AttributeKind::integer,
+         .description = "also run a deeper monitor action with this OCF_CHECK_LEVEL; the agent's meta-data lists its levels",
+         .min = "1",
+         .max = "100"},
+        {.name = "check-every",
+         .kind = AttributeKind::duration,
+         .description = "the interval between the deeper monitor actions",
+         .default_value = "1min",
+         .min = "1s",
+         .max = "1d"},
+        {.name = "protection",
+         .kind = AttributeKind::choice,
+         .description = "for a workload that only the agent can stop. fence: the group is taken over only after the lost node is "
+                        "fenced; permit: accept the risk",
+         .choices = {"permit", "fence"}},
+    };
+    return {
+        .name = "ocf",
+        .description = "an OCF resource agent, from the package resource-agents or your own",
+        .needs_root = true,
+        .attributes = std::move(attributes),
+        .example = R"(<ocf name="db" agent="heartbeat:pgsql"> <param name="pgdata" value="/srv/db"/> </ocf>)",
+        .takes_parameters = true,
+        .runs_program = true,
+        .may_use_storage = true,
+        .server_units = workload_manager_units(),
+        .advise = ocf_outlives_permit,
+    };
+}
+
+}  // namespace clusterd

@@ -1,0 +1,83 @@
+// The descriptor of the resource type <print-queue>.
+#include "config/printing.hpp"
+#include "config/types.hpp"
+#include "config/validation.hpp"
+
+namespace clusterd {
+namespace {
+
+void validate_print_queue(ElementValidation const& element) {
+    ElementAttributes const& given = element.given;
+    std::string const naming_attribute = given.given("queue") ? "queue" : "name";
+    std::string const queue = given.text(naming_attribute);
+    if (!is_queue_name(queue))
+        element.attribute_error(
+            naming_attribute,
+            quoted(queue) + " is not a valid CUPS queue name; use at most 127 characters, without spaces, /, #, quotes or commas");
+    element.require_unique(naming_attribute, "queue " + queue, "the queue " + quoted(queue));
+    if (given.given("device") && !is_device_uri(given.text("device")))
+        element.attribute_error("device", quoted(given.text("device")) +
+                                              " is not a printer URI such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100; "
+                                              "'lpinfo -v' lists the reachable printers");
+    if (given.given("ppd") && given.given("model")) element.attribute_error("ppd", "use either 'model' or 'ppd', not both");
+}
+
+}  // namespace
+
+TypeInfo print_queue_type() {
+    std::vector<Attribute> attributes{
+        {.name = "queue",
+         .kind = AttributeKind::text,
+         .description = "the queue name that clients use; by default, the resource's name"},
+        {.name = "device",
+         .kind = AttributeKind::text,
+         .description = "the printer's URI as listed by lpinfo -v, such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100; "
+                        "both nodes must reach it",
+         .required = true},
+        {.name = "model",
+         .kind = AttributeKind::text,
+         .description = "the printer driver. everywhere: query the printer (IPP Everywhere); raw: send jobs unchanged; or a model "
+                        "name from lpinfo -m",
+         .default_value = "everywhere"},
+        {.name = "ppd", .kind = AttributeKind::path, .description = "a PPD file to use instead of a model; needed on both nodes"},
+        {.name = "info",
+         .kind = AttributeKind::text,
+         .description = "the description that appears in the list of printers; by default, the queue name"},
+        {.name = "location",
+         .kind = AttributeKind::text,
+         .description = "the printer's location, which appears in the list of printers"},
+        {.name = "shared",
+         .kind = AttributeKind::yes_no,
+         .description = "whether other hosts may print to the queue",
+         .default_value = "yes"},
+        {.name = "wait",
+         .kind = AttributeKind::duration,
+         .description = "how long a stop waits for queued jobs to be printed; the remaining jobs stay in the queue on this node",
+         .default_value = "20s",
+         .max = "1h"},
+        {.name = "check-every",
+         .kind = AttributeKind::duration,
+         .description = "the interval between checks of the queue's state while the resource is online",
+         .default_value = "5s",
+         .min = "1s",
+         .max = "1d"},
+        {.name = "cups-socket",
+         .kind = AttributeKind::path,
+         .description = "the socket of the local cupsd",
+         .default_value = "/run/cups/cups.sock"},
+    };
+    return {
+        .name = "print-queue",
+        .description = "a CUPS print queue that accepts and prints jobs on the owner only",
+        .needs_root = true,
+        .attributes = std::move(attributes),
+        .example = R"(<ip-address name="print-ip" address="10.0.0.100/24" interface="eth0"/>)"
+                   "\n"
+                   R"(<print-queue name="laser" device="ipp://10.0.0.20/ipp/print" depends="print-ip"/>)",
+        .may_be_provided = true,
+        .server_units = {"cups.service"},
+        .validate = validate_print_queue,
+    };
+}
+
+}  // namespace clusterd

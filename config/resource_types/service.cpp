@@ -1,0 +1,45 @@
+// The descriptor of the resource type <service>.
+#include "config/common_attributes.hpp"
+#include "config/types.hpp"
+#include "config/validation.hpp"
+
+namespace clusterd {
+namespace {
+
+void validate_service(ElementValidation const& element) {
+    std::string const unit = element.given.text("unit");
+    if (!unit.empty()) element.require_unique("unit", "unit " + unit, "attribute 'unit': " + unit);
+}
+
+}  // namespace
+
+TypeInfo service_type() {
+    std::vector<Attribute> attributes{
+        {.name = "unit",
+         .kind = AttributeKind::unit,
+         .description = "the systemd unit; do not enable it at boot on either node",
+         .required = true},
+        {.name = "stop-signal",
+         .kind = AttributeKind::choice,
+         .description =
+             "a signal to send to the main process when the stop begins; use it if the unit otherwise waits for open connections",
+         .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
+        warm_attribute(),
+    };
+    return {
+        .name = "service",
+        .description = "a systemd unit; its failure is detected immediately",
+        .needs_root = true,
+        .attributes = std::move(attributes),
+        .example = R"(<service name="web-server" unit="nginx.service"/>)",
+        .max_per_node = config_max_services,
+        .runs_program = true,
+        .is_server = true,
+        .may_use_storage = true,
+        .has_settings = true,
+        .may_repeat_stop = [](ResourceSpec const&) { return true; },
+        .validate = validate_service,
+    };
+}
+
+}  // namespace clusterd
