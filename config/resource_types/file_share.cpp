@@ -72,10 +72,8 @@ void validate_share_dependencies(Spec& spec, Validation& file) {
     }
 }
 
-}  // namespace
-
-TypeInfo file_share_type() {
-    std::vector<Attribute> attributes{
+std::vector<Attribute> file_share_attributes() {
+    return {
         {.name = "protocol",
          .kind = AttributeKind::choice,
          .description = "smb for a Samba share, or nfs for an NFS export",
@@ -128,11 +126,16 @@ TypeInfo file_share_type() {
          .description = "additional settings. Samba and nfs-ganesha: NAME = VALUE pairs, separated by semicolons; kernel server: "
                         "options from exports(5)"},
     };
+}
+
+}  // namespace
+
+TypeInfo file_share_type() {
     return {
         .name = "file-share",
         .description = "an SMB share or NFS export that a running server offers on the owner only",
         .needs_root = true,
-        .attributes = std::move(attributes),
+        .attributes = file_share_attributes(),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"
                    R"(protection="permit"/>)"
                    "\n"
