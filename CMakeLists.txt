@@ -28,11 +28,12 @@ pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 find_package(fmt 9 REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 pkg_check_modules(NLROUTE REQUIRED IMPORTED_TARGET libnl-route-3.0)
+pkg_check_modules(MOUNT REQUIRED IMPORTED_TARGET mount)
 if(NOT CLUSTERD_CORE_ONLY)
   pkg_check_modules(MNL REQUIRED IMPORTED_TARGET libmnl)
-  pkg_check_modules(MOUNT REQUIRED IMPORTED_TARGET mount)
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.75)
+  pkg_check_modules(PQ REQUIRED libpq)
   pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl libcrypto)
   find_library(SGUTILS sgutils2 REQUIRED)   # has no .pc file
   pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
@@ -62,7 +63,7 @@ room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <
 
 if(NOT CLUSTERD_CORE_ONLY)
   # The platform layer.
-  room(os clusterd/platform/os config PkgConfig::SYSTEMD PkgConfig::MOUNT fmt::fmt Threads::Threads)
+  room(os clusterd/platform/os config wire PkgConfig::SYSTEMD PkgConfig::MOUNT fmt::fmt Threads::Threads)
   room(loop clusterd/platform/loop os Boost::headers Threads::Threads)
   room(net clusterd/platform/net os PkgConfig::NLROUTE resolv ${CMAKE_DL_LIBS})   # libcurl is loaded when it is first needed
   room(guardclient clusterd/platform/guard os)
@@ -77,6 +78,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(api clusterd/adapters/api wire os Boost::headers)
   room(resources resources guardclient net ${SGUTILS})
   room(agents agents wire guardclient net)
+  target_include_directories(agents SYSTEM PUBLIC ${PQ_INCLUDE_DIRS})   # libpq is loaded when it is first needed
 
   # Programs.
   room(agenthost clusterd/programs/agent resources agents wire)

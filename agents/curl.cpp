@@ -58,20 +58,9 @@ bool could_not_ask(CURL* easy, CURLcode code) {
 
 }  // namespace
 
-void append(List& list, std::string const& line) {
-    if (curl_slist* longer = curl().slist_append(list.get(), line.c_str())) {
-        [[maybe_unused]] auto* const same = list.release();
-        list.reset(longer);
-    }
-}
-
 void set_up_fetch(CURL* easy, std::string const& url, std::string const& connect, List& connect_to, int& no_socket, char* error) {
-    curl().easy_setopt(easy, CURLOPT_ERRORBUFFER, error);
-    curl().easy_setopt(easy, CURLOPT_URL, url.c_str());
-    curl().easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    abandon_resolver_on_timeout(easy);
+    set_up_request(easy, url, error);
     curl().easy_setopt(easy, CURLOPT_PROXY, "");  // also none from the environment
-    allow_only_http(easy);
     curl().easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl().easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);  // a server that takes no new connections isn't well
     curl().easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);

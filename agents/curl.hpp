@@ -10,13 +10,8 @@
 
 namespace clusterd {
 
-struct FreeCurl {
-    void operator()(CURL* c) const { curl().easy_cleanup(c); }
-    void operator()(curl_slist* l) const { curl().slist_free_all(l); }
-};
-using Easy = std::unique_ptr<CURL, FreeCurl>;
-using List = std::unique_ptr<curl_slist, FreeCurl>;
-void append(List& list, std::string const& line);
+using Easy = CurlHandle;
+using List = CurlList;
 
 // `connect`: this address instead of the URL's name, or empty. `no_socket` gets the reason where this node has no socket to ask with;
 // `error` what curl says. All of them must outlive the request.

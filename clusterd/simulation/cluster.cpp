@@ -22,7 +22,7 @@ Cluster::Cluster(Setup s) : setup(std::move(s)), random(setup.seed) {
             for (auto const& r : g.resources) {
                 Running running;
                 running.spec = &r;
-                running.address = r.type == "ip-address";
+                running.address = r.traits.floating_address;
                 m.running.emplace(r.name, running);
             }
         }

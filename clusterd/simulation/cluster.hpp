@@ -333,6 +333,7 @@ struct Cluster {
     Ns now = 0;
     std::uint64_t steps = 0;
     Digest digest;
+    bool checks_core_invariants = true;  // They test the code. A rehearsal tests only a configuration.
     bool logging = false;
     std::size_t log_limit = 60;
     std::deque<std::string> log;

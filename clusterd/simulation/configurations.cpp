@@ -74,7 +74,7 @@ void Cluster::configured(Machine& m, bool at_start) {
             bool const other_checks = r.spec && r.spec->health != x.health;
             r.dropped = false;
             r.spec = &x;
-            r.address = x.type == "ip-address";
+            r.address = x.traits.floating_address;
             if (other_checks && r.checks) run_checks(m, {x.name, true});
         }
 }

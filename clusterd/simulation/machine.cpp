@@ -280,6 +280,7 @@ void Cluster::step(Machine& m, Event const& event) {
     m.in_step = true;
     Effects const effects = m.node->step(t, event);
     digest.add_step(now, m.self, effects);
+    if (char const* const broken = checks_core_invariants ? m.node->broken_invariant() : nullptr) throw Violation("core", std::string(name_of(m.self)) + " breaks " + broken);
     m.resume = m.node->resume_state();  // in the guard's memory before anything is done
     m.has_resume = true;
     Role const before = memory.role[at(m.self)];

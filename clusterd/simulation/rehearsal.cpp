@@ -56,6 +56,7 @@ Schedule longer(Random& random, std::vector<Trouble> const& all, Spec const& spe
 class Rehearsal {
 public:
     Rehearsal(ConfigPtr const& config, std::uint64_t seed, std::set<std::string> const& settled) : spec_(config->spec), settled_(settled), c_(setup(config, seed)) {
+        c_.checks_core_invariants = false;
         c_.conditions.emergency = {ms / 10, spec_.timing.kill.count() / 2};
         for (std::size_t i = 0; i < 2; ++i) up_[i] = true;
     }

@@ -29,7 +29,7 @@ void Cluster::set_truth(Machine& m, Running& r, Truth truth) {
         throw Violation("6", std::string(name_of(m.self)) + " takes " + r.spec->name + " offline, though nothing asked for it but " + conditions.only_fault);
     r.truth = truth;
     if (truth != Truth::off && truth != Truth::dying) check_two_owners(r.spec->name);
-    if (truth == Truth::on && r.spec->type == "mirror") promote(m, r);
+    if (truth == Truth::on && r.spec->traits.mirrored) promote(m, r);
 }
 
 void Cluster::everything_off(Machine& m, bool addresses_too) {

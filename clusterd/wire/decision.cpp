@@ -4,6 +4,7 @@
 // which an older clusterd reads.
 #include "clusterd/wire/decision.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/bytes.hpp"
 
 #include <algorithm>
@@ -161,7 +162,8 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
     wire::Reader r(bytes);
     if (r.raw(magic.size()) != magic) return Error{"a decision can't be read: it has no valid header"};
     std::uint8_t const v = r.u8();
-    if (r.ok() && (v < version || v > version_copies))
+    if (v > version_copies) return error_of(reasons::newer_format("the decision", int{v}, int{version_copies}));
+    if (r.ok() && v < version)
         return Error{"a decision can't be read: it is of version " + std::to_string(v) + ", this program knows versions up to " +
                      std::to_string(version_copies) + "; install the same clusterd on both nodes"};
     DecodedDecision out;

@@ -1,5 +1,6 @@
 #include "clusterd/wire/disk.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/seal.hpp"
 
 #include <algorithm>
@@ -59,7 +60,8 @@ Result<DiskHeader> decode_disk_header(std::string_view block) {
         return Error{"the header is damaged (bad checksum)"};
     wire::Reader r(block.substr(0, header_checksum_at));
     r.raw(header_magic.size());
-    if (std::uint32_t const v = r.u32(); v != version)
+    if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format("the header", v, version));
+    else if (v != version)
         r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     DiskHeader h;
     h.uuid = r.bytes<16>();
@@ -112,7 +114,8 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
         return Error{"it fails authentication (bad MAC): it is damaged, was written with another key, or was copied from another place"};
     wire::Reader r(bytes.substr(0, area_mac_at));
     r.raw(area_magic.size());
-    if (std::uint32_t const v = r.u32(); v != version)
+    if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format("the area", v, version));
+    else if (v != version)
         r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     AreaHeader h;
     h.kind = r.enumeration(AreaKind::config);

@@ -1,5 +1,6 @@
 #include "clusterd/wire/slot.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/seal.hpp"
 
 #include <algorithm>
@@ -55,7 +56,8 @@ Result<Slot> decode_slot(std::string_view bytes, DiskBinding const& on, NodeInde
         return Error{slot_of(node) + " fails authentication (bad MAC): it was written with another key, or copied from another place"};
     wire::Reader r(bytes.substr(0, checksum_at));
     if (r.raw(magic.size()) != magic) r.fail("it has no valid slot header");
-    if (std::uint32_t const v = r.u32(); v != version)
+    if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format(slot_of(node), v, version));
+    else if (v != version)
         r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     if (r.node() != node) r.fail("it belongs to the other node");
     Slot slot;

@@ -24,14 +24,12 @@ unity_batch(clusterd/wire report)
 unity_batch(clusterd/wire sync)
 unity_batch(clusterd/wire slot)
 unity_batch(config scan secrets shares types)
-unity_batch(config types_agents)
-unity_batch(config types_resources)
 unity_batch(resources/shares kernel_export print_queue samba_words)
 unity_batch(resources/storage reservation scsi_reservation)
 unity_batch(resources/shares samba_share)
 unity_batch(resources/storage filesystem)
 unity_batch(resources/commands process)
-unity_batch(agents disk program redis_answer scram smb_answer)
+unity_batch(agents disk program redis_answer smb_answer)
 unity_batch(clusterd/programs/agent pool)
 
 # The lab replaces these two objects to build a worker with another protocol version, so each must be an object by itself.
@@ -41,8 +39,11 @@ unity_batch(clusterd/adapters/link session)
 # The diagnosis needs no Boost.JSON, so a change to its texts recompiles little.
 unity_batch(clusterd/wire causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
 
-# These keep libraries out of the programs that do not need them: libsystemd, libnl and libresolv.
+# These keep libraries out of the programs that do not need them: libsystemd, libmount, libsodium, libnl and libresolv.
 unity_batch(clusterd/platform/os systemd_manager)
+unity_batch(clusterd/platform/os mount_table)
+unity_batch(clusterd/platform/os key_file)
+unity_batch(clusterd/platform/net netlink_monitor)
 unity_batch(clusterd/platform/net netlink subnets)
 unity_batch(clusterd/platform/net dns_answer dns_client)
 

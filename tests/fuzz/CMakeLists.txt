@@ -6,8 +6,9 @@ add_library(replay OBJECT replay.cpp)
 if(CLUSTERD_CORE_ONLY)
   # The parsers outside config and wire. Only their files are compiled, because their whole rooms take minutes under sanitizers.
   set(sources
-      agents/http_answer agents/plugin agents/postgres_answer agents/redis_answer agents/rpc agents/scram agents/smb_answer agents/text
+      agents/http_answer agents/plugin agents/redis_answer agents/rpc agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password
+      clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
       clusterd/adapters/quorum/s3_error clusterd/adapters/store/record clusterd/platform/net/dns_answer
@@ -16,7 +17,7 @@ if(CLUSTERD_CORE_ONLY)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})
-  target_link_libraries(parsers PUBLIC config wire PkgConfig::NLROUTE resolv)
+  target_link_libraries(parsers PUBLIC config wire PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
   target_link_libraries(parsers INTERFACE agents api link net quorum resources store)

@@ -1,5 +1,5 @@
 // Any bytes as a key file: a key or a refusal; nothing but 64 hex characters (blank space behind them) is one key, and two are told apart by a word.
-#include "clusterd/wire/key.hpp"
+#include "clusterd/platform/os/key_file.hpp"
 
 #include <sys/mman.h>
 #include <sys/stat.h>

@@ -73,7 +73,7 @@ struct End {
         int fds[2];
         if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0) std::abort();
         far = fds[1];
-        session = std::make_shared<Session>(loop, Fd(fds[0]), 0, false, identity(self), std::chrono::seconds(1), owner);
+        session = std::make_shared<Session>(loop, UniqueFd(fds[0]), 0, false, identity(self), std::chrono::seconds(1), owner);
         session->start();
     }
     ~End() {

@@ -1,5 +1,6 @@
 // What a seed means: the configuration, the rates of trouble ("swarm": each seed has its own), and the faults of the safety phase.
 #include "tests/sim/ordinary_days.hpp"
+#include "tests/hand_built_types.hpp"
 
 namespace clusterd::sim {
 
@@ -28,7 +29,7 @@ namespace {
 ResourceSpec resource(std::string name, std::string type, std::vector<std::string> needs, Random* random) {
     ResourceSpec r;
     r.name = std::move(name);
-    r.type = std::move(type);
+    set_type(r, type);
     for (auto& n : needs) r.depends.children.push_back({Dependency::Kind::name, std::move(n), {}});
     if (random && random->chance(0.3)) r.health.push_back({"tcp", {}, seconds(1), milliseconds(500), 2, 0});
     if (r.type == "ip-address") r.attributes["address"] = r.name;
@@ -95,7 +96,7 @@ ConfigPtr sample_config(Timing const& timing, Random* random) {
             if (ordering.chance(0.7)) s.groups[0].resources[1].attributes["protection"] = "fence";
         }
         if (ordering.chance(0.1)) s.quorum_disk.reset();
-        if (ordering.chance(0.3)) s.groups[0].resources[1].type = "mirror", s.groups[0].resources[1].attributes["drbd"] = "r0";
+        if (ordering.chance(0.3)) set_type(s.groups[0].resources[1], "mirror"), s.groups[0].resources[1].attributes["drbd"] = "r0";
         Random warm(ordering.next() + 34);  // by that the seeds in tests/traces/seeds mean what they did
         if (warm.chance(0.15)) s.groups[0].resources[2].attributes["warm"] = "yes";  // web-server, above its address; mail-server is below
         if (warm.chance(0.15)) s.groups[1].resources[0].attributes["warm"] = "yes";

@@ -205,7 +205,7 @@ def start(world):
         expect(unit["ActiveState"] == "active" and unit["SubState"] == "running" and unit["Type"] == "notify", "active (running), Type=notify", unit)
         expect(node.status() is not None, "the socket answers when systemctl start returns", "no answer")
     settled(world, "alpha")
-    grants = ("not locked", "can't be locked", "real-time", "no cgroups", "subreaper", "address gate")
+    grants = ("not locked", "can't be locked", "cannot lock", "real-time", "no cgroups", "subreaper", "address gate")
     lacking = [each["MESSAGE"] for each in world["alpha"].journal_objects() if any(word in each["MESSAGE"] for word in grants)]
     expect(not lacking, "no warning: root under systemd lacks nothing", lacking)
     probe = Probe(world, ADDRESS)
@@ -296,7 +296,7 @@ def stop_active(world):
 def moved_away(world, gone, before):
     """The group was handed over by the node that leaves; the other one didn't find it dead. before: entries of the other's journal."""
     said = [each["MESSAGE"] for each in world[gone].journal_objects() if each.get("CLUSTER_GROUP") == "web"]
-    expect(any(f"it moves from {gone} to" in each for each in said[-2:]), f"{gone} hands the group over", said[-2:])
+    expect(any(f"the group moves from {gone} to" in each for each in said[-2:]), f"{gone} hands the group over", said[-2:])
     taken = [each["MESSAGE"] for each in world[world.other(gone)].journal_objects()[before:] if "takes over" in str(each["MESSAGE"])]
     expect(not taken, "a move, no failover", taken)
 

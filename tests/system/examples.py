@@ -69,7 +69,7 @@ class WebServer:
         other = world["beta"].run(["clusterctl", "agent", "try", "unit", "unit=nginx.service"], check=False).stdout.strip()
         expect({tried.split()[0], other.split()[0]} == {"ok", "failed"}, "the agent unit: ok on one node, failed on the other", (tried, other))
         say(f"agent unit on alpha: {tried}; on beta: {other}")
-        said = [str(each["MESSAGE"]) for each in node.journal_objects() if "it was held by sleep" in str(each["MESSAGE"])]
+        said = [str(each["MESSAGE"]) for each in node.journal_objects() if "was in use by sleep" in str(each["MESSAGE"])]
         expect(said, "a busy mount names its holder", node.journal("-n", "20"))
         say(said[-1])
 
@@ -369,7 +369,7 @@ class Ocf(PostgreSQL):
         client = Client(self.question)
         done = node.run(["clusterctl", "move", "web"], check=False)
         online(world, "web", web_owner)
-        said = [str(each["MESSAGE"]) for each in there.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server" and "is there but may not be executed on this node: chmod +x" in str(each["MESSAGE"])]
+        said = [str(each["MESSAGE"]) for each in there.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server" and "is not executable on this node; run: chmod +x" in str(each["MESSAGE"])]
         expect(said, "the journal says that the agent can't be run there", there.journal("-n", "20"))
         say(f"{said[-1]}; {(done.stdout + done.stderr).strip().splitlines()[-1]}; back on {web_owner}, the client waited {client.stop()} ms")
         there.run(["chmod", "+x", "/usr/lib/ocf/resource.d/heartbeat/nginx"])
@@ -484,7 +484,7 @@ def kill(world):
     online(world, world.example.group, node.name)
     world.blackouts["kill -9"] = client.stop()
     said = [str(each["MESSAGE"]) for each in node.journal_objects() if each.get("CLUSTER_RESOURCE") == resource and "failed:" in str(each["MESSAGE"])]
-    expect("ended by signal 9 (Killed); restarted here" in said[-1], "what ended it, and what is done", said)
+    expect("killed by signal 9 (Killed); restarting it on this node" in said[-1], "what ended it, and what is done", said)
     say(said[-1])
     world["alpha"].run(["clusterctl", "reset", world.example.group])
 

@@ -257,7 +257,7 @@ def busy(world):
         say(f"{held} open files; " + done.stdout.strip().splitlines()[-1])
         all_well(world, "beta")
         expect(servers(node) == before, "smbd and nfs-ganesha untouched", (before, servers(node)))
-        killed = [each for each in told(node, "files-data") if "held by" in each]
+        killed = [each for each in told(node, "files-data") if "in use by" in each]
         expect(not killed, "the filesystem was free at once", killed)
     finally:
         for stream in streams:
@@ -271,7 +271,7 @@ def removed_by_hand(world):
     node = world["alpha"]
     reader = Reader("smb", ADDRESS)
     node.run(["sh", "-c", f"echo '[global]' >{INCLUDE} && smbcontrol smbd reload-config"])
-    wait_told(node, "docs pictures", "it was removed from")  # by the first that looks: it writes the file anew for both
+    wait_told(node, "docs pictures", "the share was removed from")  # by the first that looks: it writes the file anew for both
     all_well(world, "alpha")
     read_again([reader], "share removed by hand")
 
@@ -280,7 +280,7 @@ def export_vanished(world):
     node = world["alpha"]
     reader = Reader("nfs", ADDRESS)
     node.run([*EXPORTS, "org.ganesha.nfsd.exportmgr.RemoveExport", "uint16:77"])
-    wait_told(node, "media", "has vanished from nfs-ganesha")
+    wait_told(node, "media", "has disappeared from nfs-ganesha")
     all_well(world, "alpha")
     read_again([reader], "export vanished")
 
@@ -289,7 +289,7 @@ def path_missing(world):
     """A directory is gone: its share fails alone, as affects-group="no" says, and is back once the directory is."""
     node = world["alpha"]
     node.run(["mv", f"{MOUNT}/docs", f"{MOUNT}/docs.gone"])
-    wait_told(node, "docs", "isn't there")
+    wait_told(node, "docs", "does not exist")
     wait_for("docs to be failed and the rest online", lambda: [resource(node, name)["state"] for name in ("docs", "pictures", "files-ip")] == ["failed", "online", "online"], limit=30)
     node.run(["mv", f"{MOUNT}/docs.gone", f"{MOUNT}/docs"])
     all_well(world, "alpha")
@@ -397,7 +397,7 @@ def frozen_worker(world):
     session = SmbSession(ADDRESS, "docs")
     node.signal(worker, signal.SIGSTOP)
     wait_for("the filesystem to be unmounted", lambda: not mounted(node))
-    say([str(each["MESSAGE"]) for each in node.journal_objects() if "everything has ended" in str(each["MESSAGE"])][-1])
+    say([str(each["MESSAGE"]) for each in node.journal_objects() if "all resources were stopped" in str(each["MESSAGE"])][-1])
     for reader in those:
         reader.wait_ok()
     read_again(those, "worker frozen")

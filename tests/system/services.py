@@ -168,7 +168,7 @@ def frozen_worker(world):
     node.signal(worker, signal.SIGSTOP)
     wait_for("the unit's cgroup to be empty", lambda: not in_unit(node))
     wait_for("the filesystem to be unmounted", lambda: not mounted(node))
-    say([str(each["MESSAGE"]) for each in node.journal_objects() if "everything has ended" in str(each["MESSAGE"])][-1])
+    say([str(each["MESSAGE"]) for each in node.journal_objects() if "all resources were stopped" in str(each["MESSAGE"])][-1])
     probe.wait_served("alpha")
     probe.watch(1)
     expect(not in_unit(node), "systemd didn't start it again", in_unit(node))
@@ -188,7 +188,7 @@ def killed_guard(world):
     owner = settled(world)
     moved(probe.stop())
     say(f"the group is on {owner}")
-    expect(any("swept" in str(each["MESSAGE"]) for each in node.journal_objects()), "the guard says that it swept", node.journal("-n", "20"))
+    expect(any("did not shut down cleanly" in str(each["MESSAGE"]) for each in node.journal_objects()), "the guard says that it swept", node.journal("-n", "20"))
 
 
 def reload(world):
@@ -223,7 +223,7 @@ def started_without_the_cluster(world):
     probe = Probe(world, ADDRESS)
     standby.systemctl("start", "clusterd")
     wait_for("the unit to end on the standby", lambda: not in_unit(standby))
-    told = [str(each["MESSAGE"]) for each in standby.journal_objects() if "run without a permit" in str(each["MESSAGE"])]
+    told = [str(each["MESSAGE"]) for each in standby.journal_objects() if "running without a permit" in str(each["MESSAGE"])]
     say(told[-1] if told else "it had joined before it was looked at: the unit was stopped in order")
     settled(world, owner)
     expect(not in_unit(standby), "the unit stays ended", in_unit(standby))

@@ -4,6 +4,7 @@
 #include "clusterd/adapters/hosts/connection.hpp"
 #include "config/interfaces.hpp"
 #include "config/reservation_key.hpp"
+#include "config/types.hpp"
 #include "config/values.hpp"
 
 #include <fmt/format.h>
@@ -38,7 +39,7 @@ std::string checks_host(ResourceSpec const& r) {
 }
 
 // Its stop is asked of somebody who goes on whatever becomes of the host, and leaves no program of its own behind: it may be asked for twice.
-bool may_be_stopped_again(ResourceSpec const& r) { return r.type == "service" || r.type == "dummy" || (r.type == "process" && !r.attributes.contains("stop-command")); }
+bool may_be_stopped_again(ResourceSpec const& r) { return descriptor_of(r).may_repeat_stop != nullptr && descriptor_of(r).may_repeat_stop(r); }
 
 // For each process that is ready once a port answers: the addresses of its group, on which the server may listen.
 std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
@@ -93,7 +94,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     host::PeerMacs peer_macs;
 
     static bool reserves(ResourceSpec const& r) {
-        auto const it = r.type == "disk" ? r.attributes.find("protection") : r.attributes.end();
+        auto const it = r.traits.reservable ? r.attributes.find("protection") : r.attributes.end();
         return it != r.attributes.end() && it->second == "reservation";
     }
 
@@ -113,7 +114,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         for (HealthSpec& check : r.health)
             if (auto const it = check.attributes.find("interface"); it != check.attributes.end()) it->second = interface_on(it->second, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
-            if (check.type == "redis" || check.type == "postgres") check.attributes["start-period"] = format_duration(check.start_period);
+            if (descriptor_of(check).agent_reads_start_period) check.attributes["start-period"] = format_duration(check.start_period);
         return {std::move(r)};
     }
 

@@ -19,6 +19,8 @@ enum Kind : char { message = 1, configuration = 2, aux = 3, next_decision = 4 };
 // An aux frame that each end sends first: ReportChange and next_decision are sent only to who has said so. An older clusterd ignores it.
 // Said again, it asks for the newest decision as a whole.
 constexpr std::string_view reads_changes = "reads changes";
+// An aux frame that precedes a forwarded command: its answer may carry a reason code. An older clusterd ignores the frame.
+constexpr std::string_view reads_codes = "reads reason codes";
 constexpr std::size_t remembered = 4;  // configurations that went over the channel and may be named by a decision soon
 constexpr int held_at_once = 64;       // frames; then other work gets its turn
 
@@ -43,6 +45,7 @@ struct Replica::Impl {
     };
     std::deque<Former> former;     // before that one; oldest first
     // What the peer has had in this session, so that only what is new is sent, and what it has sent.
+    bool peer_reads_codes = false;
     bool changes = false;          // it reads these
     std::optional<Report> told;    // this node's, while it may have to be sent whole
     std::optional<sync::StoreDecision> ordered;  // the newest sent
@@ -60,6 +63,7 @@ struct Replica::Impl {
             held = nullptr;
             peer_has = {};
             changes = false;
+            peer_reads_codes = false;
             told.reset();
             ordered.reset();
             order = nullptr;
@@ -91,7 +95,8 @@ struct Replica::Impl {
         }
         if (auto const* r = std::get_if<Report>(&m); r && !changes) told = *r;
         if (auto const* c = std::get_if<ReportChange>(&m); c && !changes) return told && clusterd::take(*told, *c) && channel.send(framed(Kind::message, encode_sync(*told)));
-        return channel.send(framed(Kind::message, encode_sync(m)));
+        if (std::holds_alternative<sync::CommandForward>(m) && !channel.send(framed(Kind::aux, reads_codes))) return false;
+        return channel.send(framed(Kind::message, encode_sync(m, peer_reads_codes)));
     }
 
     void remember(ConfigPtr config) {
@@ -129,6 +134,10 @@ struct Replica::Impl {
             case Kind::configuration:
                 return take_configuration(payload);
             case Kind::aux:
+                if (payload == reads_codes) {
+                    peer_reads_codes = true;
+                    return;
+                }
                 if (payload != reads_changes) return callbacks.aux(std::string(payload));
                 told.reset();
                 if (std::exchange(changes, true))  // said again: it couldn't read a change, and gets the whole

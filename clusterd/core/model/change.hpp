@@ -1,6 +1,6 @@
 // What differs between two configurations, and what of it can be changed while the cluster runs.
 //
-// The leader asks it before it decides a new one (node_change.cpp), each node before it goes over to it, clusterctl before it asks
+// The leader asks it before it decides a new one (reconfiguration.cpp), each node before it goes over to it, clusterctl before it asks
 // the operator.
 //
 // A resource that is other than it was, or is no more, *makes way*: it goes offline, by the driver and under the configuration that

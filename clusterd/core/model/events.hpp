@@ -100,7 +100,7 @@ struct Tick {};  // next_wakeup() has come, or any other moment: never wrong
 struct HeartbeatReceived { Heartbeat heartbeat; int link = 0; };
 struct SyncUp {};    // the channel to the peer's `incarnation` stands (again): nothing sent before is known to have arrived
 struct SyncDown {};
-struct PeerLetsGo {};  // after SyncUp: its clusterd knows that a group may begin here on its word (node_moves.cpp)
+struct PeerLetsGo {};  // after SyncUp: its clusterd knows that a group may begin here on its word (handover.hpp)
 struct PeerSays { Word word{}; };
 struct SyncReceived { SyncMessage message; };
 struct Persisted { std::uint64_t ticket = 0; bool ok = true; std::string error; };

@@ -6,7 +6,7 @@ namespace clusterd {
 
 namespace {
 bool is_mirror(ResourceSpec const& r, std::string const& drbd) {
-    auto const it = r.type == "mirror" ? r.attributes.find("drbd") : r.attributes.end();
+    auto const it = r.traits.mirrored ? r.attributes.find("drbd") : r.attributes.end();
     return it != r.attributes.end() && it->second == drbd;
 }
 bool has_mirror(GroupSpec const& g, std::string const& drbd) {

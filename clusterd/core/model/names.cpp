@@ -106,7 +106,7 @@ bool subnet_contains(std::string const& prefix, std::string const& address) {
 // Both nodes must come to the same answer, so it follows from the configuration alone: by the interface if both name one, and
 // otherwise by a ping target in the address's subnet.
 bool uses_network(ResourceSpec const& resource, NetworkSpec const& network) {
-    if (resource.type != "ip-address") return false;
+    if (!resource.traits.floating_address) return false;
     auto const interface = resource.attributes.find("interface"), address = resource.attributes.find("address");
     if (interface != resource.attributes.end() && !network.interface.empty())
         return name_the_same_interface(interface->second, network.interface);

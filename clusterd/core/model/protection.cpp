@@ -7,11 +7,11 @@
 namespace clusterd {
 namespace {
 
-bool is_on_disk(ResourceSpec const& r) { return r.type == "disk" || r.type == "filesystem"; }
+bool is_on_disk(ResourceSpec const& r) { return r.traits.on_shared_disk; }
 
 bool is_reserved(ResourceSpec const& r) {
     auto const it = r.attributes.find("protection");
-    return r.type == "disk" && it != r.attributes.end() && it->second == "reservation";
+    return r.traits.reservable && it != r.attributes.end() && it->second == "reservation";
 }
 
 void collect(Dependency const& d, std::set<std::string>& names) {
@@ -19,7 +19,7 @@ void collect(Dependency const& d, std::set<std::string>& names) {
     for (auto const& child : d.children) collect(child, names);
 }
 
-bool is_mirror(ResourceSpec const& r) { return r.type == "mirror"; }
+bool is_mirror(ResourceSpec const& r) { return r.traits.mirrored; }
 
 using Is = bool (*)(ResourceSpec const&);
 bool rests(GroupSpec const& group, ResourceSpec const& resource, Is is, std::set<std::string>& seen) {

@@ -15,7 +15,7 @@ bool is_warm(ResourceSpec const& resource) {
 ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec const& resource) {
     auto const needed = with_dependencies(group, resource.name);
     auto const keeps = [&](ResourceSpec const& r) {
-        bool const for_clients = r.type == "ip-address" || r.type == "route" || r.type == "network-name";
+        bool const for_clients = r.traits.leads_clients_here;
         return needed.contains(r.name) && !for_clients && !is_warm(r);
     };
     auto const it = std::find_if(group.resources.begin(), group.resources.end(), keeps);

@@ -1,5 +1,5 @@
-// What a node knew at the moment it decided something, in words: it is recorded with the event, for `clusterctl why`. Part of Node and of
-// the reconciler, which call it only when there is an event to record.
+// What a node knew at the moment it decided something, in words: it is recorded with the event, for `clusterctl why`. Part of Node,
+// which calls it only when there is an event to record.
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_view.hpp"
 
@@ -12,17 +12,6 @@ namespace {
 std::string for_people(Duration d) {
     std::int64_t const ms = to_ms(d);
     return ms < 10'000 ? std::to_string(ms) + " ms" : ms < 600'000 ? std::to_string(ms / 1000) + " s" : std::to_string(ms / 60'000) + " min";
-}
-
-char const* word_of(Health h) {
-    switch (h) {
-    case Health::ok: return "ok";
-    case Health::degraded: return "degraded";
-    case Health::failed: return "failed";
-    case Health::unknown: return "could not be run";
-    case Health::none: break;
-    }
-    return "not run yet";
 }
 
 }  // namespace
@@ -41,20 +30,6 @@ std::string NodeView::evidence() const {
     if (m.may_take_over(now)) text += "; " + other_name + " has no valid permit";
     else text += m.permitted(now) ? "; own permit has " + for_people(m.permit_end() - now.mono) + " left" : "; no permit";
     return text;
-}
-
-// Of a resource that failed: how long it ran, what its checks say, what its window of restarts holds.
-std::string Reconciler::evidence(Now now, Local const& l) {
-    std::string text;
-    if (l.state == ResourceState::online && l.online_since != long_ago) text = "it was online for " + for_people(now.mono - l.online_since) + "; ";
-    for (std::size_t i = 0; i < l.spec->health.size() && i < l.health.size(); ++i) {
-        HealthSpec const& check = l.spec->health[i];
-        text += "check " + check.type + ": " + word_of(l.health[i]);
-        if (l.failed_in_row[i] > 0) text += ", " + std::to_string(l.failed_in_row[i]) + " in a row (" + std::to_string(check.failures) + " count as a failure)";
-        text += "; ";
-    }
-    auto const restarts = std::count_if(l.restarts.begin(), l.restarts.end(), [&](Instant t) { return now.mono - t < l.spec->restart.period; });
-    return text + std::to_string(restarts) + " of " + std::to_string(l.spec->restart.limit) + " restarts used within " + for_people(l.spec->restart.period);
 }
 
 }  // namespace clusterd

@@ -1,6 +1,7 @@
 #include "clusterd/core/node/forecast.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 
 #include <algorithm>
@@ -131,7 +132,7 @@ private:
         for (auto const& [group, d] : next.groups) {
             auto const old = decision_.groups.find(group);
             if (old == decision_.groups.end() || old->second.owner == d.owner) continue;
-            tell(ForecastStep::Kind::owner, d.owner, group, {}, d.cause);
+            tell(ForecastStep::Kind::owner, d.owner, group, {}, describe_cause(d.cause));
             if (!taken_from_) free_at_[group] = now_.mono + durations_.hand_over;
             if (auto* const g = told_of(group)) g->interrupted = g->interrupted || g->was_online;
         }

@@ -106,7 +106,7 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
 // What can be found out ahead of a start is: is the address free?
 void Node::Impl::ask_ahead(GroupSpec const& g, Effects& out) {
     for (auto const& r : g.resources)
-        if (r.type == "ip-address") out.push_back(effect::ResourceAction{ActionKind::prepare, r.name, 0, r.online_timeout});
+        if (r.traits.floating_address) out.push_back(effect::ResourceAction{ActionKind::prepare, r.name, 0, r.online_timeout});
 }
 
 // While the peer's permit runs out.

@@ -1,6 +1,7 @@
 // What a node says about itself and its pair. Reads, decides nothing.
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 
@@ -253,7 +254,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             group.owner = d->owner;
             group.draining_to = d->draining_to;
             group.wanted_online = d->wanted_online;
-            group.cause = d->cause;
+            group.cause = describe_cause(d->cause);
             group.note = placement_note(view, *acting, g);
             group.maintenance_until = d->maintenance_until;
             group.failovers_in_window = static_cast<int>(d->failovers.size());

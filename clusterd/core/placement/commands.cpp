@@ -104,7 +104,7 @@ private:
         case Verb::reset: return reset(g, r, d);
         case Verb::pause:
         case Verb::resume:
-        case Verb::apply:        // node_change.cpp
+        case Verb::apply:        // reconfiguration.cpp
         case Verb::maintenance:
         case Verb::confirm:
         case Verb::outdate: break;

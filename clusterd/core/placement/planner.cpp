@@ -122,7 +122,7 @@ private:
         return d;
     }
 
-    // What an operator took offline in the group that it came from: node_change.cpp has left it there.
+    // What an operator took offline in the group that it came from: reconfiguration.cpp has left it there.
     void keep_offline(GroupSpec const& g, GroupDecision& d) {
         for (auto const& [name, from] : current_.groups)
             for (auto const& r : g.resources) {

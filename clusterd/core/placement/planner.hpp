@@ -1,7 +1,7 @@
 // The planner decides who owns what. Only the leader runs it; it is a pure function of what the leader knows.
 //
 // plan() returns the decision as it should be, and why; where it is that already, nothing is copied. apply_command() is an operator's word put into a decision.
-// Neither gives it an id nor stores it: node.cpp does, and commits it before anyone acts on it.
+// Neither gives it an id nor stores it: leader.cpp does, and commits it before anyone acts on it.
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
@@ -18,7 +18,7 @@ struct PlanView {
     bool may_take_over = false;   // alone, and the peer's permits are certainly over
     Now now;
     bool peer_stopped = false;    // nothing of the peer runs, also not what doesn't end by itself: see waits_for_fence
-    // Groups that drain, and may have begun already where they are to go (node_moves.cpp): here, since the peer let them go; there, since this node did.
+    // Groups that drain, and may have begun already where they are to go (handover.hpp): here, since the peer let them go; there, since this node did.
     std::set<std::string> const *let_go = nullptr, *released = nullptr;
     std::array<std::uint32_t, 2> networks{~0U, ~0U};  // a bit for each that is well there, as the file lists them
     FailbackHolds const* failback_holds = nullptr;
@@ -52,7 +52,7 @@ class Settled {
 public:
     bool is(PlanView const& view, DecisionPtr const& decision) const;
     void note(PlanView const& view, DecisionPtr const& decision);
-    void forget() { decision_ = nullptr; }  // it doesn't see what reports say of single resources: Node::Impl::reported() does
+    void forget() { decision_ = nullptr; }  // it doesn't see what reports say of single resources: Leader::note_resource_news() does
 
 private:
     struct Said {  // of a report, what plan() looks at

@@ -50,7 +50,7 @@ std::string const* Reconciler::shown_obstacle(Local const& l) {
     Waiting const& w = l.waiting;
     bool const online = l.state == ResourceState::online;
     // A device may be created by a dependency, so its absence on the standby is not the same problem as on the owner.
-    bool const is_device = l.spec->type == "filesystem" || l.spec->type == "disk" || l.spec->type == "mirror";
+    bool const is_device = l.spec->traits.uses_block_device();
     bool const telling =
         w.confirmed || (w.on_peer && !is_device) || l.needs.children.size() + (l.needs.local != nullptr ? 1 : 0) == 0;
     if (!w.obstacle.empty() && (online || w.holds_start || (w.standby && telling))) return &w.obstacle;

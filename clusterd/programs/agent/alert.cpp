@@ -77,11 +77,7 @@ std::string post(host::Alert const& alert) {
     std::string const body = json_of(alert);
     std::string answer;
     char error[CURL_ERROR_SIZE] = "";
-    curl().easy_setopt(easy.get(), CURLOPT_ERRORBUFFER, error);
-    curl().easy_setopt(easy.get(), CURLOPT_URL, url.c_str());
-    allow_only_http(easy.get());
-    curl().easy_setopt(easy.get(), CURLOPT_NOSIGNAL, 1L);
-    abandon_resolver_on_timeout(easy.get());
+    set_up_request(easy.get(), url, error);
     curl().easy_setopt(easy.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(alert.timeout)));
     curl().easy_setopt(easy.get(), CURLOPT_USERAGENT, "clusterd");
     curl().easy_setopt(easy.get(), CURLOPT_HTTPHEADER, headers.get());

@@ -1,4 +1,5 @@
 // `clusterctl key new|rotate`: the secret that both nodes share, and another one in its place while everything runs.
+#include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"

@@ -6,7 +6,7 @@
 #include "clusterd/adapters/quorum/admin.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/wire/api.hpp"
-#include "clusterd/wire/key.hpp"
+#include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
@@ -20,7 +20,7 @@ namespace {
 
 int init(Options const& options, InitRequest const& request) {
     auto const made = quorum_init(request);
-    if (!made) throw Stop{was_refused(made.error()) ? exit_refused : exit_failed, made.error()};
+    if (!made) throw Stop{was_refused(made.failure()) ? exit_refused : exit_failed, made.error()};
     if (!made->warning.empty()) std::fprintf(stderr, "clusterctl: warning: %s\n", made->warning.c_str());
     if (options.json) {
         std::printf("{\"path\":%s,\"cluster\":%s,\"uuid\":\"%s\",\"bytes\":%llu,\"created\":%s,\"overwritten\":%s}\n",

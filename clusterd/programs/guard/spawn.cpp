@@ -1,6 +1,8 @@
 // fork and exec, with care; see spawn.hpp.
 #include "clusterd/programs/guard/spawn.hpp"
 
+#include "clusterd/platform/guard/start_errors.hpp"
+
 #include <grp.h>
 #include <linux/close_range.h>
 #include <linux/sched.h>
@@ -70,13 +72,13 @@ void become(char const* user, int error_fd, Text<300>& home, Text<160>& name) {
     if (!entry && parse_number(user, UINT32_MAX - 1u, uid)) entry = getpwuid(static_cast<uid_t>(uid));
     if (!entry) {
         if (errno == 0) errno = ENOENT;
-        fail(error_fd, "there is no user", user);
+        fail(error_fd, start_error::no_such_user, user);
     }
     home.add("HOME=%s", entry->pw_dir);
     name.add("USER=%s", entry->pw_name);
     if (entry->pw_uid == geteuid() && geteuid() != 0) return;  // that's who we are; groups can't be changed
     if (initgroups(entry->pw_name, entry->pw_gid) != 0 || setgid(entry->pw_gid) != 0 || setuid(entry->pw_uid) != 0)
-        fail(error_fd, "can't switch to user", user);
+        fail(error_fd, start_error::cannot_become_user, user);
 }
 
 [[noreturn]] void run_child(Launch const& launch, pid_t guard, int error_fd, bool join_cgroup) {
@@ -92,7 +94,7 @@ void become(char const* user, int error_fd, Text<300>& home, Text<160>& name) {
     if (launch.user[0]) become(launch.user, error_fd, home, name);
     // After setuid(), which would clear it again; and the guard may have died before it was set.
     if (launch.dies_with_guard && (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != guard)) _exit(127);
-    if (chdir(launch.directory) != 0) fail(error_fd, "can't change to directory", launch.directory);
+    if (chdir(launch.directory) != 0) fail(error_fd, start_error::cannot_enter_directory, launch.directory);
     static char* env[600];
     int n = 0;
     while (launch.env[n] && n < 590) {
@@ -106,7 +108,7 @@ void become(char const* user, int error_fd, Text<300>& home, Text<160>& name) {
     env[n] = nullptr;
     environ = env;
     execvp(launch.argv[0], launch.argv);
-    fail(error_fd, "can't execute", launch.argv[0]);
+    fail(error_fd, start_error::cannot_execute, launch.argv[0]);
 }
 
 // Into the cgroup by the kernel itself where it can (no instant outside, and cheaper); `join_cgroup`: the child has to do it. Until

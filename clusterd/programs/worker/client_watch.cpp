@@ -28,7 +28,7 @@ std::optional<std::int64_t> milliseconds(std::string const& text) {
 struct ClientWatch::Question {
     struct Attempt {
         std::uint64_t number = 0;
-        Fd fd;
+        UniqueFd fd;
         Instant begun;
         Loop::HandlePtr connected;
     };
@@ -106,7 +106,7 @@ void ClientWatch::ask(std::shared_ptr<Question> const& q) {
     if (now - q->online > until) return static_cast<void>(open_.erase(q->group));
     while (!q->attempts.empty() && now - q->attempts.front().begun > patience) q->attempts.pop_front();
     std::weak_ptr<Question> const weak = q;
-    Fd fd(socket(q->to.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    UniqueFd fd(socket(q->to.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (fd && connect(fd.get(), q->to.get(), q->to.length) == 0) return answered(*q);
     if (fd && errno == EINPROGRESS) {
         std::uint64_t const number = ++q->made;

@@ -30,7 +30,7 @@ std::string describe_forced_quorum(Node const& node, Status const& s) {
         if (slot) text += "Newest decision of " + spec.nodes[at(n)].name + " on the quorum disk, as last read: " + term_and_index(slot->newest) + "\n";
     }
     text += "If you force quorum, every decision that is newer than this node's is lost, including moves, pauses, other commands and configuration changes.\n";
-    bool const mirrored = std::any_of(spec.groups.begin(), spec.groups.end(), [](GroupSpec const& g) { return std::any_of(g.resources.begin(), g.resources.end(), [](ResourceSpec const& r) { return r.type == "mirror"; }); });
+    bool const mirrored = std::any_of(spec.groups.begin(), spec.groups.end(), [](GroupSpec const& g) { return std::any_of(g.resources.begin(), g.resources.end(), [](ResourceSpec const& r) { return r.traits.mirrored; }); });
     if (mirrored) text += "A lost decision may have marked this node's replica of a mirrored disk as outdated. Data that " + peer + " wrote without this node may then be lost too.\n";
     if (std::string const sign = sign_of_life(s); !sign.empty())
         text += "WARNING: " + peer + " appears to be running: " + sign + ". Do not force quorum while it runs. 'clusterctl status' shows the cause and the next step.\n";

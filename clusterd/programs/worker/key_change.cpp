@@ -1,6 +1,8 @@
 // See key_change.hpp. Level-triggered: whatever was lost, the next line or the next turn of the timer leads to the same step again.
 #include "clusterd/programs/worker/key_change.hpp"
 
+#include "clusterd/platform/os/key_file.hpp"
+
 #include "clusterd/core/model/catalogue.hpp"
 
 #include <utility>

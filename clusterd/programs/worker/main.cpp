@@ -3,6 +3,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/worker/log.hpp"
 #include "clusterd/programs/worker/memory.hpp"
 #include "clusterd/programs/worker/worker.hpp"

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
+#include "config/types.hpp"
 #include "clusterd/core/placement/planner.hpp"
 
 #include <fmt/format.h>
@@ -16,7 +17,7 @@ namespace clusterd {
 namespace {
 
 bool runs_a_program(ResourceSpec const& resource) {
-    return resource.type == "service" || resource.type == "process" || resource.type == "script" || resource.type == "ocf";
+    return descriptor_of(resource).runs_program;
 }
 
 bool depends_on_a_program(GroupSpec const& group, ResourceSpec const& resource) {
@@ -61,7 +62,7 @@ Lack describe_difference(Setting const& here, std::string const& there, std::str
 
 bool has_shared_data(GroupSpec const& group) {
     return std::any_of(group.resources.begin(), group.resources.end(), [](ResourceSpec const& r) {
-        return r.type == "filesystem" || r.type == "disk" || r.type == "mirror" || r.type == "file-share";
+        return descriptor_of(r).holds_shared_data;
     });
 }
 
@@ -126,7 +127,7 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
 }  // namespace
 
 bool has_settings(ResourceSpec const& resource) {
-    return resource.type == "filesystem" || resource.type == "file-share" || resource.type == "service" ||
+    return descriptor_of(resource).has_settings ||
            resource.attributes.contains("user");
 }
 
@@ -146,8 +147,7 @@ InspectionRequest InspectionRequests::of(ResourceSpec const& resource, bool owne
     InspectionRequest request = resource.type == "ip-address" ? InspectionRequest{.elsewhere = common_.elsewhere} : common_;
     request.runs_here = owned;
     if (owned) return request;
-    if (resource.type == "filesystem" || resource.type == "disk" || resource.type == "mirror" || resource.type == "file-share" ||
-        resource.type == "print-queue")
+    if (descriptor_of(resource).may_be_provided)
         request.provided = depends_on_a_program(group_, resource);
     if (resource.type == "file-share") request.elsewhere = all_mount_points(spec_);  // Its directory may be another group's.
     if (!peer_) return request;

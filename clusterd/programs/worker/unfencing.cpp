@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t unfencing_action = std::uint64_t{1} << 61;  // Above the core's numbers. The round is added.
 
 bool uses_shared_storage(ResourceSpec const& resource) {
-    return resource.type == "disk" || resource.type == "filesystem" || waits_for_fence(resource);
+    return resource.traits.on_shared_disk || waits_for_fence(resource);
 }
 
 }  // namespace

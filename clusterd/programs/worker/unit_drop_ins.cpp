@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/unit_drop_ins.hpp"
 
 #include "clusterd/platform/os/unit_files.hpp"
+#include "config/types.hpp"
 
 #include <fmt/format.h>
 #include <systemd/sd-bus.h>
@@ -91,19 +92,6 @@ std::string mount_unit_name(std::string const& mount_point) {
     return name + ".mount";
 }
 
-// Debian's and Fedora's names of the servers that a type of resource works through.
-std::vector<std::string> server_units_of_type(std::string const& type) {
-    if (type == "file-share")
-        return {"smbd.service",        "smb.service",        "nmbd.service",       "winbind.service",
-                "nfs-ganesha.service", "nfs-server.service", "nfs-mountd.service", "rpcbind.service"};
-    if (type == "print-queue") return {"cups.service"};
-    if (type == "mirror") return {"drbd.service"};
-    if (type == "network-name") return {"named.service"};
-    if (type == "ocf" || type == "script" || type == "process")
-        return {"docker.service", "containerd.service", "libvirtd.service", "virtqemud.service", "libvirt-guests.service"};
-    return {};
-}
-
 std::string shutdown_order_text(SystemdQueries& systemd, Spec const& spec) {
     std::set<std::string> units = units_needed_by(spec);
     for (std::string const& unit : std::set(units))
@@ -167,7 +155,7 @@ std::set<std::string> units_needed_by(Spec const& spec) {
     std::set<std::string> units;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
-            for (std::string& server : server_units_of_type(resource.type)) units.insert(std::move(server));
+            for (std::string const& server : descriptor_of(resource).server_units) units.insert(server);
             if (resource.type == "service") units.insert(resource.attributes.at("unit"));
             if (resource.type == "filesystem") units.insert(mount_unit_name(resource.attributes.at("mount")));
             for (HealthSpec const& check : resource.health)

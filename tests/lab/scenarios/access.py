@@ -121,7 +121,7 @@ def key_rotated_in_a_power_cut(run):
             when = down.power_cut()
             probe.wait_served(by=up.name, since=when if serves is down else 0)  # who served all the time isn't served anew
             run.judge(probe, blackout_below=3 * PERMIT_MS)
-        wait_for(f"{up.name} to say what it waits for", lambda: any("key is being changed" in w and down.name in w for w in run.view(up)["warnings"]), limit=30)
+        wait_for(f"{up.name} to say what it waits for", lambda: any("key rotation is in progress" in w and down.name in w for w in run.view(up)["warnings"]), limit=30)
         refused = up.ctl("key", "rotate")
         run.expect(refused.returncode == 5, f"a second change is begun in the first: {refused.stdout}{refused.stderr}")
         run.lab.disk(down.name, "ok")

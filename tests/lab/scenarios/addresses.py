@@ -45,7 +45,7 @@ def stranger_takes_the_address(run):
 
     def alarms(node):
         lines = [json.loads(line) for line in node.ctl("--json", "events", "-n", "1000").stdout.splitlines() if line]
-        return [each for each in lines if each.get("node") == node.name and each["severity"] == "critical" and "answers for it" in each["message"]]
+        return [each for each in lines if each.get("node") == node.name and each["severity"] == "critical" and "address conflict" in each["message"]]
 
     def shown(node):
         return [each for each in run.view(node).get("warnings", []) if STRANGER in each]

@@ -34,7 +34,7 @@ def why_tells(run):
     run.expect({"seeking", "alone"} <= {e["kind"] for e in told["chain"]}, f"what led to it isn't told: {told['chain']}")
     wait_for("its time line", lambda: why(run, run.beta, "web")["failover"], limit=20)
     text = run.beta.ctl("why", "web", check=True).stdout
-    run.expect("HOW IT CAME THERE" in text and "It took" in text, f"the text lacks a part: {text}")
+    run.expect("EVENTS THAT LED TO THIS" in text and "It took" in text, f"the text lacks a part: {text}")
     run.expect("down" in run.beta.ctl("why", "alpha", check=True).stdout, "why alpha doesn't say that it is down")
 
     run.step("the node that was away is told of it, too")

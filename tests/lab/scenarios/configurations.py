@@ -49,9 +49,9 @@ def applied_while_it_runs(run):
     run.step("a check's pace, a restart limit and a new group, from the node that doesn't lead or does")
     with run.watching() as probe:
         for node in (run.alpha, run.beta):
-            apply(run, node, config.cluster_xml(restart_limit=5 if node is run.alpha else 7, version=2), says="Nothing goes offline")
+            apply(run, node, config.cluster_xml(restart_limit=5 if node is run.alpha else 7, version=2), says="No resource will be stopped")
         text = apply(run, run.beta, config.cluster_xml(mail=True, version=3), says="+ mail")
-        run.expect("All else goes on" in text or "Nothing goes offline" in text, f"apply didn't say what it touches: {text}")
+        run.expect("All other resources keep running" in text or "No resource will be stopped" in text, f"apply didn't say what it touches: {text}")
         for node in (run.alpha, run.beta):
             becomes(run, node, **WEB, mail_ip="online on beta", mail_server="online on beta")
         run.judge(probe, lost=0, only_by="alpha")
@@ -59,7 +59,7 @@ def applied_while_it_runs(run):
     run.step("the address of group mail, under another name, goes to group web on the other node")
     moved = config.cluster_xml(version=4).replace("  </group>", f'    <ip-address name="second-ip" address="{config.MAIL_ADDRESS}/24" interface="eth0"/>\n  </group>', 1)
     with run.watching() as probe:
-        apply(run, run.alpha, moved, says="Goes offline for good: mail-ip, mail-server")
+        apply(run, run.alpha, moved, says="Will be stopped and removed: mail-ip, mail-server")
         for node in (run.alpha, run.beta):
             becomes(run, node, **WEB, second_ip="online on alpha")
         held = {node.name: node.has_address(config.MAIL_ADDRESS) for node in (run.alpha, run.beta)}
@@ -76,14 +76,14 @@ def applied_while_it_runs(run):
 
     run.step("the server's command: it is restarted, and nothing else")
     with run.watching() as probe:
-        apply(run, run.alpha, moved.replace("-e stderr", "-q -e stderr"), says="Goes offline and comes back: web-server")
+        apply(run, run.alpha, moved.replace("-e stderr", "-q -e stderr"), says="Will be stopped and started again: web-server")
         becomes(run, run.alpha, **WEB, second_ip="online on alpha")
         run.judge(probe, only_by="alpha")
 
     run.step("beta is away meanwhile, and learns of it")
     run.expect(run.beta.terminate() == 0, "clusterd didn't end with 0")
     wait_for("alpha to go on alone", lambda: run.permit(run.alpha) == "alone", limit=30)
-    apply(run, run.alpha, config.cluster_xml(version=5), says="the configuration counts now")
+    apply(run, run.alpha, config.cluster_xml(version=5), says="the new configuration is active")
     run.beta.start()
     run.settled("alpha")
     becomes(run, run.beta, **WEB)

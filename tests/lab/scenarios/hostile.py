@@ -115,17 +115,17 @@ def strange_packets(run):
     with run.watching() as probe:
         with Attack(run.beta, "record", "eth1", recorded, "40") as attack:
             wait_for("packets to be recorded", lambda: "recorded" in attack.said())
-        for kind, words in (("replay", "that came before"), ("foreign", "clusters on one network need addresses or ports of their own"),
+        for kind, words in (("replay", "duplicate heartbeats"), ("foreign", "Clusters on the same network need different addresses or ports"),
                             ("newer", "version 2")):
             with Attack(run.beta, kind, recorded, f"{config.HEARTBEAT_NET}.2", f"{config.HEARTBEAT_NET}.1"):
                 complains(run, run.alpha, "packets were dropped", words)
-        told(run, run.alpha, "clusters on one network")
+        told(run, run.alpha, "Clusters on the same network")
         with Attack(run.beta, "noise", recorded, f"{config.SERVICE_NET}.2", f"{config.SERVICE_NET}.1"):
             complains(run, run.alpha, "not a heartbeat")
         stranger = subprocess.Popen(run.client.command(["python3", "-B", HOSTILE, "replay", recorded, f"{config.SERVICE_NET}.{config.CLIENT_HOST}",
                                                         f"{config.SERVICE_NET}.1"]), stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
         try:
-            complains(run, run.alpha, "expects only its peer")
+            complains(run, run.alpha, "accepts only its peer")
         finally:
             stranger.stdin.close()
             stranger.wait(timeout=30)
@@ -141,7 +141,7 @@ def strange_connections(run):
     with run.watching() as probe:
         with Attack(run.beta, "connections", f"{config.HEARTBEAT_NET}.2", f"{config.HEARTBEAT_NET}.1") as attack:
             wait_for("two hundred connections", lambda: "200 connections" in attack.said(), limit=60)
-            told(run, run.alpha, "sync channel", "doesn't speak clusterd's sync protocol of version 1")
+            told(run, run.alpha, "sync channel", "does not use version 1 of clusterd's sync protocol")
             paused = run.alpha.ctl("pause", "beta")
             run.expect(paused.returncode == 0, f"pause: exit {paused.returncode}: {paused.stderr}")
             # A session that ends meanwhile finds its way back between them.
@@ -197,7 +197,7 @@ def disk_of_another_cluster(run):
         with open(image, "rb") as file:
             theirs = file.read()
         for node in (run.alpha, run.beta):
-            complains(run, node, "belongs to the cluster 'other'", "check <quorum disk=...>")
+            complains(run, node, "belongs to the cluster 'other'", "Check the path in <quorum>")
             run.expect(run.view(node)["quorum"]["state"] == "failed", f"{node.name} takes another cluster's disk for its own")
         # Without it and the link nobody may run anything; and even then nobody writes to it.
         run.lab.cut()
@@ -234,7 +234,7 @@ def disk_rolled_back(run):
         with open(image + ".old", "rb") as old, open(image, "r+b") as file:
             file.write(old.read())
         for node in (run.alpha, run.beta):
-            complains(run, node, "the disk lost a write or was set back", "systemctl reload clusterd")
+            complains(run, node, "The disk lost a write or was restored", "systemctl reload clusterd")
             run.expect(run.view(node)["quorum"]["state"] == "failed", f"{node.name} trusts a disk that was set back")
         probe.hold(1, run.beta.runs_nothing)
         for node in (run.alpha, run.beta):
@@ -369,7 +369,7 @@ def endless_checks(run):
             return {each["name"]: (each["state"], each["health"], each["message"]) for each in odd["resources"]}
 
         def as_expected(state, result, message):
-            return (state, result) == ("online", "failed" if "wasn't done in time" in message else "unknown")
+            return (state, result) == ("online", "failed" if "did not finish in time" in message else "unknown")
 
         def all_unknown():
             seen = health()

@@ -76,10 +76,10 @@ def device_hangs(run):
     term = run.view(run.alpha)["term"]
     with run.watching() as probe, Beats(run):
         run.lab.disk("data", "hang")
-        run.notes["disk"] = until(run, "shaky-disk", "to be told that it doesn't answer", state="failed", message="doesn't answer")["message"]
-        run.notes["check"] = until(run, "shaky-check", "its program to be told of", health="unknown", message="can't be ended, even by SIGKILL")["message"]
+        run.notes["disk"] = until(run, "shaky-disk", "to be told that it doesn't answer", state="failed", message="does not respond")["message"]
+        run.notes["check"] = until(run, "shaky-check", "its program to be told of", health="unknown", message="did not exit after SIGKILL")["message"]
         run.alpha.ctl("online", "odd", "--no-wait", check=True)
-        wait_for("alpha to say that a host can't be killed", lambda: said(run, "another one takes its place"), limit=60)
+        wait_for("alpha to say that a host can't be killed", lambda: said(run, "A new agent host replaces it"), limit=60)
         for verb in ("offline", "online"):
             done = run.alpha.ctl(verb, "plain", "--timeout", "30s")
             run.expect(done.returncode == 0, f"{verb} plain while a driver hangs: {done.returncode} {done.stdout} {done.stderr}")
@@ -135,7 +135,7 @@ def agent_misbehaves(run):
         for name, beside in (("r-odd-agent", "checks"), ("checks", "r-odd-agent")):
             other = wait_for(f"host {beside}", lambda b=beside: host(b), limit=30)
             well = "odd-beside" if name == "r-odd-agent" else "odd-agent"
-            for word, text in (("crash", f"agent host {name} (pid "), ("leak 64", f"cluster-agent {name}: it has used up the ")):
+            for word, text in (("crash", f"agent host {name} (pid "), ("leak 64", f"cluster-agent {name}: the agent host reached its memory limit of ")):
                 before = wait_for(f"host {name}", lambda n=name: host(n), limit=30)
                 order(f"{name} {word}")
                 wait_for(f"host {name} to end ({word})", lambda n=name, b=before: not is_there(b), limit=60)
@@ -148,11 +148,11 @@ def agent_misbehaves(run):
             run.expect(host(beside) == other, f"host {beside} ended, too")
         before = wait_for("host checks", lambda: host("checks"))
         order("checks spin")
-        until(run, "web-server", "its check to be told of", health="unknown", message="didn't come back within its timeout")
+        until(run, "web-server", "its check to be told of", health="unknown", message="did not finish within its timeout")
         until(run, "odd-beside", "to be well beside a check that spins", health="ok")
         wait_for("host checks to end of it", lambda: not is_there(before), limit=150)
         os.unlink(orders["alpha"])
-        run.expect(said(run, "the http check of web-server never came back"), "no word of why host checks ended")
+        run.expect(said(run, "the http check of web-server is still hanging"), "no word of why host checks ended")
         until(run, "web-server", "to be well again", health="ok")
         run.judge(probe, lost=0, only_by="alpha")
 

@@ -223,7 +223,7 @@ def maintenance_leaves_alone(run):
         wait_for("the server to be seen failed", lambda: any(r["name"] == "web-server" and r["state"] != "online" for r in run.web(run.alpha)["resources"]), limit=30)
         told = run.alpha.ctl("status").stdout
         run.expect("is in maintenance until" in told and "maintenance off web" in told, f"status doesn't say it: {told}")
-        wait_for("it to be looked at again and left alone", lambda: any("left as it is" in line for line in run.alpha.ctl("events").stdout.splitlines()), limit=30)
+        wait_for("it to be looked at again and left alone", lambda: any("not restarted, because its group is in maintenance" in line for line in run.alpha.ctl("events").stdout.splitlines()), limit=30)
         run.expect(run.web(run.beta)["owner"] == "alpha" and not run.beta.runs_service(), "something moved")
         run.expect(run.beta.ctl("maintenance", "off", "web").returncode == 0, "maintenance off failed")
         run.settled("alpha")

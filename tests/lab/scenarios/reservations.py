@@ -194,7 +194,7 @@ def reserved_disk_taken_by_hand(run):
 
         def told():
             messages = " ".join(each["message"] for each in group(run, run.alpha)["resources"])
-            return "reserved by somebody else (key 0x0000000000001234)" in messages and group(run, run.alpha)["state"] != "online"
+            return "has a foreign reservation (key 0x0000000000001234)" in messages and group(run, run.alpha)["state"] != "online"
         wait_for("the cluster to say whose the disk is", told, limit=60)
         run.numbers["noticed_ms"] = round(boot_ms() - when)
         # A filesystem leaves the mount table before its last writes, which would land if the stranger let go at that moment.

@@ -47,7 +47,7 @@ def standby_without_a_third_vote(run):
 def standby_whose_agent_cannot_start(run):
     """An OCF agent that reports a wrong configuration when it is probed makes the standby not ready."""
     run.start_both()
-    expect_not_ready(run, "the agent heartbeat:symlink reports that it is configured wrongly (6)")
+    expect_not_ready(run, "the agent heartbeat:symlink reports that its configuration is invalid (6)")
 
 
 @scenario(shared=True, extra=data("permit"))

@@ -64,12 +64,12 @@ def left_without_a_disk(run):
         wait_for("alpha to go on by itself", lambda: run.permit(run.alpha) == "alone")
         probe.hold(3 * PERMIT_MS / 1000, lambda: run.permit(run.alpha) == "alone")
         said = run.alpha.ctl("status", check=True).stdout
-        run.expect("beta left, and this node goes on" in said, f"alpha says {said}")
+        run.expect("beta was stopped, and this node now" in said, f"alpha says {said}")
         run.judge(probe, lost=0, only_by="alpha")
     run.alpha.power_cut()
     run.beta.start(wait=False)
     with run.client.probe() as probe:
-        wait_for("beta to say what it waits for", lambda: "it waits for alpha" in run.beta.ctl("status").stdout, limit=20)
+        wait_for("beta to say what it waits for", lambda: "until alpha is up" in " ".join(run.beta.ctl("status").stdout.split()), limit=20)
         probe.hold(3 * PERMIT_MS / 1000, run.beta.runs_nothing)
         run.beta.terminate()
         began = boot_ms()

@@ -44,14 +44,14 @@ def state_directory_full(run):
         def told_by_both():
             for verb in ("pause", "resume"):  # decided and recorded, until the last block of the history is full, too
                 run.alpha.ctl(verb, "beta", check=True)
-            return all("events and failovers are not kept over a restart" in complaints(run, node) for node in (run.alpha, run.beta))
+            return all("events and failovers cannot be saved" in complaints(run, node) for node in (run.alpha, run.beta))
         wait_for("both nodes to complain of no room", told_by_both, limit=90)
         when = run.alpha.power_cut()
         probe.wait_served(by="beta", since=when)
         run.beta.run(["rm", "/run/lab/state/fill"])
         run.alpha.power_on()
         run.settled("beta")
-        wait_for("beta to complain no more", lambda: "are not kept" not in complaints(run, run.beta))
+        wait_for("beta to complain no more", lambda: "cannot be saved" not in complaints(run, run.beta))
         run.judge(probe, blackout_below=3 * PERMIT_MS)
 
 
@@ -72,8 +72,8 @@ def state_directory_read_only(run):
     with run.watching() as probe:
         run.alpha.plug(0, up=False)  # now the group could only run on the other node, and nothing can be decided
         probe.wait_served(by="beta", since=boot_ms())
-        complains(run, run.beta, "alpha gave up its permit")
-        complains(run, run.alpha, "gave up its permit, because its state directory can't be written")
+        complains(run, run.beta, "alpha released its permit")
+        complains(run, run.alpha, "released its permit, because its state directory can't be written")
         run.alpha.plug(0)
         probe.hold(2, run.alpha.runs_nothing)
         run.alpha.power_cut()
@@ -102,7 +102,7 @@ def forced_decision_is_handed_down(run):
     wait_for("alpha to win the disk", lambda: run.permit(run.alpha) == "alone")
     with run.client.probe() as probe:
         run.beta.power_on()
-        complains(run, run.alpha, "gave up its permit, because its state directory can't be written", limit=60)
+        complains(run, run.alpha, "released its permit, because its state directory can't be written", limit=60)
         probe.wait_served(by="beta")
         run.judge(probe, only_by="beta")
     run.expect(next(each["paused"] for each in run.view(run.beta)["nodes"] if each["name"] == "alpha"), "beta doesn't know what was ordered on the forced node")

@@ -38,7 +38,7 @@ def unkillable_process(run):
         wait_for("batch online on beta", lambda: group(run.beta, "batch")["state"] == "online" and group(run.beta, "batch")["owner"] == "beta", limit=30)
         run.expect(run.permit(run.beta) == "alone", "beta is to go on by the quorum disk")
         said = run.alpha.ctl("status").stdout
-        run.expect("gave up its permit" in said and "batch-job" in said, f"alpha's status doesn't say why:\n{said}")
+        run.expect("released its permit" in said and "batch-job" in said, f"alpha's status doesn't say why:\n{said}")
         run.expect("D" in states(run.alpha), "nothing on alpha waits for the disk (else this shows nothing)")
         run.lab.disk("data", "ok")
         run.settled("beta")

@@ -35,7 +35,7 @@ def witness_down(run):
         for node in (run.alpha, run.beta):
             wait_for(f"{node.name} to see it", lambda: quorum(run, node)["state"] == "failed")
             said = in_words(node)
-            run.expect("can't be used" in said and "losing a node or all links stops everything" in said, f"{node.name} says {said}")
+            run.expect("can't be used" in said and "the loss of a node or of all links stops all groups" in said, f"{node.name} says {said}")
         probe.hold(2 * PERMIT_MS / 1000)
         run.judge(probe, lost=0, only_by="alpha")
     with run.watching() as probe:

@@ -388,9 +388,9 @@ TEST(Clusterctl, CheckWarnsOfOcfAgentsWhoseWorkOutlivesAPermit) {
         EXPECT_EQ(ran.code, 0) << ran.err;
         return ran.err;
     };
-    EXPECT_THAT(said_of("heartbeat:IPaddr2"), AllOf(HasSubstr(file + ":4: "), HasSubstr("isn't silenced")));
+    EXPECT_THAT(said_of("heartbeat:IPaddr2"), AllOf(HasSubstr(file + ":4: "), HasSubstr("is not blocked")));
     EXPECT_THAT(said_of("ocf:heartbeat:Filesystem"), HasSubstr("both nodes may then write"));
-    EXPECT_THAT(said_of("heartbeat:Dummy"), AllOf(Not(HasSubstr("isn't silenced")), Not(HasSubstr("may then write"))));
+    EXPECT_THAT(said_of("heartbeat:Dummy"), AllOf(Not(HasSubstr("is not blocked")), Not(HasSubstr("may then write"))));
 }
 
 TEST(Clusterctl, AgentsAreTriedByHandWithoutADaemon) {

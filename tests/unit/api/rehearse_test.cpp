@@ -24,7 +24,7 @@ struct Rehearse : ::testing::Test {
 TEST_F(Rehearse, TellsTheFewestFaultsThatShowAFlaw) {
     Ran const r = run({"rehearse", file("possible=\"alpha\""), "--faults", "300"});
     EXPECT_EQ(r.code, 1) << r.err;
-    EXPECT_THAT(r.out, HasSubstr("web stays offline after one fault, though beta could run it:\n  1. alpha loses its power\n  > web-server may run on alpha only"));
+    EXPECT_THAT(r.out, HasSubstr("web stays offline after one fault, though beta could run it:\n  1. alpha loses power\n  > web-server may run only on alpha"));
 }
 
 TEST_F(Rehearse, SaysHowMuchItTriedWhereAllIsWell) {

@@ -126,7 +126,7 @@ TEST_F(Remote, SaysThatTheDaemonIsAway) {
     daemon.end_server();
     Ran const tried = ctl("ann", {"status"});
     EXPECT_EQ(tried.code, 1);
-    EXPECT_THAT(tried.err, HasSubstr("is clusterd running there?"));
+    EXPECT_THAT(tried.err, HasSubstr("Check that clusterd is running there"));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Another configuration while the cluster runs: what two whole simulated nodes make of it.
 #include "tests/unit/core/applying.hpp"
+#include "tests/hand_built_types.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -271,7 +272,7 @@ TEST(Applying, TwoInOneDraftAreOneAfterTheOther) {
     Applying p;
     NodeIndex const leader = p.leader();
     ResourceSpec address = policy::resource("third-ip");
-    address.type = "ip-address";
+    set_type(address, "ip-address");
     address.attributes["address"] = "x";
     auto const first = changed(p.first(), 1, [&](Spec& spec) {
         spec.groups.push_back(policy::group("third", {address}));

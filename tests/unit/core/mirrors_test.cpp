@@ -1,5 +1,6 @@
 // Disks that DRBD mirrors: a group is never where its data is old, and who says what is old, when, and until when.
 #include "tests/unit/core/policy_world.hpp"
+#include "tests/hand_built_types.hpp"
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/placement/planner.hpp"
@@ -17,7 +18,7 @@ using ::testing::HasSubstr;
 struct Mirrored {
     Mirrored() {
         ResourceSpec& disk = spec_of(spec, "disk");
-        disk.type = "mirror";
+        set_type(disk, "mirror");
         disk.attributes = {{"drbd", "r0"}};
         decision.id = {3, 7};
         decision.groups["web"] = {};

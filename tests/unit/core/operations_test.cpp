@@ -1,5 +1,6 @@
 // When a command that waits is told done, failed or refused, and what it is told meanwhile.
 #include "tests/unit/core/office.hpp"
+#include "tests/hand_built_types.hpp"
 
 #include "clusterd/core/placement/operations.hpp"
 
@@ -473,7 +474,7 @@ TEST(Operations, NobodyWaitsForAGroupWhoseOwnerHasAnOldCopy) {
     for (auto [verb, target] : {std::pair{Verb::online, "web"}, {Verb::online, "disk"}, {Verb::apply, ""}}) {
         Waiting w;
         ResourceSpec& disk = spec_of(w.spec, "disk");
-        disk.type = "mirror";
+        set_type(disk, "mirror");
         disk.attributes = {{"drbd", "r0"}};
         w.decision.old_copies["r0"] = {a, 0, "m1"};
         w.decision.config = w.config;

@@ -1,5 +1,6 @@
 // What status says of a group's protection.
 #include "clusterd/core/model/protection.hpp"
+#include "tests/hand_built_types.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +10,7 @@ namespace {
 ResourceSpec resource(std::string name, std::string type, std::string protection, std::vector<std::string> const& depends) {
     ResourceSpec r;
     r.name = std::move(name);
-    r.type = std::move(type);
+    set_type(r, type);
     if (!protection.empty()) r.attributes["protection"] = std::move(protection);
     for (auto const& on : depends) r.depends.children.push_back({Dependency::Kind::name, on, {}});
     return r;

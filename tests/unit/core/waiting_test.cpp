@@ -1,6 +1,7 @@
 // Waiting is not failing, repair comes before restart, and repeated failovers back off: two whole nodes in the simulator.
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "tests/unit/core/pair.hpp"
+#include "tests/hand_built_types.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -133,7 +134,7 @@ TEST(Waiting, AnObstacleAboveAnOfflineDependencyDoesNotPreventAFailover) {
 
 TEST(Waiting, AMissingDeviceMovesTheGroupAlthoughTheStandbyHasNoneYet) {
     auto with = std::make_shared<Config>(*ordinary_config());
-    with->spec.groups[0].resources[2].type = "filesystem";
+    set_type(with->spec.groups[0].resources[2], "filesystem");
     OrdinaryPair p(with);
     for (NodeIndex n : {a, b}) p.c.block(n, "web-server", true);
     p.run(10 * s);

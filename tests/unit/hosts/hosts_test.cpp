@@ -188,7 +188,7 @@ TEST_F(WithAgents, AHostThatLeaksEndsAndChecksGoOn) {
     ASSERT_TRUE(until([&] { return guard.pid("checks") != checks; })) << "it never ended";
     std::ifstream file(guard.said_in);
     std::string said((std::istreambuf_iterator<char>(file)), {});
-    EXPECT_NE(said.find("cluster-agent checks: it has used up the 128 MiB of memory that an agent host may have"), std::string::npos) << said;
+    EXPECT_NE(said.find("cluster-agent checks: the agent host reached its memory limit of 128 MiB"), std::string::npos) << said;
     std::filesystem::remove(orders);
     events.clear();
     EXPECT_TRUE(until([&] { return health_results("one") >= 3; })) << "the next one goes on";

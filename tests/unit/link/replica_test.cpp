@@ -75,6 +75,18 @@ protected:
     std::unique_ptr<End> a, b;
 };
 
+TEST_F(ReplicaTest, AnAnswerCarriesItsCodeOnlyToAPeerThatHasAnnouncedThatItReadsCodes) {
+    sync::CommandAnswer const answer{"7", false, {}, "no", *reason_named("newer-format")};
+    ASSERT_TRUE(a->replica->send(answer));
+    ASSERT_TRUE(b->replica->send(sync::CommandForward{}));
+    ASSERT_TRUE(loop.run_until([&] { return a->messages.size() == 1; }));
+    ASSERT_TRUE(a->replica->send(answer));
+    ASSERT_TRUE(loop.run_until([&] { return b->messages.size() == 2; }));
+    EXPECT_EQ(std::get<sync::CommandAnswer>(b->messages[0]).code, ReasonCode{});
+    EXPECT_EQ(std::get<sync::CommandAnswer>(b->messages[1]).code, answer.code);
+    EXPECT_TRUE(a->aux.empty());
+}
+
 TEST_F(ReplicaTest, ADecisionArrivesWithItsConfiguration) {
     ConfigPtr const config = make_config("<cluster/>");
     ASSERT_TRUE(a->replica->send(sync::StoreDecision{3, decision(config)}));

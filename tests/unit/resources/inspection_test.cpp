@@ -77,7 +77,7 @@ TEST_F(Inspections, OcfAgentIsNotRunOnTheOwner) {
 }
 
 TEST_F(Inspections, MissingScriptOrInterpreterIsALack) {
-    EXPECT_THAT(inspected("script", {{"start", "/bin/sh " + world.dir + "/up.sh"}}).lacks, HasSubstr("up.sh isn't there"));
+    EXPECT_THAT(inspected("script", {{"start", "/bin/sh " + world.dir + "/up.sh"}}).lacks, HasSubstr("up.sh does not exist"));
     world.write("up.sh", "#!/usr/bin/env no-such-language\n", 0755);
     EXPECT_THAT(inspected("script", {{"start", world.dir + "/up.sh"}}).lacks, HasSubstr("needs the interpreter no-such-language"));
     EXPECT_EQ(inspected("script", {{"start", "/bin/sh -c /no/such/file"}, {"stop", "/bin/sh " + world.dir + "/up.sh"}}).lacks, "");

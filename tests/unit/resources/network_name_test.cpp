@@ -146,7 +146,7 @@ TEST_F(NetworkNames, WhatTheServerRefusesIsToldInWords) {
              {{{"dns-name", "web.else.test"}}, "isn't the primary server of a zone that contains web.else.test; check the attributes"},
              {{{"dns-name", "web.else.test"}, {"zone", "else.test"}}, "isn't the primary server of zone else.test"},
              {{{"key-file", world_.dir + "/none.key"}}, "/none.key can't be opened: No such file or directory"},
-             {{{"key-file", world_.dir + "/named.conf"}}, "/named.conf can be read or changed by others; run: chmod 600"},
+             {{{"key-file", world_.dir + "/named.conf"}}, "/named.conf can be read or changed by other users; run: chmod 600"},
          }) {
         DriverOutcome const started = make(attributes).start(in(60s));
         EXPECT_EQ(started.state, ResourceState::failed);

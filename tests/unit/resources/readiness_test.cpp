@@ -66,7 +66,7 @@ TEST_F(NodeThatLacks, Nothing) { EXPECT_THAT(lacks_of(spec, {}), IsEmpty()); }
 
 TEST_F(NodeThatLacks, AProgram) {
     spec.attributes["command"] = dir + "/nginx -g x";
-    lacks("/nginx isn't there");
+    lacks("/nginx does not exist");
 }
 TEST_F(NodeThatLacks, TheRightToRunIt) {
     fs::permissions(dir + "/program", fs::perms(0644));
@@ -74,7 +74,7 @@ TEST_F(NodeThatLacks, TheRightToRunIt) {
 }
 TEST_F(NodeThatLacks, AProgramOfThePath) {
     spec.attributes["stop-command"] = "no-such-program-here now";
-    lacks("no-such-program-here isn't there");
+    lacks("no-such-program-here does not exist");
 }
 TEST_F(NodeThatLacks, AUser) {
     spec.attributes["user"] = "nobody-of-that-name";
@@ -82,7 +82,7 @@ TEST_F(NodeThatLacks, AUser) {
 }
 TEST_F(NodeThatLacks, AWorkingDirectory) {
     spec.attributes["working-directory"] = dir + "/work";
-    lacks("/work isn't there");
+    lacks("/work does not exist");
 }
 TEST_F(NodeThatLacks, ASecret) {
     fs::remove(dir + "/secret");
@@ -94,7 +94,7 @@ TEST_F(NodeThatLacks, ASecretThatOthersCantRead) {
 }
 TEST_F(NodeThatLacks, APluginOfACheck) {
     check("exec", {{"command", dir + "/check_it"}});
-    lacks("check exec: " + dir + "/check_it isn't there");
+    lacks("check exec: " + dir + "/check_it does not exist");
 }
 TEST_F(NodeThatLacks, APasswordOfACheck) {
     check("http", {{"url", "http://10.0.0.1/"}, {"user", "ann"}, {"password-file", dir + "/password"}});
@@ -112,7 +112,7 @@ TEST_F(NodeThatLacks, NothingThatComesWithTheGroup) {
     spec.attributes["working-directory"] = "/srv/web";
     EXPECT_THAT(lacks_of(spec, elsewhere), IsEmpty());
     spec.attributes["command"] = "/srv/website/bin/server";
-    lacks("/srv/website/bin/server isn't there");
+    lacks("/srv/website/bin/server does not exist");
 }
 
 // ---- interfaces and ports -------------------------------------------------------------------------------------------------
@@ -215,7 +215,7 @@ TEST_F(NodeThatLacks, AUnit) {
 TEST_F(NodeThatLacks, ASystemd) {
     setenv("CLUSTERD_SYSTEMD_ADDRESS", ("unix:path=" + dir + "/nobody").c_str(), 1);
     type("service", {{"unit", "web.service"}});
-    lacks("systemd doesn't answer");
+    lacks("systemd does not respond");
     unsetenv("CLUSTERD_SYSTEMD_ADDRESS");
 }
 

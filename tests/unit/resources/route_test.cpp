@@ -77,7 +77,7 @@ TEST_F(Routes, OfOthersAreLeftAlone) {
     EXPECT_EQ(route->probe(in_time()).state, ResourceState::offline);
     DriverOutcome const started = route->start(in_time());
     EXPECT_EQ(started.state, ResourceState::failed);
-    EXPECT_THAT(started.message, HasSubstr("route to 10.99.0.0/16: another route to that network with metric 0 stands already"));
+    EXPECT_THAT(started.message, HasSubstr("route to 10.99.0.0/16: another route to that network with metric 0 already exists"));
     EXPECT_EQ(route->stop(in_time()).state, ResourceState::offline);
     EXPECT_THAT(routes(), HasSubstr("10.99.0.0/16 via 10.88.0.2"));
     auto const beside = usual({{"metric", "50"}});
@@ -225,8 +225,8 @@ TEST_F(Routes, GoesWithItsSourceAddress) {
 }
 
 TEST_F(Routes, WhatTheKernelRefusesIsToldInWords) {
-    EXPECT_THAT(usual({{"gateway", "10.55.0.1"}, {"interface", ""}})->start(in_time()).message, HasSubstr("its gateway can't be reached from this node"));
-    EXPECT_THAT(usual({{"source", "10.88.0.77"}})->start(in_time()).message, HasSubstr("10.88.0.77 is no address of this node"));
+    EXPECT_THAT(usual({{"gateway", "10.55.0.1"}, {"interface", ""}})->start(in_time()).message, HasSubstr("the gateway is unreachable from this node"));
+    EXPECT_THAT(usual({{"source", "10.88.0.77"}})->start(in_time()).message, HasSubstr("10.88.0.77 is not an address of this node"));
     DriverOutcome const nowhere = usual({{"interface", "eth7"}})->start(in_time());
     EXPECT_THAT(nowhere.message, HasSubstr("interface eth7 does not exist on this node"));
     EXPECT_FALSE(nowhere.restart_here);

@@ -104,7 +104,7 @@ TEST(DecisionBytes, AnotherVersionSaysWhatToDo) {
     bytes[4] = 9;
     auto const back = decode_decision(bytes);
     ASSERT_FALSE(back);
-    EXPECT_NE(back.error().find("same clusterd on both nodes"), std::string::npos);
+    EXPECT_NE(back.error().find("Install the newer version"), std::string::npos);
 }
 
 // Whatever is changed: it's refused, or it's another decision that encodes and decodes to itself. Never a crash.

@@ -20,6 +20,10 @@ auto says_what_to_do() {
     return AllOf(HasSubstr("version 2"), HasSubstr("install the same clusterd on both nodes"));
 }
 
+auto is_a_newer_format() {
+    return AllOf(HasSubstr("has format 2"), HasSubstr("Install the newer version"));
+}
+
 void append(std::string& to, Hash const& h) {
     to.append(reinterpret_cast<char const*>(h.data()), h.size());
 }
@@ -49,7 +53,7 @@ TEST(NewerVersion, OfASlot) {
     bytes[8] = 2;
     append(bytes, wire::blake2b(bytes));
     append(bytes, wire::mac_of("slot", here, NodeIndex::a, bytes, key));
-    EXPECT_THAT(decode_slot(bytes, here, NodeIndex::a, &key).error(), says_what_to_do());
+    EXPECT_THAT(decode_slot(bytes, here, NodeIndex::a, &key).error(), is_a_newer_format());
 }
 
 TEST(NewerVersion, OfADisksHeaderAndAnArea) {
@@ -59,14 +63,14 @@ TEST(NewerVersion, OfADisksHeaderAndAnArea) {
     std::string bytes = encode_disk_header(header).substr(0, disk_block - 32);
     bytes[8] = 2;
     append(bytes, wire::blake2b(bytes));
-    EXPECT_THAT(decode_disk_header(bytes).error(), says_what_to_do());
+    EXPECT_THAT(decode_disk_header(bytes).error(), is_a_newer_format());
 
     DiskBinding const here{{1}, 1};
     std::string area = encode_area(AreaHeader{}, "content", here, NodeIndex::a, Key{}).substr(0, area_header_bytes - 32);
     area[8] = 2;
     append(area, wire::mac_of("area", here, NodeIndex::a, area, Key{}));
     Key const key;
-    EXPECT_THAT(decode_area_header(area, 1u << 20, here, NodeIndex::a, &key).error(), says_what_to_do());
+    EXPECT_THAT(decode_area_header(area, 1u << 20, here, NodeIndex::a, &key).error(), is_a_newer_format());
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ struct World {
 
     std::unique_ptr<AsioLoop> const owned = make_loop();
     AsioLoop& loop = *owned;
-    Fd listener;
+    UniqueFd listener;
     sockaddr_in address{};
     Spec spec;
     std::optional<ClientAnswer> answer;

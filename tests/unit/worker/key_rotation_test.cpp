@@ -1,6 +1,7 @@
 // A change of the key with all that uses it: two ends with real links, channel, key files and quorum disk, which send heartbeats all the while.
 #include "clusterd/adapters/link/link.hpp"
 #include "clusterd/adapters/link/replica.hpp"
+#include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/worker/key_change.hpp"
 #include "tests/unit/link/pair.hpp"
 #include "tests/unit/link/test_loop.hpp"
@@ -22,7 +23,7 @@ using test::TestLoop;
 struct Node {
     Node(TestLoop& l, Spec const& spec, NodeIndex me, std::string const& directory, std::string const& disk, Incarnation incarnation)
         : loop(l), self(me), key_file(directory + "/key"), keys(*load_keys(key_file)) {
-        links = std::make_unique<Links>(loop, spec, self, keys.key, Links::Callbacks{[this](Heartbeat const&, int) { ++heard; }, [](Severity, std::string) {}});
+        links = std::make_unique<Links>(loop, spec, self, keys.key, Links::Callbacks{[this](Heartbeat const&, int) { ++heard; }, [](Severity, Reason const&) {}});
         Replica::Callbacks c;
         c.up = [this](Incarnation) { if (change) change->peer_up(); };
         c.down = [this](std::string const&) { if (change) change->peer_down(); };

@@ -1,5 +1,6 @@
 // What check-standby concludes from both nodes' reports and from the decision, and what the worker allows for stray mounts.
 #include "clusterd/programs/worker/takeover_rules.hpp"
+#include "tests/hand_built_types.hpp"
 #include "clusterd/programs/worker/managed_mounts.hpp"
 #include "tests/unit/link/test_loop.hpp"
 #include "tests/unit/quorum/support.hpp"
@@ -22,7 +23,7 @@ protected:
         group().name = "db";
         group().resources.resize(2);
         filesystem().name = "data";
-        filesystem().type = "filesystem";
+        set_type(filesystem(), "filesystem");
         filesystem().attributes = {{"device", "/dev/sdb1"}, {"mount", "/srv/my-db/"}};
         group().resources[1].name = "server";
         group().resources[1].type = "service";
@@ -59,7 +60,7 @@ TEST_F(PairWithADatabase, DifferentUidIsReportedOnceForTheStandby) {
     EXPECT_EQ(lacks_of_beta(),
               "user mysql has uid 112 on this node, but 107 on alpha, so files that move with the group would "
               "change their owner\n");
-    filesystem().type = "dummy";
+    set_type(filesystem(), "dummy");
     EXPECT_EQ(lacks_of_beta(), "") << "no files move";
 }
 
@@ -111,7 +112,7 @@ TEST_F(StrayMountPolicy, ShutsDownOnlyIfThePeerMayHaveTheSameDiskMounted) {
     state.wanted_online = false;
     EXPECT_EQ(action_on(NodeIndex::b), Action::unmount);
     state.wanted_online = true;
-    group().resources[1].type = "mirror";
+    set_type(group().resources[1], "mirror");
     filesystem().depends = {Dependency::Kind::name, "server", {}};
     EXPECT_EQ(action_on(NodeIndex::b), Action::unmount);
     filesystem().possible = {true, false};
@@ -163,7 +164,7 @@ TEST_F(StrayMountPolicy, DropInComesAndGoesWithTheResource) {
         ManagedMounts mounts(loop, NodeIndex::a, dir / "run", nullptr);
         mounts.follow(std::make_shared<Config const>(config), nullptr, false);
         EXPECT_TRUE(becomes(true));
-        filesystem().type = "dummy";
+        set_type(filesystem(), "dummy");
         mounts.follow(std::make_shared<Config const>(config), nullptr, false);
         EXPECT_TRUE(becomes(false));
     }

@@ -1,5 +1,6 @@
 // When a node restores its own access to shared storage.
 #include "clusterd/programs/worker/unfencing.hpp"
+#include "tests/hand_built_types.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -21,7 +22,7 @@ protected:
         for (char const* name : {"one", "two"}) {
             ResourceSpec& disk = spec.groups[0].resources.emplace_back();
             disk.name = name;
-            disk.type = "disk";
+            set_type(disk, "disk");
             disk.attributes["protection"] = "fence";
         }
         for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
