@@ -3,7 +3,7 @@
 // It records the results of reads and cycles. Membership starts them and draws the conclusions (arbitration.cpp).
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/membership/recent_durations.hpp"
 #include "clusterd/core/model/events.hpp"
 

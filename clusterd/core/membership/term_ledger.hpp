@@ -3,7 +3,7 @@
 // Membership decides when a transition happens. This class keeps the terms in order, as broken_invariant() states.
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/resume.hpp"
 

@@ -99,8 +99,9 @@ void Leader::resign(Effects& out) {
 
 // The proposal may or may not be committed. The peer needs no answer, because it notices that it has lost its leader.
 void Leader::drop_proposal(Effects& out) {
+    Reason const unknown = reasons::command_outcome_unknown();
     for (Answer const& answer : answers_)
-        if (!answer.to_peer) operations_.fail(answer.message.id, text_of(reasons::command_outcome_unknown()), out);
+        if (!answer.to_peer) operations_.fail(answer.message.id, text_of(unknown), out, unknown.code);
     answers_.clear();
     events_.clear();
 }
@@ -182,7 +183,7 @@ void Leader::decide_command(PlanView const& view, QueuedCommand const& request, 
     Command const& command = request.command;
     Decision tried = draft.decision;
     CommandVerdict const verdict = apply_command(view, command, tried);
-    Answer answer{request.from_peer, {command.id, verdict.accepted, {}, verdict.message}};
+    Answer answer{request.from_peer, {command.id, verdict.accepted, {}, verdict.message, verdict.code}};
     if (!verdict.accepted || !verdict.changed) return answer_without_change(std::move(answer), draft, out);
     // A confirmation cancels a rollback that has begun, and the resources that were stopped for it start again.
     std::string const& previous = draft.decision.unconfirmed.previous_xml;

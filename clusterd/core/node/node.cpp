@@ -412,7 +412,8 @@ DecisionPtr Node::decision() const { return impl_->replication.acting(); }
 BrokenInvariant Node::broken_invariant() const {
     Impl const& i = *impl_;
     CLUSTERD_INVARIANT(i.came_to_rest);
-    for (BrokenInvariant const broken : {i.membership.broken_invariant(), i.step_down.broken_invariant(), i.leave.broken_invariant(), i.handover.broken_invariant()})
+    for (BrokenInvariant const broken : {i.membership.broken_invariant(), i.step_down.broken_invariant(), i.leave.broken_invariant(), i.handover.broken_invariant(),
+                                         i.reconciler.broken_invariant()})
         if (broken) return broken;
     return i.leader.broken_invariant();
 }

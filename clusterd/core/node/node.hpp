@@ -52,7 +52,7 @@ public:
     DecisionId peer_newest() const;  // newest the peer had stored when it was last heard
     DecisionPtr decision() const;  // the newest this node acts on; null = none
     std::optional<DecisionId> base_of(DecisionId proposal) const;  // what that is built on; empty: this node doesn't propose it (any more)
-    char const* broken_invariant() const;  // for the simulator (membership/invariant.hpp); null: all hold
+    char const* broken_invariant() const;  // for the simulator (model/invariant.hpp); null: all hold
 
     struct Impl;  // node_impl.hpp; for the core's own files
 

@@ -3,7 +3,7 @@
 // Both nodes may have lost the same storage. In that case the resources that run here should keep running.
 #pragma once
 
-#include "clusterd/core/membership/invariant.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/events.hpp"
 
 #include <algorithm>
