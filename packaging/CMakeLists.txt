@@ -42,6 +42,7 @@ foreach(unit clusterd clusterd-remote)
   string(CONFIGURE [[
     file(READ "@UNIT_SOURCE@" unit)
     string(REPLACE "ExecStart=/usr/" "ExecStart=${CMAKE_INSTALL_PREFIX}/" unit "${unit}")
+    string(REPLACE "ExecStopPost=-/usr/" "ExecStopPost=-${CMAKE_INSTALL_PREFIX}/" unit "${unit}")
     file(WRITE "@UNIT_DRAFT@" "${unit}")
     file(INSTALL DESTINATION "${CMAKE_INSTALL_PREFIX}/lib/systemd/system" TYPE FILE FILES "@UNIT_DRAFT@")
   ]] install_unit @ONLY)

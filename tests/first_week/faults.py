@@ -126,3 +126,21 @@ def cut_power(office, owner, standby):
     wait_until_shown(standby, f"{owner.name} is gone", "failovers")
     owner.boot()
     return PERMIT
+
+
+def kill_clusterd(office, owner, standby):
+    """The machine keeps running, and so would its units and mounts. clusterd is not restarted, because a start also removes them."""
+    drop_in = owner.root + "/etc/systemd/system/clusterd.service.d/no-restart.conf"
+    os.makedirs(os.path.dirname(drop_in), exist_ok=True)
+    with open(drop_in, "w") as file:
+        file.write("[Service]\nRestart=no\n")
+    owner.systemctl("daemon-reload")
+    owner.run(["systemctl", "kill", "--signal=KILL", "clusterd.service"], check=False)
+    wait_for("the servers to be killed", lambda: set(server_processes(office, owner).values()) == {"0"}, limit=60, every=0.2)
+    for device in ("/dev/shop", "/dev/books", "/dev/files"):
+        wait_for(f"{device} to be unmounted", lambda: owner.run(["findmnt", "-S", device], check=False).returncode != 0, limit=60)
+    wait_for("the takeover", lambda: {group["owner"] for group in office.groups(standby).values()} == {standby.name}, limit=60)
+    os.remove(drop_in)
+    owner.systemctl("daemon-reload")
+    owner.systemctl("start", "clusterd.service")
+    return PERMIT

@@ -29,6 +29,7 @@ WEEK = [
     ("The other node, now the owner, reboots", faults.reboot_owner, False),
     ("Both nodes reboot", faults.reboot_both, False),
     ("The owner's cable is pulled", faults.pull_cable, True),
+    ("All of clusterd is killed on the owner", faults.kill_clusterd, True),
     ("The owner loses power", faults.cut_power, True),
 ]
 # A client notices the end of a fault late if it is still waiting for the response to an earlier request.

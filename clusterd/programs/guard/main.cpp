@@ -154,6 +154,15 @@ bool start_fresh() {
     return true;
 }
 
+// Units and mounts outlive a killed guard, and the peer takes over when the permit expires. The systemd unit therefore runs this at once,
+// instead of leaving it to the next start. systemd has already emptied the guard's own cgroup.
+bool clean_up() {
+    if (!take_run_dir()) return false;
+    become_realtime();
+    g.mark.add("CLUSTERD_RUN=%016lx", static_cast<unsigned long>(identity()));
+    return sweep(g.options.run_dir.s, "", g.mark.s);
+}
+
 bool start_again() {
     std::uint32_t const granted = acquire_rights();
     if (!set_up_loop() || !take_over_state()) {
@@ -176,6 +185,7 @@ int run(int argc, char** argv) {
             break;
     }
     umask(022);
+    if (g.options.clean_up) return clean_up() ? 0 : 1;
     if (inherited_state()) return find_programs() && start_again() ? run_loop() : 1;
     if (!key_file_is_safe(g.options.key.s) || !find_programs() || !start_fresh()) return 1;
     return run_loop();

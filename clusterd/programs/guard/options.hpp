@@ -11,6 +11,7 @@ struct Options {
     Path state_dir{"/var/lib/clusterd"};
     Path run_dir{"/run/clusterd"};
     Path key{"/etc/clusterd/key"};
+    bool clean_up = false;
 };
 
 enum class Parsed { run, shown, usage };  // shown: --help or --version was answered; usage: a message is on stderr
