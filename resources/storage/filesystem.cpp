@@ -7,6 +7,7 @@
 #include "config/attributes.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
+#include "resources/storage/namespace_mounts.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/patience.hpp"
 #include "resources/common/status_watch.hpp"
@@ -312,7 +313,7 @@ private:
         for (bool asked = false;;) {
             auto const seen = look(*device);
             if (!seen) return unknown(seen.error());
-            if (*seen == Seen::nowhere) return gone(until, ended);
+            if (*seen == Seen::nowhere) return gone(*device, until, kill_from, ended);
             std::string point;
             if (auto const points = mount_points_of(*device); !points.empty()) point = points.front();
             auto const result = run("stop", {"umount", "-R", "--", point}, until);
@@ -341,12 +342,21 @@ private:
     }
 
     // Unmounted to all that can be seen. The kernel says whether it really is.
-    DriverOutcome gone(Instant until, std::string const& ended) {
-        for (;;) {
+    // A copy of the mount in another namespace, or an open file after a lazy unmount, would keep the device in use for ever.
+    DriverOutcome gone(DeviceNumber device, Instant until, Instant kill_from, std::string ended) {
+        for (Instant next_attempt = boot_now() + ends_wait;;) {
             auto const given_up = is_free();
             if (!given_up) return unknown(given_up.error());
             if (*given_up) break;
             if (boot_now() >= until) return failed(in_use());
+            if (boot_now() >= next_attempt) {
+                holders_.run([device](auto const&) { return detach_in_other_namespaces(device); }, std::min(until, boot_now() + looking_takes), false);
+                auto const held = holders(device, looking_takes);
+                for (int pid : held.pids)
+                    if (program_of(pid) != "cluster-agent") ::kill(pid, boot_now() >= kill_from ? SIGKILL : SIGTERM);
+                if (ended.empty()) ended = held.names;
+                next_attempt = boot_now() + looking_takes;
+            }
             std::this_thread::sleep_for(look_again);
         }
         mounted_.reset();

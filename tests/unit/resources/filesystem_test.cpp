@@ -171,14 +171,14 @@ TEST_P(FilesystemDriver, ALazyUnmountIsNotOffline) {
     auto const probed = driver->probe(in(20s));
     EXPECT_EQ(probed.state, ResourceState::failed);
     EXPECT_THAT(probed.message, HasSubstr("lazily unmounted"));
-    EXPECT_EQ(driver->stop(in(500ms)).state, ResourceState::failed);
     EXPECT_EQ(driver->start(in(20s)).state, ResourceState::failed);
-    kill(holder, SIGKILL);
+    DriverOutcome const stopped = driver->stop(in(20s));
+    EXPECT_EQ(stopped.state, ResourceState::offline);
+    EXPECT_THAT(stopped.message, HasSubstr("(" + std::to_string(holder) + ")"));
     EXPECT_TRUE(ended(holder));
-    EXPECT_EQ(driver->stop(in(20s)).state, ResourceState::offline);
 }
 
-TEST_P(FilesystemDriver, AMountInAnotherNamespaceIsNotOffline) {
+TEST_P(FilesystemDriver, ACopyOfTheMountInAnotherNamespaceIsDetached) {
     ASSERT_EQ(driver->start(in(20s)).state, ResourceState::online);
     int ready[2];
     ASSERT_EQ(pipe(ready), 0);
@@ -191,11 +191,11 @@ TEST_P(FilesystemDriver, AMountInAnotherNamespaceIsNotOffline) {
     started.push_back(other);
     char text;
     ASSERT_EQ(read(ready[0], &text, 1), 1);
-    EXPECT_THAT(driver->stop(in(4s)).message, HasSubstr("mounted in another namespace"));  // an umount alone may take a second on a busy disk
-    EXPECT_FALSE(mounted());
-    kill(other, SIGKILL);
-    EXPECT_TRUE(ended(other));
+    ASSERT_EQ(umount2(point.c_str(), 0), 0);
+    EXPECT_THAT(driver->probe(in(20s)).message, HasSubstr("mounted in another namespace"));
     EXPECT_EQ(driver->stop(in(20s)).state, ResourceState::offline);
+    EXPECT_EQ(waitpid(other, nullptr, WNOHANG), 0) << "the process had no file open, so it keeps running";
+    EXPECT_EQ(driver->start(in(20s)).state, ResourceState::online);
     close(ready[0]);
     close(ready[1]);
 }
