@@ -2,6 +2,7 @@
 //
 // The command names the configuration that the operator's eyes were on: where it was changed meanwhile it is refused.
 #include "clusterd/programs/clusterctl/apply.hpp"
+#include "clusterd/programs/clusterctl/apply_precautions.hpp"
 #include "clusterd/programs/clusterctl/change_text.hpp"
 #include "clusterd/programs/clusterctl/config_file.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
@@ -104,6 +105,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     else if (change.other_quorum) check_new_quorum_disk(options, file.spec);
     if (!options.json) std::printf("Changes that %s makes to cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
     warn_about_own_addresses(options, file.spec);
+    warn_about_missing_names(options, counts.spec, file.spec);
     if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed()) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
     Command command;
     command.verb = Verb::apply;

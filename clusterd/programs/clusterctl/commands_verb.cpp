@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/give.hpp"
+#include "clusterd/programs/clusterctl/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -177,7 +178,12 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
     auto const sub = app.add_subcommand(other_name.empty() ? std::string(spell(verb)) : other_name, help);
     sub.add_option(target, command->target, "Its name in the configuration").required();
     command->verb = verb;
-    sub.callback([&options, &chosen, command] { chosen = [&options, command] { return give_or_stop(options, *command); }; });
+    sub.callback([&options, &chosen, command] {
+        chosen = [&options, command] {
+            if (command->verb == Verb::move) confirm_risky_move(options, command->target, command->to);
+            return give_or_stop(options, *command);
+        };
+    });
     return sub;
 }
 

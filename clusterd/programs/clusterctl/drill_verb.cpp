@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/client_gap.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/give.hpp"
+#include "clusterd/programs/clusterctl/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/wire/api.hpp"
@@ -182,6 +183,12 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     std::string others;  // what else a hard one takes along
     for (auto const& g : s.groups)
         if (hard && g.name != name && g.owner == group.owner) others += (others.empty() ? "" : ", ") + g.name;
+    if (hard && s.quorum.state != QuorumState::ok && s.quorum.state != QuorumState::slow)
+        throw Stop{exit_refused, fmt::format("--hard needs a working quorum disk or witness. Without it, {} cannot take over, and both nodes stop all their groups. See 'clusterctl status'.", to)};
+    std::vector<std::string> moving;
+    for (auto const& g : s.groups)
+        if (g.name == name || (hard && g.owner == group.owner)) moving.push_back(g.name);
+    warn_about_move(options, moving);
     auto const where = where_clients_ask(daemon, name);
     if (!yes && isatty(STDIN_FILENO) == 1) {
         std::fprintf(stderr, "This drill interrupts the service: it moves group %s from %s to %s and back.%s%s Continue? [y/N] ", name.c_str(), from.c_str(), to.c_str(), hard ? " To cause the first move, clusterd on this node is frozen." : "",
