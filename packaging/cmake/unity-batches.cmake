@@ -40,6 +40,7 @@ unity_batch(clusterd/adapters/link session)
 unity_batch(clusterd/wire causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
 
 # These keep libraries out of the programs that do not need them: libsystemd, libmount, libsodium, libnl and libresolv.
+unity_batch(clusterd/platform/os unit_journal)
 unity_batch(clusterd/platform/os systemd_manager)
 unity_batch(clusterd/platform/os mount_table)
 unity_batch(clusterd/platform/os key_file)

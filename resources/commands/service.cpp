@@ -6,6 +6,7 @@
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
+#include "clusterd/platform/os/unit_journal.hpp"
 #include "resources/commands/triggered_unit.hpp"
 #include "resources/commands/unit_condition.hpp"
 #include "resources/commands/unit_problems.hpp"
@@ -112,12 +113,14 @@ public:
             if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
         if (auto const allowed = condition_.allow_start(); !allowed) return failed(allowed.error());
+        auto const began = std::chrono::system_clock::now();
         auto const started = order(*bus, deadline, &Service::start_unit);
         auto const after = (*bus)->state(unit_);
         if (!after) return failed_with(after.error());
         if (!started || !after->runs()) {
             std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("its state is " + after->active + " after the start") : started.error();
-            return failed_with(fmt::format("{}; see journalctl -u {}", how, unit_));
+            std::string const logged = os::last_messages_of_unit(after->id, began);
+            return failed_with(fmt::format("{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (it logged: " + logged + ")", unit_));
         }
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());

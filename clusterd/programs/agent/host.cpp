@@ -1,6 +1,7 @@
 // The agent host's thread, frames and actions. See host.hpp; checks are in checks.cpp.
 #include "clusterd/programs/agent/host.hpp"
 
+#include "clusterd/programs/agent/single_line.hpp"
 #include "clusterd/programs/agent/alert.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
@@ -20,7 +21,7 @@ namespace {
 constexpr std::size_t max_threads = 256;  // checks of servers that answer late wait in one each
 
 host::State state_of(DriverOutcome const& o) {
-    return {o.state, o.message, o.restart_here, o.obstacle};
+    return {o.state, on_single_line(o.message), o.restart_here, o.obstacle};
 }
 
 DriverOutcome probe_with_obstacle(Driver& driver, Instant deadline) {
