@@ -1,5 +1,6 @@
 // On the standby: everything that could keep a filesystem from being mounted. On the owner: its UUID, and who owns its files.
 #include "config/attributes.hpp"
+#include "resources/storage/block_reader.hpp"
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/fstab.hpp"
 #include "resources/common/inspection_tools.hpp"
@@ -97,10 +98,10 @@ private:
     void lack(std::string what, std::string todo) { found_.lacks.push_back({std::move(what), std::move(todo)}); }
 
     std::optional<DiskIdentity> read_identity() {
-        std::string bytes(identity_bytes, '\0');
-        if (!std::ifstream(device_, std::ios::binary).read(bytes.data(), static_cast<std::streamsize>(bytes.size())))
-            return std::nullopt;
-        DiskIdentity const identity = identify_disk(bytes);
+        // This bypasses the page cache, which does not notice the other node's writes.
+        auto const seen = BlockReader(device_).look(boot_now() + std::chrono::seconds(10));
+        if (!seen.device || seen.device->first_bytes.size() < identity_bytes) return std::nullopt;
+        DiskIdentity const identity = identify_disk(seen.device->first_bytes);
         if (!identity.uuid.empty()) found_.settings.push_back({Setting::filesystem, device_, identity.uuid});
         return identity;
     }

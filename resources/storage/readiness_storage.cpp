@@ -29,6 +29,7 @@ void check_open_device(int descriptor, std::string const& path, ReadinessCheck& 
     if (fstat(descriptor, &status) != 0 || !(S_ISBLK(status.st_mode) || (may_be_file && S_ISREG(status.st_mode))))
         return check.fail(path + " isn't a block device", "use the disk's name in /dev/disk/by-id");
     std::string head(identity_bytes, '\0');
+    posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);  // The page cache does not notice the other node's writes.
     if (pread(descriptor, head.data(), head.size(), 0) < 0)
         return check.fail(fmt::format("{} can't be read: {}", path, std::strerror(errno)),
                           "check the connection to the disk with dmesg and multipath -ll");

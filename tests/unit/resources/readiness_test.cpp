@@ -167,6 +167,17 @@ TEST_F(NodeThatLacks, TheRightDisk) {
     spec.attributes["uuid"] = "01234567-89ab-cdef-0123-456789abcdef";
     lacks("not 01234567");
 }
+TEST_F(NodeThatLacks, AFilesystemThatTheOtherNodeHasErased) {
+    if (geteuid() != 0) GTEST_SKIP() << "loop devices need root";
+    LoopDevice const loop(dir + "/image", "ext4");
+    if (loop.path.empty()) GTEST_SKIP() << "no loop devices here";
+    type("filesystem", {{"device", loop.path}, {"mount", dir}, {"type", "ext4"}});
+    std::ifstream holder(loop.path);  // While the device is open, the kernel keeps what was read from it.
+    holder.get();
+    std::fstream(dir + "/image", std::ios::in | std::ios::out) << std::string(4096, '\0');
+    auto const names_the_type = [](Lack const& lack) { return lack.what.find("ext4") != std::string::npos; };
+    EXPECT_THAT(lacks_of(spec, {}), testing::Contains(testing::Truly(names_the_type)));
+}
 TEST_F(NodeThatLacks, AMountPoint) {
     if (geteuid() != 0) GTEST_SKIP() << "loop devices need root";
     LoopDevice const loop(dir + "/image", "ext4");
