@@ -29,6 +29,8 @@ net::Listener* NeighbourProbe::listener_for(bool v6) {
 }
 
 void NeighbourProbe::ask() {
+    for (Socket const& socket : sockets_)  // A response that is waiting to be read is not a miss.
+        if (socket.listener) readable(*socket.listener);
     if (std::exchange(waiting_, false)) missed_ = std::min(missed_ + 1, misses_);
     for (IpAddress const& neighbour : neighbours_) {
         net::Listener const* const listener = listener_for(neighbour.v6);
