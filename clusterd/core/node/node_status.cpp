@@ -195,7 +195,7 @@ Status Node::status(Now now) const {
         node.paused = acting && acting->paused[at(i)];
         if (node.paused && node.state == NodeState::up) node.state = NodeState::paused;
         node.flapping = acting && flaps(*acting, i, now.wall_ms);
-        node.leaving = own ? n.leave.requested() : m.peer_heard(now) && n.peer_report && n.peer_report->leaving;
+        node.leaving = own ? n.leave.requested() : m.peer_heard(now) && n.peer_report && n.peer_report->leaving && n.peer_report->incarnation == node.incarnation;
         if (own || m.peer_heard(now)) {
             node.scheduling_delay = std::chrono::microseconds(own ? m.surroundings().scheduling_delay_us : m.peer().scheduling_delay_us);
             Duration const disk = own ? m.disk_took() : std::chrono::microseconds(m.peer().disk_latency_us);

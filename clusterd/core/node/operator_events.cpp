@@ -18,7 +18,9 @@ Reason command_event(Command const& command) {
     }
     std::string const arguments = command.target + (command.to.empty() ? "" : " to " + command.to);
     if (command.verb == Verb::move) return reasons::operator_moved_group(user, arguments, comment);
-    return reasons::operator_gave_command(user, word(command.verb) + (arguments.empty() ? "" : " " + arguments), comment);
+    std::string verb(word(command.verb));
+    if (command.verb == Verb::maintenance) verb += command.on ? " on" : " off";
+    return reasons::operator_gave_command(user, verb + (arguments.empty() ? "" : " " + arguments), comment);
 }
 
 Reason apply_began_event(Command const& command, std::set<std::string> const& stopping) {

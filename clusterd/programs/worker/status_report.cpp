@@ -173,7 +173,7 @@ void StatusReport::add_enforcement(Status& status) const {
     if (gate.state() == Gate::State::unavailable)
         status.warn(Cause::address_gate,
                     gate.reason() + ". If all clusterd processes freeze, only its lifetime (valid_lft) removes a floating address");
-    else if (gate.state() != Gate::State::active)
+    else if (gate.state() != Gate::State::active && !gate.reason().empty())
         status.warn(Cause::address_gate, "the address gate is not installed: " + gate.reason());
 }
 

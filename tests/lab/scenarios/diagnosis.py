@@ -211,6 +211,7 @@ def status_of_a_node_without_power(run):
     run.expect("alpha is alone" not in text, f"a node without power is shown as alone:\n{text}")
     run.lab.disk("beta", "eio")
     diagnosed(run, run.beta, "no-quorum", "powered off", offers=["quorum force"])
+    run.expect("is expiring (won" not in run.beta.ctl("events").stdout, "the permit's end is blamed on winning the quorum disk")
     run.lab.heal()
     run.alpha.power_on()
     run.settled()  # Neither node has a permit now, so either may win the quorum disk.

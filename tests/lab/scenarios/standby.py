@@ -123,6 +123,7 @@ def mount_by_hand_on_the_owner(run):
     run.alpha.run(["mount", "/run/shared-fs", "/run/data"], check=True)
     wait_for("the mount to be adopted", lambda: filesystem_state(run) == "online", limit=60)
     run.alpha.ctl("maintenance", "off", "data", check=True)
+    wait_for_stray_event(run, "root: maintenance off data")
     online_on(run, "alpha", run.alpha)
     writes_on(run, run.alpha)
     run.expect(run.alpha.ctl("events").stdout.count("/run/shared-fs was mounted") == 1, "the mount of the maintenance was removed")

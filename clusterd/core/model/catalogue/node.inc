@@ -60,6 +60,9 @@ REASON(permit_is_expiring, "", "the permit is expiring", "A node without a permi
        "Run 'clusterctl status' to see why the node has no quorum.")
 REASON(permit_was_released, "", "the permit was released", "The node steps down so that its peer can take over.",
        "Run 'clusterctl status' to see why.")
+REASON(quorum_disk_did_not_renew, "", "the quorum disk did not renew it in time",
+       "A node without its peer renews its permit by writing to the quorum disk. The disk failed or was too slow.",
+       "Check the quorum disk and the kernel's log.")
 REASON(stopping_for_permit, "cause", "the permit is expiring ({cause}): stopping all resources on this node",
        "Neither the peer nor the quorum disk renewed the permit. The node kills its resources before the peer may start them.",
        "Run 'clusterctl status' to see why the node has no quorum.")
