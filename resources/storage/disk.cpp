@@ -135,7 +135,7 @@ private:
     }
 
     // `work` is told whether the disk is still to be this node's: not once nobody waits for the call any more, and not after the permit.
-    using Work = Standing (*)(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted);
+    using Work = ReservationStanding (*)(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted);
     Seen ask_for_reservation(Work work, Instant deadline, Duration limit) {
         Instant const until = std::min(deadline, boot_now() + limit);
         auto const patience = std::chrono::ceil<std::chrono::milliseconds>(until - boot_now());
@@ -145,7 +145,7 @@ private:
             },
             until, false);
         if (!standing) return silent("a reservation request", patience);
-        return {standing->why, false, standing->kind == Standing::Kind::forgotten};
+        return {standing->why, false, standing->kind == ReservationStanding::Kind::forgotten};
     }
     Seen reserve(Instant deadline) {
         new_paths_.claims();
@@ -153,7 +153,7 @@ private:
         return ask_for_reservation(
             [](auto const& path, auto const& mine, auto const& wanted) {
                 auto const claimed = claim_disk(path, mine, wanted);
-                return claimed ? Standing{} : Standing{Standing::Kind::taken, claimed.error()};
+                return claimed ? ReservationStanding{} : ReservationStanding{ReservationStanding::Kind::taken, claimed.error()};
             },
             deadline, std::max(limit_, claim_has));
     }
@@ -163,9 +163,9 @@ private:
         if (!reserves_) return {};
         return ask_for_reservation(
             [](auto const& path, auto const& mine, auto const&) {
-                Standing const standing = look_at_claim(path, mine, [] { return false; });
+                ReservationStanding const standing = look_at_claim(path, mine, [] { return false; });
                 [[maybe_unused]] auto const released = release_disk(path, mine.key);
-                return standing.kind == Standing::Kind::taken ? standing : Standing{};
+                return standing.kind == ReservationStanding::Kind::taken ? standing : ReservationStanding{};
             },
             boot_now() + release_has, limit_);
     }
@@ -234,7 +234,7 @@ private:
     std::string uuid_;
     std::uint64_t size_ = 0;
     BlockReader reader_;
-    Patience<Standing> reservations_{"reservation"};
+    Patience<ReservationStanding> reservations_{"reservation"};
     NewPaths new_paths_{path_};
     std::mutex mutex_;
     std::condition_variable wake_;

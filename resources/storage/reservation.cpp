@@ -84,11 +84,11 @@ Result<Done> claim_disk(std::string const& path, ClaimOf const& mine, std::funct
     return why;
 }
 
-Standing look_at_claim(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted) {
+ReservationStanding look_at_claim(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted) {
     auto const device = ReservationDevice::open(path);
-    if (!device) return {Standing::Kind::unreadable, device.error()};
+    if (!device) return {ReservationStanding::Kind::unreadable, device.error()};
     auto const seen = device->read();
-    if (!seen) return {Standing::Kind::unreadable, seen.error()};
+    if (!seen) return {ReservationStanding::Kind::unreadable, seen.error()};
     if (is_ours_alone(*seen, mine.key)) return {};
     if (seen->holder == mine.key && seen->registrants_only) {
         if (wanted()) {
@@ -97,12 +97,12 @@ Standing look_at_claim(std::string const& path, ClaimOf const& mine, std::functi
         return {};
     }
     if (seen->holder == 0 || same_node(mine.key, seen->holder))
-        return {Standing::Kind::forgotten, fmt::format("the reservation of {} is gone: the disk lost power, or the reservation was cleared outside the cluster. The disk will be reserved again", path)};
+        return {ReservationStanding::Kind::forgotten, fmt::format("the reservation of {} is gone: the disk lost power, or the reservation was cleared outside the cluster. The disk will be reserved again", path)};
     if (same_cluster(mine.key, seen->holder))
-        return {Standing::Kind::taken, fmt::format("{0} has taken over {1} (key {2:#018x}). The disk now rejects this node's writes, so the resources that use it are stopped on this node. "
+        return {ReservationStanding::Kind::taken, fmt::format("{0} has taken over {1} (key {2:#018x}). The disk now rejects this node's writes, so the resources that use it are stopped on this node. "
                                                    "If this takeover was not expected, see `clusterctl why {0}`, then move the group back",
                                                    mine.peer, path, seen->holder)};
-    return {Standing::Kind::taken, stranger(path, *seen, mine.key)};
+    return {ReservationStanding::Kind::taken, stranger(path, *seen, mine.key)};
 }
 
 namespace {

@@ -30,7 +30,7 @@ struct ClaimOf {
 // An error says who has it, or what is wrong with it, and what to do.
 Result<Done> claim_disk(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted);
 
-struct Standing {
+struct ReservationStanding {
     enum class Kind : std::uint8_t {
         holds,
         taken,      // somebody else's now: it is over here
@@ -41,7 +41,7 @@ struct Standing {
     std::string why = {};
 };
 // `wanted`: as above; then a registration of the other node's that came beside this one's is ended.
-Standing look_at_claim(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted);
+ReservationStanding look_at_claim(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted);
 
 // A disk that multipath maps: by a path that has come since the claim nothing can be written until it is registered, too. That is done only while the disk
 // is mine, `wanted` says yes, and the path answers. What is left: a node that freezes, or whose path dies, in the moment between that answer and the request,

@@ -421,7 +421,7 @@ struct Fold {
 void fold_membership(Membership const& m, Fold const& f, Fold const& peers, std::uint64_t own_base, std::uint64_t peer_base) {
     Hash& h = f.hash;
     TermLedger const& terms = PEEK(m, terms_);
-    DiskView const& disk = PEEK(m, disk_);
+    QuorumDiskView const& disk = PEEK(m, disk_);
     h.add(static_cast<std::uint64_t>(PEEK(m, role_)) | static_cast<std::uint64_t>(PEEK(m, step_)) << 4 |
           static_cast<std::uint64_t>(PEEK(m, heartbeat_owed_)) << 8 | static_cast<std::uint64_t>(disk.was_read()) << 9 |
           static_cast<std::uint64_t>(PEEK(m, peer_slot_known_)) << 10 | static_cast<std::uint64_t>(PEEK(m, baseline_known_)) << 11 |

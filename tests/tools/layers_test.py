@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Checks that no #include of the product runs upward or sideways through the layers."""
+"""Checks that no #include of the product runs upward or sideways through the layers, and that no two types have one name."""
+import collections
 import pathlib
 import re
 import unittest
@@ -43,6 +44,18 @@ def product_files():
             yield from (str(path.relative_to(ROOT)) for path in (ROOT / top).rglob(pattern))
 
 
+def types_defined(text):
+    """The qualified names of the types at namespace scope, except those in an unnamed namespace."""
+    scopes = []
+    for line in text.splitlines():
+        if opened := re.match(r"namespace ([\w:]*) ?\{$", line):
+            scopes.append(opened[1])
+        elif re.match(r"\} +// namespace", line) and scopes:
+            scopes.pop()
+        elif (defined := re.match(r"(?:class|struct|enum class) (\w+)(?: final)? (?:: [^;]*)?\{", line)) and "" not in scopes:
+            yield "::".join([*scopes, defined[1]])
+
+
 class Layers(unittest.TestCase):
     maxDiff = None
 
@@ -54,6 +67,15 @@ class Layers(unittest.TestCase):
                     for included in re.findall(r'^#\s*include "([^"]+)"', (ROOT / path).read_text(), re.MULTILINE)]
         self.assertGreater(len(includes), 500)
         self.assertEqual([found for found in (violation(*pair) for pair in includes) if found], [])
+
+    def test_no_type_is_defined_twice(self):
+        """The linker merges the inline functions of two such types without a warning, and the program crashes."""
+        files = collections.defaultdict(list)
+        for path in product_files():
+            for name in set(types_defined((ROOT / path).read_text())):
+                files[name].append(path)
+        self.assertIn("clusterd::Membership", files)
+        self.assertEqual({name: paths for name, paths in files.items() if len(paths) > 1}, {})
 
     def test_upward_and_sideways_includes_are_found(self):
         self.assertTrue(violation("clusterd/core/model/ids.hpp", "clusterd/wire/bytes.hpp"))

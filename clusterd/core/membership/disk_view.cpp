@@ -6,22 +6,22 @@
 
 namespace clusterd {
 
-DiskView::DiskView() : error_(text_of(reasons::quorum_disk_not_read())) {}
+QuorumDiskView::QuorumDiskView() : error_(text_of(reasons::quorum_disk_not_read())) {}
 
-void DiskView::stage(DecisionId decision, std::uint8_t area) {
+void QuorumDiskView::stage(DecisionId decision, std::uint8_t area) {
     staged_ = decision;
     staged_area_ = area;
 }
 
 // The heartbeats report ok() and fresh(), and what was true of the previous disk must not earn the new one a vote.
-void DiskView::note_replaced() {
+void QuorumDiskView::note_replaced() {
     stale_ = true;
     ok_ = false;
     fresh_ = false;
     error_ = text_of(reasons::quorum_disk_not_read());
 }
 
-void DiskView::note_read(Now now, event::DiskReadDone const& done) {
+void QuorumDiskView::note_read(Now now, event::DiskReadDone const& done) {
     // A successful read carries an error if the disk may not be written yet. Such a disk gives no vote.
     ok_ = done.ok && done.error.empty();
     error_ = done.error;
@@ -36,7 +36,7 @@ void DiskView::note_read(Now now, event::DiskReadDone const& done) {
 }
 
 // This node's slot is what the disk holds, except that the beat never goes back.
-void DiskView::meet(Slot const& own) {
+void QuorumDiskView::meet(Slot const& own) {
     ++disks_seen_;
     auto const beat = std::max(own_slot_.beat, own.beat);
     own_slot_ = own;
@@ -46,13 +46,13 @@ void DiskView::meet(Slot const& own) {
     seeded_ = false;
 }
 
-void DiskView::note_failed_cycle(event::CycleDone const& done) {
+void QuorumDiskView::note_failed_cycle(event::CycleDone const& done) {
     ok_ = false;
     error_ = done.error;
     stale_ = true;
 }
 
-void DiskView::note_cycle(Now now, event::CycleDone const& done, Slot const& mine) {
+void QuorumDiskView::note_cycle(Now now, event::CycleDone const& done, Slot const& mine) {
     ok_ = true;
     error_ = done.error;
     last_latency_ = now.mono - done.started;

@@ -11,9 +11,9 @@
 
 namespace clusterd {
 
-class DiskView {
+class QuorumDiskView {
 public:
-    DiskView();
+    QuorumDiskView();
 
     // Health.
     bool ok() const { return ok_; }                      // The last request succeeded.

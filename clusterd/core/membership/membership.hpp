@@ -211,7 +211,7 @@ private:
     Self self_;
     Surroundings around;  // written only by observe()
     TermLedger terms_;
-    DiskView disk_;
+    QuorumDiskView disk_;
     PeerView peer_view_;
 
     Role role_ = Role::seeking;

@@ -205,7 +205,7 @@ TEST_F(ReservedDisk, AnOrderThatComesLateEndsNoSuccessorsClaim) {
     auto const late = claim_disk(path["beta"], claim(NodeIndex::b, 1), frozen_once);
     EXPECT_FALSE(late);
     EXPECT_EQ(asked, 2);
-    EXPECT_EQ(look_at_claim(path["alpha"], claim(NodeIndex::a, 2, second_life), always).kind, Standing::Kind::holds);
+    EXPECT_EQ(look_at_claim(path["alpha"], claim(NodeIndex::a, 2, second_life), always).kind, ReservationStanding::Kind::holds);
     EXPECT_EQ(write("beta"), EBADE) << "nor may it stay registered";
     EXPECT_TRUE(release_disk(path["alpha"], claim(NodeIndex::a, 2, second_life).key));
 }
@@ -242,7 +242,7 @@ TEST_F(ReservedDisk, OfTwoThatRaceForItNeverBothHaveIt) {
         for (std::size_t n : {0u, 1u})
             nodes.emplace_back([&, n] { claimed[n] = static_cast<bool>(claim_disk(paths[n], claims[n], [&] { return boot_now() < permits[n]; })); });
         for (auto& node : nodes) node.join();
-        bool const has[2] = {look_at_claim(paths[0], claims[0], always).kind == Standing::Kind::holds, look_at_claim(paths[1], claims[1], always).kind == Standing::Kind::holds};
+        bool const has[2] = {look_at_claim(paths[0], claims[0], always).kind == ReservationStanding::Kind::holds, look_at_claim(paths[1], claims[1], always).kind == ReservationStanding::Kind::holds};
         EXPECT_FALSE(has[0] && has[1]) << standing();
         EXPECT_TRUE(has[0] || has[1]) << standing();
         for (std::size_t n : {0u, 1u}) {
