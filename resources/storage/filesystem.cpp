@@ -289,7 +289,7 @@ private:
             },
             boot_now() + patience, false);
         if (asked) found.pids = *asked;
-        else guard::for_each_process([&](int pid) { if (guard::seems_to_hold(pid, point_.c_str())) found.pids.push_back(pid); });
+        else if (guard::is_mounted(device)) guard::for_each_process([&](int pid) { if (guard::seems_to_hold(pid, point_.c_str())) found.pids.push_back(pid); });
         for (std::size_t i = 0; i < found.pids.size() && i < most_named; ++i)
             found.names += fmt::format("{}{} ({})", i ? ", " : "", program_of(found.pids[i]), found.pids[i]);
         if (found.pids.size() > most_named) found.names += fmt::format(" and {} more", found.pids.size() - most_named);
@@ -317,7 +317,10 @@ private:
             std::string point;
             if (auto const points = mount_points_of(*device); !points.empty()) point = points.front();
             auto const result = run("stop", {"umount", "-R", "--", point}, until);
-            if (result.succeeded()) continue;
+            if (result.succeeded()) {
+                mounted_ = *device;  // gone() may now remove the copies of this mount.
+                continue;
+            }
             bool const in_time = result.end == OneShotResult::End::exited;
             if (!in_time && !why.empty()) return failed(why);
             auto const held = holders(*device, in_time ? looking_takes : looking_at_the_end);
@@ -342,15 +345,16 @@ private:
     }
 
     // Unmounted to all that can be seen. The kernel says whether it really is.
-    // A copy of the mount in another namespace, or an open file after a lazy unmount, would keep the device in use for ever.
+    // A copy of the mount in another namespace, or an open file after a lazy unmount, would keep the device in use for ever. They are removed only if
+    // this driver has had the device mounted: on a standby, the same name may belong to a local disk that a container uses.
     DriverOutcome gone(DeviceNumber device, Instant until, Instant kill_from, std::string ended) {
         for (Instant next_attempt = boot_now() + ends_wait;;) {
             auto const given_up = is_free();
             if (!given_up) return unknown(given_up.error());
             if (*given_up) break;
             if (boot_now() >= until) return failed(in_use());
-            if (boot_now() >= next_attempt) {
-                holders_.run([device](auto const&) { return detach_in_other_namespaces(device); }, std::min(until, boot_now() + looking_takes), false);
+            if (mounted_ == device && boot_now() >= next_attempt) {
+                holders_.run([device](auto const& wanted) { return detach_in_other_namespaces(device, wanted); }, std::min(until, boot_now() + looking_takes), false);
                 auto const held = holders(device, looking_takes);
                 for (int pid : held.pids)
                     if (program_of(pid) != "cluster-agent") ::kill(pid, boot_now() >= kill_from ? SIGKILL : SIGTERM);

@@ -36,7 +36,8 @@ std::vector<std::string> mount_points_seen_by(int pid, guard::DeviceNumber devic
 }
 
 // Entering a namespace changes the root directory of the calling thread, so this needs a thread that then exits.
-bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::DeviceNumber device) {
+bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::DeviceNumber device,
+                       std::function<bool()> const& wanted) {
     UniqueFd const space(open(fmt::format("/proc/{}/ns/mnt", pid).c_str(), O_RDONLY | O_CLOEXEC));
     UniqueFd const root(open(fmt::format("/proc/{}/root", pid).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
     if (!space || !root || unshare(CLONE_FS) != 0 || setns(space.get(), CLONE_NEWNS) != 0) return false;
@@ -47,14 +48,16 @@ bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::D
         UniqueFd const mount(open(point.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
         struct stat found {};
         if (!mount || fstat(mount.get(), &found) != 0 || found.st_dev != makedev(device.major, device.minor)) continue;
-        detached = (fchdir(mount.get()) == 0 && umount2(".", MNT_DETACH) == 0) || detached;
+        // Without MS_PRIVATE, the unmount of a shared mount below this one, such as a chroot's /dev, would spread to the host.
+        if (!wanted() || fchdir(mount.get()) != 0 || ::mount(nullptr, ".", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) continue;
+        detached = umount2(".", MNT_DETACH) == 0 || detached;
     }
     return chdir("/") == 0 && detached;
 }
 
 }  // namespace
 
-std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device) {
+std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted) {
     auto const namespace_of = [](std::string const& process) {
         struct stat found {};
         return stat(fmt::format("/proc/{}/ns/mnt", process).c_str(), &found) == 0 ? found.st_ino : 0;
@@ -66,7 +69,7 @@ std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device) {
         auto const points = mount_points_seen_by(pid, device);
         if (points.empty()) return;
         std::thread([&] {
-            if (detach_as_seen_by(pid, points, device)) affected.push_back(pid);
+            if (detach_as_seen_by(pid, points, device, wanted)) affected.push_back(pid);
         }).join();
     });
     return affected;

@@ -193,6 +193,10 @@ TEST_P(FilesystemDriver, ACopyOfTheMountInAnotherNamespaceIsDetached) {
     ASSERT_EQ(read(ready[0], &text, 1), 1);
     ASSERT_EQ(umount2(point.c_str(), 0), 0);
     EXPECT_THAT(driver->probe(in(20s)).message, HasSubstr("mounted in another namespace"));
+    DriverPtr owner = std::move(driver);
+    make({});
+    EXPECT_NE(driver->stop(in(2s)).state, ResourceState::offline) << "a driver that never had it mounted leaves the copy alone";
+    driver = std::move(owner);
     EXPECT_EQ(driver->stop(in(20s)).state, ResourceState::offline);
     EXPECT_EQ(waitpid(other, nullptr, WNOHANG), 0) << "the process had no file open, so it keeps running";
     EXPECT_EQ(driver->start(in(20s)).state, ResourceState::online);
