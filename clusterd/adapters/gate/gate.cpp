@@ -258,6 +258,7 @@ struct Gate::Impl {
         Instant const now = boot_now();
         in_a_row = now - restored_at < quiet_moment ? in_a_row + 1 : 1;
         restored_at = now;
+        reason = "another program removed its nftables rules";
         state = State::restoring;
         tell(fmt::format("another program removed the address gate's nftables rules (table {}). They are being restored (occurrence {}). "
                          "Check whether something runs `nft flush ruleset`, as Debian's nftables.service does at each reload",
@@ -315,6 +316,7 @@ struct Gate::Impl {
         (void)events.notices([](gate::Netlink::Notice const&) {});  // our own doing; what stands is looked at now
         state = State::active;
         retry = first_retry;
+        reason.clear();
         if (!stands()) restore();
     }
 

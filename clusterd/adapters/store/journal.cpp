@@ -20,8 +20,13 @@ std::string read_whole(std::string const& path, std::uint64_t max) {
     if (!fd || ::fstat(fd.get(), &st) != 0 || !S_ISREG(st.st_mode)) return {};
     auto const size = std::min<std::uint64_t>(static_cast<std::uint64_t>(st.st_size), max);
     if (::lseek(fd.get(), st.st_size - static_cast<off_t>(size), SEEK_SET) < 0) return {};
-    auto tail = os::read_up_to(fd.get(), size);
-    return tail ? std::move(*tail) : std::string();
+    std::string tail;
+    while (tail.size() < size) {  // In parts, so that a read error keeps what came before it.
+        auto const part = os::read_up_to(fd.get(), std::min<std::size_t>(64 << 10, size - tail.size()));
+        if (!part || part->empty()) break;
+        tail += *part;
+    }
+    return tail;
 }
 
 // The last whole lines of `text`, newest first, until `lines` has `count`.

@@ -98,7 +98,7 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     bool const due = end > long_ago && now.mono >= end - spec().timing.kill && reconciler.anything_running() && !emergency.was_ordered_for(end);
     if (emergency.in_progress() || !due) return;
     emergency.order_for(end, reasons::permit_is_expiring(), out);
-    Reason const cause = membership.role() == Role::alone ? reasons::quorum_disk_did_not_renew() : membership.last_change();
+    Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.last_change();
     out.push_back(record_of(Severity::critical, EventKind::permit_ended, reasons::stopping_for_permit(cause), {.evidence = view.evidence()}));
 }
 

@@ -146,7 +146,7 @@ REASON(command_outcome_unknown, "",
        "Check 'clusterctl status', and run the command again if it had no effect.")
 
 // Changing the configuration.
-REASON(config_is_active, "term index", "the configuration of decision {term}.{index} is now active",
+REASON(config_is_active, "term index", "the configuration of decision {term}/{index} is now active",
        "This node has switched to a new configuration.", "No action is needed.")
 REASON(config_not_confirmed, "revision",
        "configuration revision {revision} was not confirmed in time: rolling back to the previous configuration",
