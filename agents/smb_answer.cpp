@@ -89,7 +89,7 @@ std::optional<Result<std::string>> read_smb_negotiate(std::string_view bytes) {
     bool const ours = m.starts_with("\xfeSMB") && get(m, 4, 2) == header_size && get(m, 12, 2) == 0 && (get(m, 16, 4) & from_server) != 0;
     if (!ours) return Result<std::string>(no_smb);
     std::uint32_t const status = get(m, 8, 4);
-    if (status == not_supported) return Result<std::string>(Error{"the server supports no dialect from SMB 2.0.2 to 3.1.1"});
+    if (status == not_supported) return Result<std::string>(Error{"the server does not support any SMB version from 2.0.2 to 3.1.1"});
     if (status != 0) {
         std::string text;
         for (int shift = 28; shift >= 0; shift -= 4) text += "0123456789abcdef"[status >> shift & 0xf];

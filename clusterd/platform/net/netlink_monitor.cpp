@@ -13,8 +13,8 @@ void NetlinkMonitor::SocketDeleter::operator()(nl_sock* socket) const {
 }
 
 Result<NetlinkMonitor> NetlinkMonitor::open(std::initializer_list<rtnetlink_groups> groups) {
-    // libnl would shrink the receive queue to 32 KiB. The kernel doubles this value, which gives its usual default.
-    constexpr int receive_queue_bytes = 104 << 10;
+    // libnl would shrink the receive queue to 32 KiB. The kernel limits this value to net.core.rmem_max.
+    constexpr int receive_queue_bytes = 1 << 20;
     constexpr std::size_t largest_datagram = 32U << 10;
     NetlinkMonitor monitor;
     monitor.socket_.reset(nl_socket_alloc());

@@ -199,7 +199,7 @@ TEST_F(Asking, DnsForReal) {
     CheckOutcome const frozen = check("dns", {{"port", port}, {"name", "www.shop.test"}}, 200);
     server.thaw();
     EXPECT_EQ(frozen.result, Health::failed);
-    EXPECT_TRUE(says(frozen, "no answer in time")) << frozen.message;
+    EXPECT_TRUE(says(frozen, "the query timed out")) << frozen.message;
 }
 
 TEST_F(Asking, DnsThatIsntThere) {

@@ -50,7 +50,7 @@ TEST(SmbAnswer, AllElseIsAnError) {
     EXPECT_EQ(error(std::string("\0\xff\xff\xff", 4)), none);
     EXPECT_EQ(error(answer(0, 0x02ff)), none);  // the wildcard, which nobody asked for
     EXPECT_EQ(error(answer(0, 0x0311, 9)), none);
-    EXPECT_EQ(error(answer(0xc00000bb, 0)), "the server supports no dialect from SMB 2.0.2 to 3.1.1");
+    EXPECT_EQ(error(answer(0xc00000bb, 0)), "the server does not support any SMB version from 2.0.2 to 3.1.1");
     EXPECT_EQ(error(answer(0xc0000022, 0)), "the server refused to negotiate: status 0xc0000022");
 }
 

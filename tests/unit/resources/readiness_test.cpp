@@ -90,7 +90,7 @@ TEST_F(NodeThatLacks, ASecret) {
 }
 TEST_F(NodeThatLacks, ASecretThatOthersCantRead) {
     fs::permissions(dir + "/secret", fs::perms(0644));
-    lacks("can be read or changed by others");
+    lacks("can be read or changed by other users");
 }
 TEST_F(NodeThatLacks, APluginOfACheck) {
     check("exec", {{"command", dir + "/check_it"}});
