@@ -116,7 +116,8 @@ private:
     // Responds to the server until it accepts or refuses the login. A plugin that we lack gets an empty password.
     bool log_in(MariadbSession& session, MariadbChallenge const& first, std::string const& password) const {
         std::string const proof = mariadb_password_proof(first, password).value_or("");
-        if (!session.reply(write_mariadb_login(login_.user.empty() ? probe_user_ : login_.user, proof, login_.database))) return false;
+        if (!session.reply(write_mariadb_login(login_.user.empty() ? probe_user_ : login_.user, proof, login_.database)))
+            return false;
         std::string unsupported;
         for (int round = 0; round < 8; ++round) {
             if (!session.receive()) return false;
@@ -153,7 +154,8 @@ private:
     CheckOutcome run_query(MariadbSession& session, std::string const& version) const {
         // The server must give up when we do. Otherwise a query that waits for a lock would leave a connection for each check.
         double const seconds = std::max(1, ms_left(session.deadline)) / 1000.0;
-        if (!session.send(0, fmt::format("\x03/*M!100102 SET STATEMENT max_statement_time={:.3f} FOR */ {}", seconds, login_.query)))
+        if (!session.send(0,
+                          fmt::format("\x03/*M!100102 SET STATEMENT max_statement_time={:.3f} FOR */ {}", seconds, login_.query)))
             return session.problem;
         std::optional<std::string> value;
         // A result is a list of columns and a list of rows, each with an end marker. Other statements get a single OK packet.
@@ -162,17 +164,18 @@ private:
             if (session.packet.is_error()) {
                 MariadbError const error = read_mariadb_error(session.packet.body);
                 return login_.outcome(Health::failed, fmt::format("{}: {} (error {})", one_line(login_.query, 80),
-                                                    one_line(error.message, 200), error.code));
+                                                                  one_line(error.message, 200), error.code));
             }
             if (packets == 0 && session.packet.is_ok()) break;
-            if (boot_now() > session.deadline && value) return login_.outcome(Health::failed, "the query result was not complete in time");
+            if (boot_now() > session.deadline && value)
+                return login_.outcome(Health::failed, "the query result was not complete in time");
             if (session.packet.is_end_of_rows())
                 ++lists;
             else if (lists == 1 && !value)
                 value = read_mariadb_first_value(session.packet.body);
         }
-        return login_.outcome(Health::ok, fmt::format("the query succeeded (server version {}): {}: {}", version, one_line(login_.query, 80),
-                                        one_line(value.value_or("done"), 80)));
+        return login_.outcome(Health::ok, fmt::format("the query succeeded (server version {}): {}: {}", version,
+                                                      one_line(login_.query, 80), one_line(value.value_or("done"), 80)));
     }
 
     DatabaseLogin const login_;

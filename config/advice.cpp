@@ -31,7 +31,8 @@ void advise_on_unused_storage(GroupSpec const& group, std::vector<Problem>& advi
         if (!provides_storage(storage) || needed.contains(storage.name)) continue;
         bool const block_device = storage.traits.reservable || storage.traits.mirrored;
         auto const user = std::find_if(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
-            return descriptor_of(other).may_use_storage && (block_device || !provides_storage(other)) && !needed.contains(other.name);
+            return descriptor_of(other).may_use_storage && (block_device || !provides_storage(other)) &&
+                   !needed.contains(other.name);
         });
         if (user == group.resources.end()) continue;
         advice.push_back(advice_for(storage, "nothing depends on " + storage.name + ", so " + quoted(user->name) +

@@ -1,5 +1,5 @@
-// Parses the contents of password, header and environment files. clusterd/platform/os/secret_file.hpp reads them and limits them to 64 KiB.
-// Pure. An error continues the file's name, and never repeats its contents.
+// Parses the contents of password, header and environment files. clusterd/platform/os/secret_file.hpp reads them and limits them to
+// 64 KiB. Pure. An error continues the file's name, and never repeats its contents.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

@@ -1,8 +1,8 @@
 // Probes an OCF agent on the standby. Most agents validate their parameters and programs before they look for the service.
+#include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
-#include "clusterd/platform/os/secret_file.hpp"
 
 #include <fmt/format.h>
 

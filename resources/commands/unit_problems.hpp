@@ -1,8 +1,8 @@
 // What is wrong with the way a systemd unit is set up, if it is to be a resource. For the service driver and check-standby.
 #pragma once
 
-#include "clusterd/wire/readiness.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
+#include "clusterd/wire/readiness.hpp"
 
 #include <vector>
 

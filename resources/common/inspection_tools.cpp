@@ -62,8 +62,9 @@ InspectionOutput run_for_inspection(std::vector<std::string> argv, std::vector<s
     for (char** variable = environ; *variable != nullptr; ++variable)
         if (std::string_view const text = *variable; !text.starts_with("PATH=") && !text.starts_with("LC_ALL="))
             environment.emplace_back(text);
-    auto const run = os::run_child({.argv = std::move(argv), .environment = std::move(environment), .own_process_group = true},
-                                   {.timeout = inspection_program_timeout, .max_output = largest_inspected_text, .kill_leftovers = true});
+    auto const run =
+        os::run_child({.argv = std::move(argv), .environment = std::move(environment), .own_process_group = true},
+                      {.timeout = inspection_program_timeout, .max_output = largest_inspected_text, .kill_leftovers = true});
     if (!run) return {};
     InspectionOutput result;
     result.exit_code = run->status.code;

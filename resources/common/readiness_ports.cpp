@@ -1,8 +1,8 @@
 // Finds programs on the standby that listen on a port which the resource will need. The ports are those of `ready` and of the
 // health checks that are aimed at the resource itself.
+#include "config/attributes.hpp"
 #include "config/types.hpp"
 #include "config/values.hpp"
-#include "config/attributes.hpp"
 #include "resources/common/readiness_parts.hpp"
 
 #include <fmt/format.h>

@@ -1,10 +1,10 @@
 // Whether this node's CUPS could serve a queue to the clients of the group.
-#include "config/shares.hpp"
 #include "config/attributes.hpp"
+#include "config/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
-#include "resources/shares/print_queue.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/common/server_settings.hpp"
+#include "resources/shares/print_queue.hpp"
 
 #include <fmt/format.h>
 

@@ -1,11 +1,11 @@
 // Whether this node's NFS server could serve an export as the owner's does.
-#include "config/shares.hpp"
-#include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "resources/shares/ganesha_bus.hpp"
+#include "config/attributes.hpp"
+#include "config/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/common/server_settings.hpp"
+#include "resources/shares/ganesha_bus.hpp"
 
 #include <fmt/format.h>
 

@@ -1,11 +1,11 @@
 // Whether this node's Samba could serve a share as the owner's does.
-#include "config/shares.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "resources/storage/fstab.hpp"
+#include "config/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
-#include "resources/shares/samba_words.hpp"
 #include "resources/common/server_settings.hpp"
+#include "resources/shares/samba_words.hpp"
+#include "resources/storage/fstab.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

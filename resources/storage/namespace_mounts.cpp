@@ -46,7 +46,7 @@ bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::D
     for (std::string const& point : points) {
         // The descriptor pins what was checked, so that another filesystem at the same path is never detached.
         UniqueFd const mount(open(point.c_str(), O_PATH | O_NOFOLLOW | O_CLOEXEC));
-        struct stat found {};
+        struct stat found{};
         if (!mount || fstat(mount.get(), &found) != 0 || found.st_dev != makedev(device.major, device.minor)) continue;
         // Without MS_PRIVATE, the unmount of a shared mount below this one, such as a chroot's /dev, would spread to the host.
         if (!wanted() || fchdir(mount.get()) != 0 || ::mount(nullptr, ".", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0) continue;
@@ -59,7 +59,7 @@ bool detach_as_seen_by(int pid, std::vector<std::string> const& points, guard::D
 
 std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted) {
     auto const namespace_of = [](std::string const& process) {
-        struct stat found {};
+        struct stat found{};
         return stat(fmt::format("/proc/{}/ns/mnt", process).c_str(), &found) == 0 ? found.st_ino : 0;
     };
     std::set<ino_t> visited{0, namespace_of("self")};

@@ -9,9 +9,9 @@
 
 namespace clusterd {
 
-// Detaches every mount of the device in the mount namespaces of other processes. Returns one process of each namespace that had one.
-// The processes keep running. The call can hang if the device does. It detaches nothing more once `wanted` returns false, because the
-// filesystem may have been mounted again by then.
+// Detaches every mount of the device in the mount namespaces of other processes. Returns one process of each namespace that had
+// one. The processes keep running. The call can hang if the device does. It detaches nothing more once `wanted` returns false,
+// because the filesystem may have been mounted again by then.
 std::vector<int> detach_in_other_namespaces(guard::DeviceNumber device, std::function<bool()> const& wanted);
 
 }  // namespace clusterd

@@ -1,10 +1,10 @@
 // On the standby: everything that could keep a filesystem from being mounted. On the owner: its UUID, and who owns its files.
 #include "config/attributes.hpp"
+#include "resources/common/inspection_tools.hpp"
+#include "resources/common/readiness_parts.hpp"
 #include "resources/storage/block_reader.hpp"
 #include "resources/storage/disk_identity.hpp"
 #include "resources/storage/fstab.hpp"
-#include "resources/common/inspection_tools.hpp"
-#include "resources/common/readiness_parts.hpp"
 #include "resources/storage/stray_mount.hpp"
 
 #include <fmt/format.h>
@@ -142,7 +142,8 @@ private:
         if (stat(point_.c_str(), &point) != 0)
             return lack(fmt::format("the mount point {} does not exist", point_), "mkdir -p " + point_);
         if (!S_ISDIR(point.st_mode))
-            return lack(fmt::format("the mount point {} isn't a directory", point_), "replace it with a directory, as on the other node");
+            return lack(fmt::format("the mount point {} isn't a directory", point_),
+                        "replace it with a directory, as on the other node");
         std::error_code error;
         if (std::string const real = std::filesystem::canonical(point_, error); !error && real != point_)
             return lack(fmt::format("the mount point {} is reached through a symbolic link on this node", point_),

@@ -38,8 +38,8 @@ bool record_names_device(std::filesystem::path const& record, guard::DeviceNumbe
     return file.bad();
 }
 
-// The records are written by clusterd/programs/guard/owned.cpp, in the same form by every release. Another resource may name the same
-// device by another path. A listing can miss a file that is being replaced, so the resource's own record is opened directly.
+// The records are written by clusterd/programs/guard/owned.cpp, in the same form by every release. Another resource may name the
+// same device by another path. A listing can miss a file that is being replaced, so the resource's own record is opened directly.
 bool guard_has_record_of(std::string const& run_dir, std::string const& resource, guard::DeviceNumber device) {
     std::filesystem::path const records = std::filesystem::path(run_dir) / "owned";
     if (record_names_device(records / ("res-" + resource), device)) return true;

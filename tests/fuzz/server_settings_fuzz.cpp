@@ -1,6 +1,6 @@
 // Any bytes as the configuration of Samba, nfs-ganesha or CUPS, or as the output of DRBD's programs: read, and never a crash.
-#include "resources/storage/mirror_words.hpp"
 #include "resources/common/server_settings.hpp"
+#include "resources/storage/mirror_words.hpp"
 
 #include <cstdlib>
 

@@ -2,9 +2,9 @@
 // neighbour solicitations from the unspecified address; neither changes the neighbours' caches. For networks.cpp.
 #pragma once
 
-#include "clusterd/platform/net/neighbours.hpp"
 #include "clusterd/adapters/link/interfaces.hpp"
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/platform/net/neighbours.hpp"
 
 #include <array>
 #include <functional>

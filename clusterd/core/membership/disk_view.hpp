@@ -3,9 +3,9 @@
 // It records the results of reads and cycles. Membership starts them and draws the conclusions (arbitration.cpp).
 #pragma once
 
-#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/membership/recent_durations.hpp"
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/invariant.hpp"
 
 #include <string>
 

@@ -2,9 +2,9 @@
 // (protocol.md, "Whose heartbeat it is").
 #pragma once
 
-#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/membership/peer_clock.hpp"
 #include "clusterd/core/model/heartbeat.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/resume.hpp"
 
 #include <algorithm>

@@ -3,8 +3,8 @@
 // Membership decides when a transition happens. This class keeps the terms in order, as broken_invariant() states.
 #pragma once
 
-#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/resume.hpp"
 
 namespace clusterd {

@@ -20,9 +20,12 @@ enum class ReasonCode : std::uint16_t {
 // A field is a string, an integer or another reason.
 template <class Value>
 std::string reason_field(Value const& value) {
-    if constexpr (std::is_same_v<Value, Reason>) return text_of(value);
-    else if constexpr (std::is_integral_v<Value>) return std::to_string(value);
-    else return std::string(value);
+    if constexpr (std::is_same_v<Value, Reason>)
+        return text_of(value);
+    else if constexpr (std::is_integral_v<Value>)
+        return std::to_string(value);
+    else
+        return std::string(value);
 }
 
 constexpr std::size_t reason_field_count(std::string_view names) {

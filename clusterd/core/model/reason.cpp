@@ -23,7 +23,9 @@ std::optional<std::size_t> position_of_field(std::string_view names, std::string
 
 }  // namespace
 
-std::span<ReasonEntry const> reason_catalogue() { return reason_entries; }
+std::span<ReasonEntry const> reason_catalogue() {
+    return reason_entries;
+}
 
 ReasonEntry const& catalogue_entry(ReasonCode code) {
     auto const index = static_cast<std::size_t>(code);

@@ -3,8 +3,8 @@
 // Both nodes may have lost the same storage. In that case the resources that run here should keep running.
 #pragma once
 
-#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/invariant.hpp"
 
 #include <algorithm>
 

@@ -3,8 +3,8 @@
 // An update is begin_update(), any number of set_resource() and set_failed_group(), and finish_update().
 #pragma once
 
-#include "clusterd/core/model/invariant.hpp"
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/invariant.hpp"
 
 #include <string>
 #include <vector>

@@ -2,8 +2,8 @@
 //
 // A persistent drop-in gives the unit the condition that its resource's marker directory, under the run directory, is not empty.
 // The directory is empty after a boot. The service driver (unit_condition.hpp) writes the drop-in, and keeps the marker `started`
-// from the resource's start to its stop. The worker (clusterd/programs/worker/managed_units.hpp) keeps the marker `maintenance` while an
-// administrator may start the unit by hand, and removes the drop-ins of resources that are not configured.
+// from the resource's start to its stop. The worker (clusterd/programs/worker/managed_units.hpp) keeps the marker `maintenance`
+// while an administrator may start the unit by hand, and removes the drop-ins of resources that are not configured.
 //
 // Header-only, because the worker does not link the drivers.
 #pragma once

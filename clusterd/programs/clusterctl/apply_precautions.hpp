@@ -1,4 +1,5 @@
-// Warnings before `apply` about names that do not exist on this node. They are usually typing errors, and would take a service down.
+// Warnings before `apply` about names that do not exist on this node. They are usually typing errors, and would take a service
+// down.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"

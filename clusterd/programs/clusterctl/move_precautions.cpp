@@ -57,9 +57,10 @@ void add_working_directory_warning(std::vector<std::string>& warnings, Daemon& d
         for (ResourceSpec const& resource : each.resources) {
             auto const mount = resource.attributes.find("mount");
             if (mount == resource.attributes.end() || !directory.starts_with(mount->second + "/")) continue;
-            warnings.push_back(fmt::format("Your working directory is on {}, which will be unmounted. Your shell will be killed "
-                                           "unless you change to another directory first.",
-                                           mount->second));
+            warnings.push_back(
+                fmt::format("Your working directory is on {}, which will be unmounted. Your shell will be killed "
+                            "unless you change to another directory first.",
+                            mount->second));
         }
     }
 }

@@ -1,8 +1,8 @@
 // The warning of `apply` and `plan` about a node's own address that a new configuration names as a floating one.
 #pragma once
 
-#include "clusterd/programs/clusterctl/tool.hpp"
 #include "clusterd/core/model/spec.hpp"
+#include "clusterd/programs/clusterctl/tool.hpp"
 
 namespace clusterd::tool {
 

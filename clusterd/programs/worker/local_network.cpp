@@ -1,10 +1,10 @@
 // See local_network.hpp.
 #include "clusterd/programs/worker/local_network.hpp"
 
-#include "clusterd/platform/net/subnets.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "config/interfaces.hpp"
+#include "clusterd/platform/net/subnets.hpp"
 #include "config/attributes.hpp"
+#include "config/interfaces.hpp"
 
 #include <algorithm>
 #include <set>

@@ -2,9 +2,9 @@
 #pragma once
 
 #include "clusterd/adapters/gate/keeper.hpp"
-#include "clusterd/core/model/spec.hpp"
 #include "clusterd/adapters/link/interfaces.hpp"
 #include "clusterd/adapters/link/networks.hpp"
+#include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 
 #include <string>

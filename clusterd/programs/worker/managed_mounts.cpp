@@ -2,8 +2,8 @@
 #include "clusterd/programs/worker/managed_mounts.hpp"
 
 #include "clusterd/core/model/protection.hpp"
-#include "resources/storage/fstab.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "resources/storage/fstab.hpp"
 
 #include <fmt/format.h>
 #include <systemd/sd-daemon.h>

@@ -2,8 +2,8 @@
 #include "clusterd/programs/worker/managed_units.hpp"
 
 #include "clusterd/core/model/warm.hpp"
-#include "clusterd/programs/worker/unit_drop_ins.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/programs/worker/unit_drop_ins.hpp"
 
 #include <systemd/sd-daemon.h>
 #include <systemd/sd-login.h>

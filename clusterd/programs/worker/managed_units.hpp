@@ -1,7 +1,8 @@
-// The worker's part of the condition that lets a systemd unit start only on its owner (clusterd/platform/os/unit_files.hpp). It does what
-// needs the whole configuration or the decision, which drivers do not know: it lets an administrator start units by hand during
-// maintenance, and it removes the drop-ins of resources that are not configured, even if this node was down when they were removed.
-// It also keeps the runtime drop-ins up to date (unit_drop_ins.hpp), and lists the units that this node owns for the apt hook.
+// The worker's part of the condition that lets a systemd unit start only on its owner (clusterd/platform/os/unit_files.hpp). It
+// does what needs the whole configuration or the decision, which drivers do not know: it lets an administrator start units by hand
+// during maintenance, and it removes the drop-ins of resources that are not configured, even if this node was down when they were
+// removed. It also keeps the runtime drop-ins up to date (unit_drop_ins.hpp), and lists the units that this node owns for the apt
+// hook.
 #pragma once
 
 #include "clusterd/core/model/decision.hpp"

@@ -4,8 +4,8 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
-#include "config/types.hpp"
 #include "clusterd/core/placement/planner.hpp"
+#include "config/types.hpp"
 
 #include <fmt/format.h>
 
@@ -61,9 +61,8 @@ Lack describe_difference(Setting const& here, std::string const& there, std::str
 }
 
 bool has_shared_data(GroupSpec const& group) {
-    return std::any_of(group.resources.begin(), group.resources.end(), [](ResourceSpec const& r) {
-        return descriptor_of(r).holds_shared_data;
-    });
+    return std::any_of(group.resources.begin(), group.resources.end(),
+                       [](ResourceSpec const& r) { return descriptor_of(r).holds_shared_data; });
 }
 
 void add_differences_of(Readiness& standby, Readiness const& owner, Spec const& spec, Decision const& decision) {
@@ -127,8 +126,7 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
 }  // namespace
 
 bool has_settings(ResourceSpec const& resource) {
-    return descriptor_of(resource).has_settings ||
-           resource.attributes.contains("user");
+    return descriptor_of(resource).has_settings || resource.attributes.contains("user");
 }
 
 InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group, std::optional<Readiness> const& peer)
@@ -147,8 +145,7 @@ InspectionRequest InspectionRequests::of(ResourceSpec const& resource, bool owne
     InspectionRequest request = resource.type == "ip-address" ? InspectionRequest{.elsewhere = common_.elsewhere} : common_;
     request.runs_here = owned;
     if (owned) return request;
-    if (descriptor_of(resource).may_be_provided)
-        request.provided = depends_on_a_program(group_, resource);
+    if (descriptor_of(resource).may_be_provided) request.provided = depends_on_a_program(group_, resource);
     if (resource.type == "file-share") request.elsewhere = all_mount_points(spec_);  // Its directory may be another group's.
     if (!peer_) return request;
     for (auto const& [name, setting] : peer_->settings)

@@ -1,7 +1,7 @@
 // Waiting is not failing, repair comes before restart, and repeated failovers back off: two whole nodes in the simulator.
 #include "clusterd/core/placement/failover_policy.hpp"
-#include "tests/unit/core/pair.hpp"
 #include "tests/hand_built_types.hpp"
+#include "tests/unit/core/pair.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,9 +1,9 @@
 // Defects that would make a takeover fail, planted one at a time. Those of Samba, nfs-ganesha and CUPS that need a running server
 // are in those drivers' tests.
+#include "resources/common/server_settings.hpp"
 #include "resources/storage/disk.hpp"
 #include "resources/storage/filesystem.hpp"
 #include "resources/storage/mirror_words.hpp"
-#include "resources/common/server_settings.hpp"
 #include "tests/loop_device.hpp"
 #include "tests/unit/resources/driver_world.hpp"
 #include "tests/unit/resources/fake_systemd.hpp"

@@ -1,6 +1,6 @@
 // The check of DRBD's settings, with Debian's drbdadm. Only drbdsetup, which needs the kernel module, is replaced by a script.
-#include "resources/storage/mirror.hpp"
 #include "resources/common/readiness.hpp"
+#include "resources/storage/mirror.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
 
