@@ -2,148 +2,193 @@
 
 // Why a node released its permit. These lines follow a colon in the event that reports the role, or stand in parentheses.
 REASON(released_for_unstoppable, "", "it released its permit because a resource cannot be stopped",
-       "A resource is still present after it was killed. The node stepped down so that its peer can take over.",
-       "'clusterctl events' names the resource. Remove what is left of it manually, or reboot the node.")
+       "A resource is still present after it was killed. The node released its permit so that the peer can take over the node's "
+       "groups.",
+       "'clusterctl events' names the resource. Stop that resource manually, or reboot the node.")
 REASON(released_for_leftovers, "", "it cannot start resources, because a killed resource is still present",
-       "An emergency stop left something behind. The node leaves the quorum disk to its peer, which can use it.",
-       "'clusterctl events' shows what is left. Remove it manually, or reboot the node.")
+       "An emergency stop could not remove a resource, so this node cannot start any resource. The node releases the vote of the "
+       "quorum disk, so that the peer can win that vote.",
+       "'clusterctl events' shows which resource is still present. Stop that resource manually, or reboot the node.")
 REASON(released_for_state_directory, "", "it released its permit because its state directory can't be written",
-       "The node could not store decisions, which kept a group offline. It stepped down so that its peer can take over.",
+       "A group stayed offline because this node could not store decisions. The node released its permit so that the peer can "
+       "take over.",
        "Free some space in the state directory, or repair its filesystem.")
 REASON(released_for_sync_channel, "", "it released its permit because the sync channel (TCP) is down",
-       "A group had to move, but no decision could reach the peer. The node stepped down so that its peer can take over.",
-       "Allow the links' TCP port (7780 by default) between the nodes, and check that full-size packets pass (MTU).")
-REASON(released_for_shutdown, "", "clusterd is stopping", "The node has stopped its resources and released its permit.",
-       "Start clusterd again when the node is to rejoin.")
+       "A group had to move, but this node could not send the decision to the peer. The node released its permit so that the peer "
+       "can take over.",
+       "In the firewalls, allow the TCP port of the links (7780 by default). Also check that the links carry full-size packets "
+       "(MTU).")
+REASON(released_for_shutdown, "", "clusterd is stopping",
+       "clusterd is shutting down on this node. The node has stopped its resources and released its permit.",
+       "Start clusterd again when you want the node to rejoin the cluster.")
 
 // Stepping down.
 REASON(resource_unstoppable, "resource group", "{resource} of group {group} can't be stopped here",
-       "The resource is still present after it was killed, for example a process that waits for a failed disk.",
-       "Remove what is left of it manually, or reboot the node.")
+       "The resource is still present after it was killed. For example, a process cannot exit while it waits for a failed disk.",
+       "Stop the resource manually, or reboot the node.")
 REASON(emergency_stop_leftovers, "", "a killed resource is still present here",
-       "An emergency stop could not remove everything. No resource can start on this node until the rest is gone.",
-       "'clusterctl events' shows what is left. Remove it manually, or reboot the node.")
+       "An emergency stop tried to kill all resources on this node, but at least one resource is still present. No resource can "
+       "start on this node until that resource is gone.",
+       "'clusterctl events' shows which resource is still present. Stop that resource manually, or reboot the node.")
 REASON(cannot_store_decisions, "", "its state directory can't be written",
-       "A node that cannot store decisions keeps both nodes from committing any.",
+       "This node cannot store decisions in its state directory. While this node has quorum, no new decision can take effect on "
+       "either node.",
        "Free some space in the state directory, or repair its filesystem.")
 REASON(cannot_send_decisions, "", "the sync channel (TCP) is down, although heartbeats arrive",
        "Without the sync channel, no decision can reach the peer, so no group can move.",
-       "Allow the links' TCP port (7780 by default) between the nodes, and check that full-size packets pass (MTU).")
+       "In the firewalls, allow the TCP port of the links (7780 by default). Also check that the links carry full-size packets "
+       "(MTU).")
 REASON(steps_down_for_unstoppable, "problem node peer",
        "{problem}: {node} releases its permit, so that {peer} can take over. Remove what is left manually, or reboot {node}",
-       "A group would stay blocked for as long as this node holds a permit. The node rejoins when nothing is left of the resource.",
-       "Remove what is left of the resource manually, or reboot the node.")
+       "The peer cannot take over the group while this node holds a permit, because a resource may still be running here. This "
+       "node rejoins the cluster when that resource is gone.",
+       "Stop the resource manually, or reboot the node.")
 REASON(steps_down_for_state_directory, "group node peer",
        "group {group} is offline, and no decision can be stored because the state directory can't be written: {node} releases its "
        "permit, so that {peer} can take over. Free some space in the state directory, or repair its filesystem",
-       "The peer makes decisions with the quorum disk instead. This node rejoins when it can write again.",
+       "This node cannot store decisions, so it releases its permit. The peer then stores decisions on its own disk and on the "
+       "quorum disk. This node rejoins the cluster when its state directory is writable again.",
        "Free some space in the state directory, or repair its filesystem.")
 REASON(steps_down_for_sync_channel, "group node peer",
        "group {group} cannot move because the sync channel is down, although heartbeats arrive: {node} releases its permit, so "
        "that {peer} can take over. Allow TCP port 7780 on the links, and check that full-size packets pass (MTU)",
-       "The peer makes decisions with the quorum disk instead. This node rejoins when the sync channel works.",
-       "Allow the links' TCP port (7780 by default) between the nodes, and check that full-size packets pass (MTU).")
-REASON(rejoins_after_resource_stopped, "resource group node", "{resource} of group {group} has stopped: {node} can rejoin the cluster",
-       "The node had released its permit because this resource could not be stopped.", "No action is needed.")
+       "The nodes cannot exchange decisions, so this node releases its permit. The peer then stores decisions on its own disk and "
+       "on the quorum disk. This node rejoins the cluster when the sync channel works again.",
+       "In the firewalls, allow the TCP port of the links (7780 by default). Also check that the links carry full-size packets "
+       "(MTU).")
+REASON(rejoins_after_resource_stopped, "resource group node",
+       "{resource} of group {group} has stopped: {node} can rejoin the cluster",
+       "The node had released its permit because this resource could not be stopped. The resource has now stopped.",
+       "No action is needed.")
 REASON(rejoins_after_leftovers, "node", "the killed resources are gone: {node} can rejoin the cluster",
-       "The node had released its permit because an emergency stop had left something behind.", "No action is needed.")
+       "The node had released its permit because an emergency stop could not remove some resources. Those resources are now gone.",
+       "No action is needed.")
 REASON(rejoins_with_state_directory, "node", "the state directory can be written again: {node} can rejoin the cluster",
-       "The node had released its permit because it could not store decisions.", "No action is needed.")
+       "The node had released its permit because it could not store decisions. The state directory is now writable again.",
+       "No action is needed.")
 REASON(rejoins_with_sync_channel, "node", "the sync channel works again: {node} can rejoin the cluster",
-       "The node had released its permit because no decision could reach the peer.", "No action is needed.")
+       "The node had released its permit because it could not send decisions to the peer. The sync channel now works again.",
+       "No action is needed.")
 REASON(rejoins_without_sync_channel, "node", "the sync channel is still down, but {node} stops waiting and can rejoin the cluster",
-       "The node had released its permit so that the peer could take over. The peer has not done so, or did so a minute ago.",
-       "Allow the links' TCP port (7780 by default) between the nodes, and check that full-size packets pass (MTU).")
+       "The node had released its permit so that the peer could take over. The node stops waiting because the peer did not take "
+       "over, or because a minute has passed.",
+       "In the firewalls, allow the TCP port of the links (7780 by default). Also check that the links carry full-size packets "
+       "(MTU).")
 
 // Emergency stops.
-REASON(permit_is_expiring, "", "the permit is expiring", "A node without a permit must not run resources.",
+REASON(permit_is_expiring, "", "the permit is expiring",
+       "The node's permit (its lease to run resources) was not renewed in time. A node without a permit must stop all its "
+       "resources.",
        "Run 'clusterctl status' to see why the node has no quorum.")
-REASON(permit_was_released, "", "the permit was released", "The node steps down so that its peer can take over.",
-       "Run 'clusterctl status' to see why.")
+REASON(permit_was_released, "", "the permit was released",
+       "The node released its permit (its lease to run resources) so that the peer can take over.",
+       "Run 'clusterctl status' to see why the node released its permit.")
 REASON(quorum_disk_did_not_renew, "", "the quorum disk did not renew it in time",
-       "A node without its peer renews its permit by writing to the quorum disk. The disk failed or was too slow.",
+       "A node that runs without its peer renews its permit by writing to the quorum disk. The disk failed or was too slow.",
        "Check the quorum disk and the kernel's log.")
 REASON(stopping_for_permit, "cause", "the permit is expiring ({cause}): stopping all resources on this node",
-       "Neither the peer nor the quorum disk renewed the permit. The node kills its resources before the peer may start them.",
+       "Neither the peer nor the quorum disk renewed this node's permit. The node kills its resources now, because the peer may "
+       "start the same resources after the permit expires.",
        "Run 'clusterctl status' to see why the node has no quorum.")
 REASON(stopped_for_permit, "", "stopped because this node lost its permit",
-       "The resource did not fail. An emergency stop killed every resource on the node.",
+       "The resource itself did not fail. The node lost its permit, so an emergency stop killed every resource on the node.",
        "Run 'clusterctl status' to see why the node lost its permit.")
 REASON(peer_took_over, "peer", "{peer} has taken over", "The peer now owns groups that may still have been running on this node.",
        "Check any data that both nodes could have written.")
 REASON(taken_over_during_worker_restart, "peer",
        "{peer} reassigned groups while this node's worker process was down: stopping all resources on this node",
-       "The new worker process cannot tell which resources still belong here, so it stops them all.",
-       "Check any data that both nodes could have written, and check the journal for a crash of the worker.")
+       "The peer reassigned groups while clusterd-worker was restarting on this node. The new worker process cannot determine "
+       "which resources may still run here, and therefore stops all resources.",
+       "Check any data that both nodes could have written. Also check the journal for a crash of clusterd-worker.")
 REASON(taken_over_during_pause, "peer group",
        "{peer} took over group {group} while it was still running here: stopping all resources on this node. Was this machine "
        "paused? The permit of a paused virtual machine does not expire, because its clock stops too",
-       "The group ran on both nodes for a short time (split brain). This happens if a virtual machine is paused or snapshotted.",
-       "Check any data that both nodes could have written. Move a node's groups away before you pause it.")
+       "The group ran on both nodes for a short time (split brain). Pausing a virtual machine or taking a snapshot can cause this "
+       "situation.",
+       "Check any data that both nodes could have written. Before you pause a virtual machine, move its groups to the other node.")
 REASON(emergency_stop_complete, "", "all resources on this node are stopped",
-       "The emergency stop has finished, and nothing is left running.", "Run 'clusterctl status' to see where the groups run now.")
+       "The emergency stop has finished, and no resource is running on this node.",
+       "Run 'clusterctl status' to see where the groups run now.")
 REASON(emergency_stop_incomplete, "details", "some resources on this node may still be running after the emergency stop: {details}",
-       "Something is still present after it was killed. No resource can start on this node until it is gone.",
-       "Remove what is left manually, or reboot the node.")
+       "An emergency stop tried to kill all resources on this node, but at least one resource is still present. No resource can "
+       "start on this node until that resource is gone.",
+       "Manually stop the resources that the message names, or reboot the node.")
 
 // The node and its peer. The event for a role carries the code of its cause.
 REASON(role_seeking, "node cause", "{node} has no quorum and is trying to reach its peer or the quorum disk: {cause}",
-       "The node is in the state 'seeking'. Its resources keep running until its permit expires.",
-       "If this lasts, run 'clusterctl status'.")
+       "The node has no quorum (state 'seeking'), so its permit is not renewed. The node's resources keep running until the "
+       "permit expires.",
+       "If the node stays in this state, run 'clusterctl status'.")
 REASON(role_alone, "node cause", "{node} is running without its peer: {cause}",
-       "The node is in the state 'alone'. It has quorum, but no group can fail over.",
+       "The node has quorum without its peer (state 'alone'). No group can fail over until the peer joins again.",
        "Run 'clusterctl status' to see why the peer is missing.")
-REASON(role_joined, "node cause", "{node} is joined with its peer: {cause}", "This is the normal state of a pair.",
+REASON(role_joined, "node cause", "{node} is joined with its peer: {cause}",
+       "The two nodes are in contact and have quorum together (state 'joined'). This is the normal state of the cluster.",
        "No action is needed.")
 REASON(node_is_stopping, "node", "{node} is being stopped: its groups move to the peer or go offline",
        "clusterd received SIGTERM, for example from 'systemctl stop' or a shutdown.", "No action is needed.")
 REASON(node_is_flapping, "node count",
        "{node} was lost {count} times within an hour: no group fails back to it until the hour is over, or until you run "
        "'clusterctl resume {node}'",
-       "Failing back to an unstable node would interrupt the service again and again.",
+       "The node is unstable. If groups failed back to this node, each new loss of the node would interrupt their services.",
        "Find out why the node was lost. Then run 'clusterctl resume NODE'.")
-REASON(network_is_up, "network details", "network {network} is up again{details}", "The network's check passes again on this node.",
+REASON(network_is_up, "network details", "network {network} is up again{details}",
+       "This node monitors the carrier and the ping targets of each <network>. The check of this network had failed, and now "
+       "passes again.",
        "No action is needed.")
 REASON(network_is_down, "network details", "network {network} is down on this node{details}",
-       "The network's check fails on this node. Groups with addresses on it may move to the peer.",
+       "The network's interface on this node has no carrier, or the ping targets do not respond. Groups with IP addresses on this "
+       "network may move to the peer.",
        "Check the interface, its cable and its switch port.")
 
 // What operators did. A comment is the operator's own text in parentheses, or empty.
-REASON(operator_gave_command, "user command comment", "{user}: {command}{comment}", "The cluster has accepted this user's command.",
+REASON(operator_gave_command, "user command comment", "{user}: {command}{comment}",
+       "The cluster has accepted a command. The message names the user and the command.",
        "No action is needed.")
 REASON(operator_moved_group, "user arguments comment", "{user}: move {arguments}{comment}",
-       "The cluster has accepted this user's command to move a group.", "No action is needed.")
+       "The user named in the message ran 'clusterctl move', and the cluster has accepted the command.",
+       "No action is needed.")
 REASON(operator_began_apply, "user resources comment", "{user}: apply: first stopping {resources}{comment}",
-       "The new configuration removes or replaces these resources. It becomes active when they are offline.",
+       "The new configuration removes or replaces the resources that the message names. The new configuration becomes active when "
+       "these resources are offline.",
        "No action is needed.")
 REASON(operator_applied_config, "user comment", "{user}: apply: a new configuration{comment}",
-       "The resources that had to stop are offline, and the new configuration is committed.", "No action is needed.")
+       "A user applied a new configuration. The resources that had to stop for the change are offline, and the cluster has stored "
+       "the new configuration.",
+       "No action is needed.")
 REASON(operator_forced_quorum, "user node", "{user} forced quorum on {node}",
-       "The node may run groups without its peer and without the quorum disk.",
-       "Restore the quorum disk. Check the links before you power the peer on.")
+       "A user ran 'clusterctl quorum force', so the node may run groups without its peer and without the quorum disk.",
+       "Restore the quorum disk. Before you power on the peer, check that the heartbeat links work.")
 REASON(operator_confirmed_fencing, "user peer", "{user} confirmed that {peer} is off",
-       "Groups that were waiting for the peer to be fenced can start here.", "Check the links before you power the peer on.")
+       "A user ran 'clusterctl fence confirm'. Groups that were waiting for the peer to be fenced can now start on this node.",
+       "Before you power on the peer, check that the heartbeat links work.")
 REASON(replica_marked_outdated, "mirror node comment",
        "the replica of {mirror} on {node} is now outdated: DRBD continues without it{comment}",
-       "That replica misses writes, so its group cannot start on that node.",
-       "Restore DRBD's connection. The mark is cleared when the replica has caught up.")
+       "The replica on the named node no longer receives writes, so the mirror's group cannot start on that node.",
+       "Restore DRBD's connection. The replica is no longer marked as outdated once DRBD has resynchronised the replica.")
 REASON(replica_mark_cleared, "mirror user comment", "no replica of {mirror} is marked as outdated any more ({user}){comment}",
-       "The mirror's group can run on either node again.", "No action is needed.")
+       "Neither replica of the mirrored disk is marked as outdated, so the mirror's group can run on either node again.",
+       "No action is needed.")
 
 // Commands that do not reach a leader.
 REASON(command_without_quorum, "cause",
        "this node has no quorum at the moment ({cause}), so it cannot accept commands. Run 'clusterctl status' for details",
-       "A command becomes a decision, and a decision needs two of the three votes.",
+       "A node accepts commands only while it has quorum, which means two of the three votes. Each node and the quorum disk have "
+       "one vote.",
        "Run 'clusterctl status' to see which votes are missing, or run the command on the peer.")
 REASON(leader_unreachable, "leader",
        "the leader, {leader}, can't be reached at the moment. Try again, or run the command on {leader}",
-       "Commands travel to the leader over the sync channel (TCP), which is down.", "Try again, or run the command on the leader.")
+       "This node must send commands to the leader, which is the node that makes the cluster's decisions. The sync channel (TCP) "
+       "to the leader is down.",
+       "Try again, or run the command on the leader.")
 REASON(leader_changed, "", "the leader changed before the command was accepted. Try again",
-       "The nodes joined or parted while the command was waiting. Nothing was changed.", "Run the command again.")
+       "The nodes joined or lost contact while the command was waiting to be accepted. The command changed nothing.",
+       "Run the command again.")
 REASON(command_outcome_unknown, "",
        "the leader changed before the command was committed, so it may or may not take effect. Check 'clusterctl status'",
-       "The next leader may still find the decision and commit it.",
-       "Check 'clusterctl status', and run the command again if it had no effect.")
+       "The command was accepted, but the leader changed before the command was stored in two places. The next leader may still "
+       "find and execute the command.",
+       "Check 'clusterctl status'. If the command had no effect, run the command again.")
 
 // Changing the configuration.
 REASON(config_is_active, "term index", "the configuration of decision {term}/{index} is now active",
@@ -151,47 +196,62 @@ REASON(config_is_active, "term index", "the configuration of decision {term}/{in
 REASON(config_not_confirmed, "revision",
        "configuration revision {revision} was not confirmed in time: rolling back to the previous configuration",
        "The configuration was applied with --confirm, and nobody ran 'clusterctl confirm' before the deadline.",
-       "If you want the change, apply it again and confirm it.")
+       "If you want the change, apply the configuration again, and run 'clusterctl confirm' before the deadline.")
 REASON(config_change_cancelled, "obstacle", "the configuration change is cancelled: {obstacle}",
-       "A resource that the change removes or replaces cannot be stopped. Resources already stopped for it start again.",
-       "Remove the obstacle that the message names, and apply the configuration again.")
+       "The new configuration removes or replaces a resource, but that resource cannot be stopped. Resources that were already "
+       "stopped for the change are started again.",
+       "Fix the problem that the message names, and apply the configuration again.")
 REASON(apply_cancelled, "obstacle", "cancelled, and nothing was changed: {obstacle}. Then apply the configuration again",
-       "A resource that the change removes or replaces cannot be stopped. Resources already stopped for it start again.",
-       "Remove the obstacle that the message names, and apply the configuration again.")
+       "The new configuration removes or replaces a resource, but that resource cannot be stopped. Resources that were already "
+       "stopped for the change are started again.",
+       "Fix the problem that the message names, and apply the configuration again.")
 REASON(apply_lost_its_leader, "", "the leader changed before the configuration was committed, and nothing was changed. Try again",
-       "Only the leader knew the new configuration. Resources already stopped for it start again.", "Apply the configuration again.")
+       "The leader changed, and only the previous leader had the new configuration. Resources that were already stopped for the "
+       "change are started again.",
+       "Apply the configuration again.")
 REASON(apply_interrupted_by_membership, "",
        "the peer joined or was lost before the configuration was committed, and nothing was changed. Try again",
-       "The decision that began the change was lost when the nodes joined or parted.", "Apply the configuration again.")
-REASON(apply_already_active, "", "this configuration is already active", "The file is identical to the active configuration.",
+       "The nodes joined or lost contact while the configuration change was in progress, so the change was discarded.",
+       "Apply the configuration again.")
+REASON(apply_already_active, "", "this configuration is already active",
+       "The file that you applied is identical to the active configuration.",
        "No action is needed.")
 REASON(apply_unreadable_on_leader, "leader",
        "the leader, {leader}, can't read this configuration. Check that both nodes run the same version of clusterd",
        "The configuration probably uses a feature that the leader's version does not have.",
        "Upgrade both nodes, and apply the configuration again.")
 REASON(apply_in_progress, "", "another configuration change is in progress. Try again when it has finished",
-       "Only one change runs at a time.", "Wait for the other change, and apply the configuration again.")
+       "The cluster applies only one configuration change at a time.",
+       "Wait until the other change has finished, and apply the configuration again.")
 REASON(apply_in_progress_by_user, "user", "another configuration change, by {user}, is in progress. Try again when it has finished",
-       "Only one change runs at a time.", "Wait for the other change, and apply the configuration again.")
+       "The cluster applies only one configuration change at a time.",
+       "Wait until the other change has finished, and apply the configuration again.")
 REASON(apply_base_changed, "", "the configuration was changed by someone else in the meantime. Review the differences again",
-       "The differences that you confirmed no longer describe what this file would change.", "Run 'clusterctl apply' again.")
+       "The active configuration changed after you reviewed the differences. Applying your file could now make changes that you "
+       "have not seen.",
+       "Run 'clusterctl apply' again.")
 REASON(rollback_overtaken_by_confirm, "", "the rollback is cancelled because the configuration was confirmed",
-       "A confirmation arrived before the rollback was committed.", "No action is needed.")
+       "An operator ran 'clusterctl confirm' before the rollback took effect, so the new configuration stays active.",
+       "No action is needed.")
 REASON(apply_changes_fixed_settings, "settings", "these settings can't be changed while the cluster runs: {settings}",
-       "Some settings define the cluster itself, and 'clusterctl apply' does not change them.",
-       "Undo those differences in the file, and apply it again.")
+       "Some settings define the cluster itself. 'clusterctl apply' cannot change these settings.",
+       "In the file, restore the previous values of the settings that the message names. Then apply the file again.")
 REASON(apply_too_large_for_confirm, "limit",
        "the active configuration is too large to be kept for a rollback (more than {limit} bytes). Apply without --confirm",
-       "--confirm stores the previous configuration in the decision, which must fit on the quorum disk.",
+       "With --confirm, the cluster keeps a copy of the previous configuration for the rollback. This copy must fit on the quorum "
+       "disk.",
        "Apply the configuration without --confirm.")
 REASON(quorum_change_needs_peer, "peer", "changing the quorum disk needs both nodes, and {peer} is not joined",
-       "Both nodes must see the new disk before it gets a vote.", "Start clusterd on the peer, and try again when it has joined.")
+       "A new quorum disk gets its vote only after both nodes have accessed the disk.",
+       "Start clusterd on the peer, and try again when the peer has joined.")
 REASON(quorum_change_cannot_roll_back, "",
        "a change of the quorum disk can't be rolled back, because the previous disk loses its vote. Apply it without --confirm",
-       "A rollback would return to a disk that can no longer give quorum.", "Apply the configuration without --confirm.")
+       "The previous quorum disk loses its vote when it is replaced. After a rollback, the cluster would use a disk that has no "
+       "vote.",
+       "Apply the configuration without --confirm.")
 REASON(quorum_change_not_separate, "resources",
        "change the quorum disk in a separate step: this configuration also takes {resources} offline",
-       "A change of the quorum disk cannot be combined with removing or replacing resources.",
+       "One configuration change cannot both replace the quorum disk and remove or replace resources.",
        "Apply the two changes one after the other.")
 REASON(apply_needs_maintenance_off, "resource group",
        "the change must stop {resource}, but group {group} is in maintenance. Run 'clusterctl maintenance off {group}' first",
@@ -200,9 +260,11 @@ REASON(apply_needs_maintenance_off, "resource group",
 REASON(apply_needs_fencing, "resource peer",
        "the change must stop {resource}, which may still be running on the lost node {peer}. Wait until {peer} is fenced. If you "
        "are certain that it is off, run 'clusterctl fence confirm {peer}'",
-       "The resource's group needs fencing, so the expiry of the peer's permit does not prove that it has stopped.",
+       "The resource may still be running on the lost peer. The resource's group needs fencing, so an expired permit does not "
+       "prove that the resource has stopped.",
        "Fence the peer, and apply the configuration again.")
 REASON(apply_cannot_stop_resource, "resource node error",
        "the change must stop {resource}, which can't be stopped on {node} ({error}). Remove what is left of it manually, or reboot "
        "{node}",
-       "The resource is still present after it was killed.", "Remove what is left of it, and apply the configuration again.")
+       "The configuration change must stop a resource, but the resource is still present after it was killed.",
+       "Stop the resource manually, and apply the configuration again.")

@@ -4,156 +4,166 @@
 
 REASON(resource_restarted, "cause count limit",
        "failed: {cause}; restarting it on this node (restart {count} of {limit})",
-       "The resource failed, and its restart limit allows another restart on the same node.",
+       "The resource failed. The resource has not reached its restart limit, so clusterd restarts the resource on the same node.",
        "Run `clusterctl why RESOURCE` and read the resource's log to find the cause.")
 
 REASON(resource_restart_limit_reached, "cause seconds",
        "failed: {cause}; its restart limit on this node is reached. If the group stays on this node, the next attempt is in "
        "{seconds} s",
-       "The resource has used all its restarts. The group fails over if it needs the resource and the other node can run it.",
-       "Fix the resource, then run `clusterctl reset RESOURCE` to start it at once.")
+       "The resource failed again after the last restart that its restart limit allows. The group fails over if the resource has "
+       "`affects-group=\"yes\"` (the default) and the other node can run the group.",
+       "Fix the resource, then run `clusterctl reset RESOURCE` to start the resource immediately.")
 
 REASON(resource_not_restartable, "cause seconds",
        "failed: {cause}; a restart on this node cannot fix this. If the group stays on this node, the next attempt is in "
        "{seconds} s",
-       "The cause lies in the node, for example a missing program, or an earlier restart did not help. The group fails over if "
-       "it needs the resource and the other node can run it.",
-       "Fix the cause, then run `clusterctl reset RESOURCE` to start the resource at once.")
+       "Either the node itself has a problem, such as a missing program, or an earlier restart did not help. The group fails over "
+       "if the resource has `affects-group=\"yes\"` (the default) and the other node can run the group.",
+       "Fix the cause, then run `clusterctl reset RESOURCE` to start the resource immediately.")
 
 REASON(resource_retried, "",
        "starting the failed resource again, because its retry delay has expired",
-       "A resource that has no restarts left is retried after `retry-after`. The delay doubles with each failed retry.",
+       "When a failed resource has reached its restart limit, clusterd tries to start the resource again after the delay "
+       "`retry-after`. The delay doubles after each failed attempt.",
        "If the resource fails again, run `clusterctl why RESOURCE`.")
 
 REASON(resource_failed_in_maintenance, "cause",
        "failed: {cause}; it is not restarted, because its group is in maintenance",
-       "During maintenance the cluster reports failures but does not react to them.",
-       "Repair the resource, or run `clusterctl maintenance off GROUP` to let the cluster restart it.")
+       "While a group is in maintenance, the cluster reports failures but does not restart or move the group's resources.",
+       "Repair the resource, or run `clusterctl maintenance off GROUP` so that the cluster restarts the resource.")
 
 REASON(warm_start_failed, "cause",
        "could not be started ahead of its group: {cause}; it will be started with the group",
-       "A resource with `warm=\"yes\"` starts on the next owner before the group moves. This early start failed, which does not "
-       "count as a failure.",
-       "If this happens at every move, check that the resource can start without the group's IP addresses.")
+       "A resource with `warm=\"yes\"` starts on the target node before its group moves to that node. This early start failed. "
+       "The cluster does not count a failed early start as a failure of the resource.",
+       "If the early start fails at every move, check that the resource can start without the group's IP addresses.")
 
 REASON(resource_stopped_with_warning, "warning",
        "is offline, with a warning: {warning}",
-       "The resource has stopped, but its driver reported a problem during the stop.",
-       "Read the warning, and check whether the resource left anything behind.")
+       "The resource has stopped, but a problem occurred during the stop.",
+       "Read the warning, and check whether the resource was removed completely from the node.")
 
 REASON(resource_stop_failed, "cause",
        "could not be taken offline: {cause}",
-       "A normal stop failed or timed out. The node now kills the resource.",
-       "Read the resource's log. If it needs more time to stop, increase `offline-timeout`.")
+       "The normal stop of the resource failed or timed out. The node now kills the resource.",
+       "Read the resource's log. If the resource needs more time to stop, increase `offline-timeout`.")
 
 REASON(resource_kill_failed, "cause",
        "could not be killed: {cause}",
-       "The resource may still be running, so it cannot be started on the other node. This node keeps trying to kill it.",
+       "The resource may still be running on this node, so the other node must not start the resource. This node keeps trying to "
+       "kill the resource.",
        "Stop the resource manually, or reboot the node.")
 
 REASON(resource_waits_for_precondition, "obstacle",
        "is waiting: {obstacle}",
-       "A precondition, such as a network link or a device, is missing on this node. Waiting does not count as a failure.",
+       "The resource needs something that is missing on this node, such as a network link or a device. The cluster does not count "
+       "this wait as a failure.",
        "Fix the problem that the message names. The resource then continues automatically.")
 
 REASON(resource_wait_ended, "",
        "is no longer waiting",
-       "The missing precondition is present again.",
+       "The resource was waiting for something that it needs, such as a network link or a device. That requirement is now met.",
        "No action is needed.")
 
 REASON(resource_repaired, "cause",
        "was repaired in place, and nothing was restarted: {cause}",
-       "An address, route or export disappeared, and the node restored it without stopping the resources that depend on it.",
-       "If this happens repeatedly, find the program that removes it, such as a network manager.")
+       "An IP address, route or export disappeared, and the node restored it. The resources that depend on it were not stopped.",
+       "If repairs happen repeatedly, find the program that removes the address, route or export. A network manager is a typical "
+       "cause.")
 
 // Why a resource failed. These lines appear in its status and within the events above.
 
 REASON(resource_failed_by_operator, "",
        "made to fail by an operator",
-       "An operator ran `clusterctl fail`. The cluster treats it like a real one.",
+       "An operator ran `clusterctl fail`. The cluster handles the simulated failure like a real failure.",
        "Run `clusterctl reset RESOURCE` to clear the failure count.")
 
 REASON(resource_did_not_start, "",
        "it did not come online",
-       "The start ended without an error message, but the resource is not online.",
+       "The start of the resource finished without an error message, but the resource is not online.",
        "Read the resource's log.")
 
 REASON(resource_stopped_unexpectedly, "",
        "it went offline unexpectedly",
-       "The resource stopped or disappeared, and the cluster did not stop it.",
-       "Read the resource's log, and check whether another program or a user stopped it.")
+       "The resource stopped or disappeared, although the cluster had not requested a stop.",
+       "Read the resource's log. Check whether another program or a user stopped the resource.")
 
 REASON(resource_state_undetermined, "cause",
        "its state cannot be determined: {cause}",
-       "Five probes in a row could not tell whether the resource is running, so it counts as failed.",
+       "clusterd tried five times in a row to determine whether the resource is running, without a result. clusterd therefore "
+       "treats the resource as failed.",
        "Fix the problem that the message names.")
 
 REASON(repair_limit_reached, "cause count",
        "{cause}; it has been repaired {count} times within a minute",
-       "The resource keeps disappearing, so the node stops repairing it and treats it as failed.",
-       "Find the program that removes it, such as a network manager.")
+       "The resource disappeared again after each repair. The node now stops the repairs and treats the resource as failed.",
+       "Find the program that removes the resource. A network manager is a typical cause.")
 
 REASON(repair_failed, "cause error",
        "{cause}; it could not be repaired: {error}",
-       "The resource disappeared and could not be restored, so it counts as failed.",
+       "The resource disappeared and could not be restored, so the cluster treats the resource as failed.",
        "Fix the error that the message names.")
 
 REASON(health_check_starting, "check result",
        "starting; check {check} has not passed yet: {result}",
-       "The resource has just started. Failures of this health check do not count until it has passed once or its "
-       "`start-period` has expired.",
+       "The resource has just started. The cluster ignores failures of this health check until the check has passed once, or "
+       "until the check's `start-period` has expired.",
        "Wait for the service to finish starting.")
 
 REASON(health_check_start_period_expired, "check result",
        "check {check} did not pass within its start period: {result}",
-       "The resource started, but this health check never passed.",
+       "The resource started, but this health check did not pass before the check's `start-period` expired.",
        "Read the resource's log. If the service needs more time to start, increase `start-period`.")
 
 REASON(health_check_failed, "check count result",
        "check {check} failed {count} times in a row: {result}",
-       "The health check reached its limit of consecutive failures, so the resource counts as failed.",
-       "Check the service. If it is only slow, increase `timeout` or `failures` of the health check.")
+       "The health check reached its limit of consecutive failures, so the cluster treats the resource as failed.",
+       "Check the service. If the service works but is slow, increase the attribute `timeout` or `failures` of the health check.")
 
 REASON(health_check_not_runnable, "check count result",
        "check {check} could not be run {count} times in a row: {result}",
-       "The health check gave no result as often as its attribute `unknown-failures` allows, so the resource counts as failed.",
+       "The health check gave no result several times in a row, and reached the limit in its attribute `unknown-failures`. The "
+       "cluster therefore treats the resource as failed.",
        "Fix the problem that prevents the health check from running.")
 
 // Why a resource does not start yet. These lines appear in its status.
 
 REASON(resource_network_down, "network",
        "network {network} is down",
-       "The resource uses a <network> that has no carrier, or whose ping targets do not respond, on this node.",
+       "The resource uses a <network> that is down on this node. Either the interface has no carrier, or the ping targets do not "
+       "respond.",
        "Check the cable, the switch port and the ping targets.")
 
 REASON(group_waits_for_group, "group",
        "waits for group {group} to be online",
-       "The attribute `after` makes this group start after the other group.",
-       "Run `clusterctl why` for the other group if it does not come online.")
+       "This group has the attribute `after`, so this group starts only when the group named in `after` is online.",
+       "If the other group does not come online, run `clusterctl why GROUP` for the other group.")
 
 REASON(group_waits_for_priority, "group",
        "waits for group {group}, which has a higher priority",
-       "Groups with a higher `priority` start first. This group waits for at most 10 seconds.",
+       "Groups with a higher `priority` start first. This group waits at most 10 seconds for those groups.",
        "No action is needed.")
 
 // The evidence that is recorded with a failure.
 
 REASON(resource_uptime, "duration",
        "it was online for {duration}",
-       "This is how long the resource ran before it failed.",
-       "If it fails soon after every start, check its configuration and its log.")
+       "The message shows how long the resource ran before the failure.",
+       "If the resource fails soon after every start, check the resource's configuration and log.")
 
 REASON(health_check_result, "check result",
        "check {check}: {result}",
-       "This is the latest result of the health check.",
+       "The message shows the latest result of the health check.",
        "If the result is not ok, check the service and the settings of the health check.")
 
 REASON(health_check_failure_count, "check result count limit",
        "check {check}: {result}, {count} in a row (the resource fails at {limit})",
-       "The resource counts as failed when a health check fails as often in a row as its attribute `failures` specifies.",
-       "Check the service. If it is only slow, increase `timeout` or `failures` of the health check.")
+       "The cluster counts the consecutive failures of each health check. The resource fails when the count reaches the check's "
+       "attribute `failures`.",
+       "Check the service. If the service works but is slow, increase the attribute `timeout` or `failures` of the health check.")
 
 REASON(resource_restart_count, "used limit period",
        "{used} of {limit} restarts used within {period}",
-       "The node restarts a failed resource only this often within the restart period.",
+       "A node restarts a failed resource only a limited number of times within the restart period. The message shows how many "
+       "restarts were used.",
        "After you have fixed the resource, run `clusterctl reset RESOURCE` to clear the count.")

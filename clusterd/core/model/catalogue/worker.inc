@@ -2,59 +2,64 @@
 
 // The start of the daemon.
 REASON(memory_not_locked, "", "clusterd cannot lock its memory (mlockall). If memory runs low, heartbeats may be late",
-       "clusterd locks its memory so that it never waits for a page from swap. The system did not allow that.",
+       "clusterd tries to lock its memory, so that swapping cannot delay heartbeats. The system refused to lock the memory.",
        "Run clusterd as root with the capability CAP_IPC_LOCK, or raise its limit for locked memory (LimitMEMLOCK).")
 REASON(realtime_not_granted, "", "clusterd cannot use real-time scheduling (SCHED_RR). Under heavy load, heartbeats may be late",
-       "clusterd uses a real-time priority so that other programs cannot delay its heartbeats. The system did not allow that.",
+       "clusterd requests a real-time priority, so that other programs cannot delay heartbeats. The system refused the request.",
        "Run clusterd as root with the capability CAP_SYS_NICE. In a container, allow real-time scheduling.")
 REASON(not_running_as_root, "", "clusterd does not run as root, so this node cannot run ip-address resources",
-       "Only root can add IP addresses and install the address gate, which blocks them when the permit expires.",
+       "Only root can add IP addresses and install the address gate. The address gate blocks the virtual IP addresses when the "
+       "permit expires.",
        "If the cluster needs ip-address resources, start clusterd as root.")
 REASON(state_directory_problem, "details", "{details}",
        "clusterd found a problem in its state directory during the start, and was able to start anyway.",
-       "Read the message. If it appears at every start, check the disk that holds the state directory.")
+       "Read the message. If the message appears at every start, check the disk that holds the state directory.")
 REASON(config_file_warning, "details", "{details}",
-       "The configuration file is valid, but it has a setting that is probably not intended.",
-       "Run 'clusterctl check' on the file, correct it, and run 'clusterctl apply'.")
+       "The configuration file is valid, but contains a setting that is probably a mistake.",
+       "Run 'clusterctl check' on the file, correct the setting, and run 'clusterctl apply'.")
 REASON(config_file_ignored, "problem", "{problem} (the file is ignored, and the committed configuration stays in effect)",
-       "The configuration file is needed only for the first start. After that, the node uses the configuration that it has stored.",
-       "Correct the file, or restore it with 'clusterctl show config'.")
+       "A node needs the configuration file only for its first start. At later starts, the node uses the configuration in its "
+       "state directory.",
+       "Correct the file, or replace the file with the output of 'clusterctl show config'.")
 REASON(config_file_differs, "path",
        "{path} differs from the committed configuration, which stays in effect. To apply the file: clusterctl apply {path}",
-       "A restart does not apply changes to the configuration file. The file also differs after an 'apply' on the other node.",
-       "Apply the file with 'clusterctl apply', or replace it with the output of 'clusterctl show config'.")
+       "A restart of clusterd does not apply changes that you made in the configuration file. The file also differs from the "
+       "active configuration after 'clusterctl apply' was run on the other node.",
+       "Apply the file with 'clusterctl apply', or replace the file with the output of 'clusterctl show config'.")
 REASON(worker_restarts_for_config, "difference",
        "this node's configuration file differs from the cluster's configuration ({difference}). clusterd-worker restarts to use "
        "the cluster's configuration",
-       "This node had no stored state, so it started from its own file. The cluster has another value for a setting that cannot "
-       "change while the worker runs. No resource was online on this node.",
-       "No action is needed. To update the file, replace it with the output of 'clusterctl show config'.")
+       "This node had no stored state, so it started with its own configuration file. One setting in that file differs from the "
+       "cluster's configuration, and clusterd-worker must restart to change the setting. No resource was online on this node.",
+       "No action is needed. To update the configuration file, replace the file with the output of 'clusterctl show config'.")
 REASON(leftover_address_removed, "details", "{details}",
-       "A floating IP address was present on this node when clusterd started. A node must not have one before it owns the group.",
+       "A virtual IP address was present on this node when clusterd started. A node must not have a virtual IP address until the "
+       "node owns the address's group.",
        "No action is needed after a crash. Otherwise, remove the address from this node's network configuration.")
 REASON(interface_monitor_failed, "details", "{details}",
-       "clusterd follows the network interfaces through netlink. That failed, so it may not notice a change of an interface.",
+       "clusterd could not monitor the network interfaces through netlink, and may therefore not notice when an interface changes.",
        "Check the limit on open files and any sandbox settings of clusterd.service, then restart clusterd.")
 
 // Enforcement of the permit.
 REASON(gate_update_failed, "error", "the address gate could not be updated: {error}",
-       "The address gate is a set of nftables rules that blocks a floating IP address unless this node may use it. A change to "
-       "the rules failed, so clients may not reach the address.",
+       "The address gate is a set of nftables rules that blocks a virtual IP address unless this node may use the address. "
+       "clusterd could not update the rules, so clients may be unable to reach the address.",
        "Check that nftables works on this node: 'nft list tables'.")
 REASON(gate_notice, "details", "address gate: {details}",
-       "The nftables rules that block floating IP addresses when the permit expires were changed from outside, or had a problem.",
-       "If this repeats, find the program that changes the nftables rules, such as a firewall that flushes the ruleset.")
+       "The address gate is a set of nftables rules that blocks virtual IP addresses when the permit expires. Another program "
+       "changed these rules, or the rules had another problem.",
+       "If the message repeats, find the program that changes the nftables rules, such as a firewall that flushes the ruleset.")
 REASON(gate_unavailable, "error",
        "{error}. Without the address gate, the kernel removes this node's floating IP addresses when the permit expires "
        "(valid_lft)",
-       "nftables cannot be used on this node. The permit is at least 3 s long, so clusterd limits the lifetime of each floating "
-       "IP address instead.",
+       "nftables cannot be used on this node. Instead, clusterd gives each virtual IP address a limited lifetime. This method is "
+       "possible because the permit lasts at least 3 s.",
        "Install nftables, then restart clusterd on this node.")
 REASON(watchdog_not_armed, "error", "the watchdog is not armed: {error}",
        "The configured watchdog device cannot be used, so nothing resets this machine if it hangs.",
-       "Check that the device exists, that no other program uses it, and that it supports the configured timeout.")
+       "Check that the device exists and supports the configured timeout. Also check that no other program uses the device.")
 REASON(watchdog_armed_with_warning, "details", "{details}",
-       "The watchdog device is armed, but it does not work exactly as configured.",
+       "The watchdog device is armed, but does not work exactly as configured.",
        "Read the message, and adjust the <watchdog> element or the device.")
 
 // Configuration changes.
@@ -62,93 +67,106 @@ REASON(rollback_impossible, "error",
        "cannot roll back, because the previous configuration is not valid: {error}. Apply a valid configuration, or keep the "
        "current one with 'clusterctl confirm'",
        "A configuration was applied with --confirm and was not confirmed in time. This version of clusterd cannot load the "
-       "previous configuration, so the new one stays in effect.",
+       "previous configuration, so the new configuration stays active.",
        "Run 'clusterctl apply' with a valid file, or run 'clusterctl confirm'.")
 
 // Resources that were found on the wrong node.
 REASON(stray_resource_found, "details", "{details}",
-       "A resource, such as a mounted filesystem, was found on a node on which the cluster had not started it.",
-       "Find out what started it, such as a line in /etc/fstab, and remove that.")
+       "A resource, such as a mounted filesystem, is active on a node, although the cluster did not start the resource on that "
+       "node.",
+       "Find out what started the resource, such as a line in /etc/fstab, and remove that cause.")
 REASON(stray_address_removed, "address interface node",
        "{address} was found on {interface} of {node}, where the resource is offline, and was removed. If it is a floating "
        "address, delete it from the network configuration of {node}. If it is that node's own address, give the resource another "
        "one, then restore it",
-       "Only the owner of a group may have its floating IP addresses. Something other than clusterd added one on this node.",
+       "Only the node that owns a group may have the group's virtual IP addresses. Another program or a user added such an "
+       "address on this node.",
        "Delete the address from this node's network configuration, or give the resource another address.")
 REASON(stray_address_not_removed, "address interface node error",
        "{address} was found on {interface} of {node}, where the resource is offline, and could not be removed ({error}). Run 'ip "
        "address del {address} dev {interface}'",
-       "Something other than clusterd added a floating IP address on a node that does not own it, and clusterd cannot remove it.",
-       "Remove the address manually, and delete it from this node's network configuration.")
+       "Another program or a user added a virtual IP address on a node that does not own the address's group. clusterd cannot "
+       "remove the address.",
+       "Remove the address manually. Also delete the address from this node's network configuration.")
 REASON(preexisting_address_removed, "address interface node",
        "removed {address} from {interface} of {node}, because the resource went offline there. {node} had this address before it "
        "was configured as a floating address",
-       "The address was already on this node when it was added to the cluster, so it may be the node's own address.",
-       "If it is the node's own address, give the resource another address, then restore this one.")
+       "This node already had the address before the address was added to the cluster's configuration. The address may therefore "
+       "be the node's own address.",
+       "If the removed address is the node's own address, give the resource a different address. Then add the removed address to "
+       "the interface again.")
 
 // Fence devices.
 REASON(fence_device_unresponsive, "device error", "fence device {device} does not respond to this node: {error}",
-       "Each node regularly tests the devices with which it would fence its peer. This test failed, so fencing may fail too.",
-       "Check the device's address, user and password, and that this node can reach it.")
+       "Each node regularly tests the fence devices for its peer. The test of this device failed, so fencing may fail too.",
+       "Check the device's address, user name and password. Also check that this node can reach the device.")
 REASON(fence_device_reports_off, "device", "fence device {device} reports off",
-       "This device cuts a node off from the shared storage, and it reports that its node has no access.",
-       "A node restores its own access when it safely can. 'clusterctl status' shows if something prevents that.")
+       "This fence device controls a node's access to the shared storage. The device reports that the node has no access.",
+       "A node restores its own access to the storage automatically when that is safe. If the node cannot restore its access, "
+       "'clusterctl status' shows the cause.")
 REASON(fence_device_responds, "device", "fence device {device} responds again",
-       "The regular test of this fence device had failed, and now it succeeds.", "No action is needed.")
+       "The regular test of this fence device had failed, and now succeeds again.",
+       "No action is needed.")
 REASON(fence_power_on_requested, "user node", "{user} requested that {node} be powered on",
-       "Someone ran 'clusterctl fence on'. Each fence device of that node reports its result in another event.",
+       "An operator ran 'clusterctl fence on'. A separate event reports the result for each fence device of that node.",
        "No action is needed.")
 // clusterctl 0.1.0 recognizes the next two messages by the words " switch" and " its node on".
 REASON(fence_powered_on, "device", "fence device {device} has switched its node on",
-       "The device powered the node on after 'clusterctl fence on'.",
-       "Wait for the node to boot, then check with 'clusterctl status' that it has joined.")
+       "An operator ran 'clusterctl fence on', and the fence device has powered on the node.",
+       "Wait for the node to boot, then check with 'clusterctl status' that the node has joined.")
 REASON(fence_power_on_failed, "device error", "fence device {device} could not switch its node on: {error}",
-       "The device failed to power the node on after 'clusterctl fence on'.", "Check the device, or power the node on manually.")
+       "An operator ran 'clusterctl fence on', but the fence device could not power on the node.",
+       "Check the device, or power the node on manually.")
 REASON(unfencing_failed, "device error", "fence device {device} could not give this node access to the storage: {error}",
-       "A node must be unfenced (given access to the shared storage) before it starts a disk or filesystem. That failed, so "
-       "those resources cannot start on this node.",
+       "A node must be unfenced (given access to the shared storage) before it starts a disk or filesystem. Unfencing failed, so "
+       "disks and filesystems cannot start on this node.",
        "Check the fence device and the path from this node to the storage.")
 REASON(unfencing_needs_offline_storage, "cause",
        "this node cannot be unfenced until its disks and filesystems are offline ({cause}). Move their groups to the peer, or "
        "take them offline once",
-       "This node may have been fenced while it used the shared storage. Restoring its access now could let old writes through.",
-       "Move the groups with disks or filesystems to the peer, or take them offline and online again.")
+       "This node may have been fenced while it used the shared storage. If the node's access were restored now, old pending "
+       "writes could reach the storage.",
+       "Move the groups with disks or filesystems to the peer, or take these groups offline and bring them online again.")
 REASON(unfencing_would_lock_out_peer, "cause",
        "this node is not unfenced, because that could lock the peer out of storage that it uses ({cause}). Move all groups with "
        "disks or filesystems to one node, and upgrade the peer if it is older",
-       "Unfencing can reserve a disk for the registered nodes. The peer uses shared storage and may not be registered yet.",
-       "Move all groups with disks or filesystems to one node. If the peer runs an older clusterd, upgrade it.")
-REASON(unfencing_recovered, "", "this node has access to the storage again", "Unfencing had failed, and now it has succeeded.",
-       "If a resource could not start because of it, run 'clusterctl reset' for its group.")
+       "Unfencing can reserve a disk so that only nodes registered with the disk can write. The peer is using shared storage and "
+       "may not be registered yet, so the peer could lose its access.",
+       "Move all groups with disks or filesystems to one node. If the peer runs an older version of clusterd, upgrade the peer.")
+REASON(unfencing_recovered, "", "this node has access to the storage again",
+       "An earlier attempt to give this node access to the shared storage (unfencing) had failed. A new attempt has succeeded.",
+       "If a resource could not start while the node had no access, run 'clusterctl reset GROUP'.")
 
 // Key rotation.
 REASON(key_rotation_stored, "",
        "key rotation, step 1 of 3: this node has stored the new key. It accepts both keys, and still sends with the old key",
-       "Someone ran 'clusterctl key rotate'. A node does not use the new key until its peer has stored it too.",
+       "An operator ran 'clusterctl key rotate'. A node does not send with the new key until the peer has also stored the new key.",
        "No action is needed.")
 REASON(key_rotation_switched, "peer",
        "key rotation, step 2 of 3: {peer} accepts the new key. This node now sends with the new key, and still accepts the old key",
-       "Both nodes have stored the new key. The old key is accepted until neither node nor the quorum disk uses it.",
+       "Both nodes have stored the new key. The old key is still accepted as long as a node or the quorum disk uses the old key.",
        "No action is needed.")
 REASON(key_rotation_complete, "", "key rotation is complete: this node no longer accepts the old key",
-       "Both nodes and the quorum disk use only the new key.", "If you keep a backup of the key file, update it.")
+       "Both nodes and the quorum disk use only the new key.",
+       "If you keep a backup of the key file, update the backup.")
 REASON(key_rotation_blocked, "error", "key rotation cannot continue: {error}",
-       "This node cannot write its key file. It keeps using the keys that it has, and tries again.",
+       "This node cannot write its key file. The node keeps using its current keys, and tries again to write the file.",
        "Make sure that the directory of the key file is writable and has free space.")
 
 // Alerts and metrics.
 REASON(alert_delivery_failed, "receiver error",
        "cannot deliver alerts to {receiver}: {error}. Each alert is retried for 15 minutes",
-       "The command or webhook of an <alert> has failed three times in a row. No alert is sent about this event.",
-       "Run the command, or call the webhook with curl, on this node.")
+       "The command or webhook of an <alert> has failed three times in a row. No alert is sent about this failure.",
+       "Test the alert manually on this node: run the alert's command, or call the webhook with curl.")
 REASON(alert_delivery_restored, "receiver", "alerts are delivered to {receiver} again",
        "The command or webhook of an <alert> works again. Alerts that were older than 15 minutes have been dropped.",
-       "Check 'clusterctl events' for anything that you missed.")
+       "Run 'clusterctl events' to see the events for which you received no alert.")
 REASON(metrics_port_unavailable, "details", "{details}",
        "The address and port of <metrics> cannot be used on this node. clusterd tries again every minute, and resources are not "
        "affected.",
        "Stop the program that uses the port, or correct the address or port in <metrics>.")
 REASON(log_messages_dropped, "count",
        "{count} messages before this one are missing here, because the log was blocked. 'clusterctl events' shows them",
-       "The journal or the standard error output did not accept messages for a while. clusterd never waits for its log.",
-       "Check the journal and the disk that it writes to.")
+       "The journal or the standard error output did not accept messages for a while. clusterd drops log messages instead of "
+       "waiting until they can be written.",
+       "Check the journal, and the disk on which the journal is stored.")
