@@ -6,24 +6,25 @@
 namespace clusterd {
 
 inline Attribute environment_attribute() {
-    return {.name = "environment",
-            .kind = AttributeKind::environment,
-            .description = "environment variables for the commands; put secrets in environment-file instead"};
+    return {
+        .name = "environment",
+        .kind = AttributeKind::environment,
+        .description = "environment variables for the commands; for secret values, use the attribute 'environment-file' instead"};
 }
 
 inline Attribute environment_file_attribute() {
-    return {
-        .name = "environment-file",
-        .kind = AttributeKind::path,
-        .description =
-            "a file with secret environment variables, one NAME=value per line; needed on both nodes, owned by root with mode 0600",
-        .secret_file = true};
+    return {.name = "environment-file",
+            .kind = AttributeKind::path,
+            .description =
+                "a file with secret environment variables, one NAME=value per line; the file must exist on both nodes and be owned "
+                "by root with mode 0600",
+            .secret_file = true};
 }
 
 inline Attribute run_as_user_attribute() {
     return {.name = "user",
             .kind = AttributeKind::text,
-            .description = "the user account that runs the commands, with that user's groups",
+            .description = "the user account that runs the commands; the commands also get that user's groups",
             .needs_root = true};
 }
 
@@ -38,8 +39,8 @@ inline Attribute warm_attribute() {
     return {.name = "warm",
             .kind = AttributeKind::yes_no,
             .description =
-                "whether the resource may run on both nodes at once; if yes, a move starts it on the new node before the IP "
-                "address moves",
+                "whether the resource may run on both nodes at once; if yes, a move starts the resource on the target node before "
+                "the IP address moves",
             .default_value = "no"};
 }
 
@@ -59,7 +60,8 @@ inline Attribute server_port_attribute(std::string_view default_port) {
 inline Attribute password_file_attribute() {
     return {.name = "password-file",
             .kind = AttributeKind::path,
-            .description = "a file whose first line is the password; needed on both nodes, owned by root with mode 0600",
+            .description =
+                "a file whose first line is the password; the file must exist on both nodes and be owned by root with mode 0600",
             .secret_file = true};
 }
 

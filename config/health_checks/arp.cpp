@@ -13,7 +13,7 @@ TypeInfo arp_check() {
     };
     return {
         .name = "arp",
-        .description = "probes an address with ARP (IPv6: neighbour discovery), such as a gateway that ignores pings",
+        .description = "probes an address with ARP (IPv6: neighbour discovery); useful for a gateway that ignores pings",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<health type="arp" address="10.0.0.254" interface="eth0" every="5s"/>)",

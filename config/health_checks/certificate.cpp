@@ -20,14 +20,16 @@ TypeInfo certificate_check() {
          .description = "connect to this address instead of resolving the URL's host name"},
         {.name = "days",
          .kind = AttributeKind::integer,
-         .description = "the result is degraded if the certificate expires within this many days",
+         .description = "the result is 'degraded' if the certificate expires within this many days",
          .default_value = "14",
          .min = "0",
          .max = "3650"},
     };
     return {
         .name = "certificate",
-        .description = "checks when a TLS server's certificate expires: degraded shortly before, and failed afterwards",
+        .description =
+            "checks when a TLS server's certificate expires; the result is 'degraded' shortly before the expiry, and 'failed' "
+            "after the expiry",
         .attributes = std::move(attributes),
         .example = R"(<health type="certificate" url="https://www.example.com" connect="10.0.0.100" every="1h" timeout="5s"/>)",
         .validate = validate_certificate_check,

@@ -16,7 +16,7 @@ TypeInfo dns_check() {
          .choices = {"A", "AAAA"}},
         {.name = "answer",
          .kind = AttributeKind::address,
-         .description = "an address that the response must contain; by default, any address passes"},
+         .description = "an address that the response must contain; by default, any address is accepted"},
     };
     return {
         .name = "dns",

@@ -34,13 +34,15 @@ TypeInfo exec_check() {
     std::vector<Attribute> attributes{
         {.name = "command",
          .kind = AttributeKind::command,
-         .description = "the plugin and its arguments; its first line of output is shown",
+         .description = "the plugin and its arguments; the first line of the plugin's output is shown in the check's result",
          .required = true},
         environment_file_attribute(),
     };
     return {
         .name = "exec",
-        .description = "runs a monitoring (Nagios) plugin: exit status 0 means ok, 1 degraded, 2 failed, and any other unknown",
+        .description =
+            "runs a monitoring (Nagios) plugin: exit status 0 means ok, 1 means degraded, 2 means failed, and any other exit "
+            "status means unknown",
         .attributes = std::move(attributes),
         .example = R"(<health type="exec" command="/usr/lib/nagios/plugins/check_load -w 8 -c 16" every="30s" timeout="10s"/>)",
         .advise_on_check = advise_on_exec_check,

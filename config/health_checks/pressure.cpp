@@ -12,7 +12,7 @@ TypeInfo pressure_check() {
          .required = true,
          .choices = {"cpu", "memory", "io"}},
         percent_attribute("degraded",
-                          "the result is degraded if processes waited for at least this percentage of the last 10 seconds", "60",
+                          "the result is 'degraded' if processes waited for at least this percentage of the last 10 seconds", "60",
                           "100000"),
         percent_attribute("failed",
                           "the check fails if processes waited for at least this percentage of the last 10 seconds; 0 means never",

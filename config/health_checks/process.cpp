@@ -21,13 +21,13 @@ TypeInfo process_check() {
     std::vector<Attribute> attributes{
         {.name = "min",
          .kind = AttributeKind::integer,
-         .description = "the check fails if there are fewer processes",
+         .description = "the minimum number of processes; the check fails if the resource has fewer",
          .default_value = "1",
          .min = "1",
          .max = "1000000"},
         {.name = "max",
          .kind = AttributeKind::integer,
-         .description = "the result is degraded if there are more processes",
+         .description = "the maximum number of processes; the result is 'degraded' if the resource has more",
          .min = "1",
          .max = "1000000"},
     };

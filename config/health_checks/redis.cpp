@@ -17,7 +17,9 @@ TypeInfo redis_check() {
     std::vector<Attribute> attributes{
         server_address_attribute(),
         server_port_attribute("6379"),
-        {.name = "user", .kind = AttributeKind::text, .description = "the user to log in as; needs password-file"},
+        {.name = "user",
+         .kind = AttributeKind::text,
+         .description = "the user to log in as; requires the attribute 'password-file'"},
         password_file_attribute(),
         {.name = "role",
          .kind = AttributeKind::choice,
@@ -26,7 +28,7 @@ TypeInfo redis_check() {
     };
     return {
         .name = "redis",
-        .description = "sends PING to a Redis server, and can check its replication role",
+        .description = "sends PING to a Redis server, and can check the server's replication role",
         .attributes = std::move(attributes),
         .example = R"(<health type="redis" address="10.0.0.100" role="master"/>)",
         .agent_reads_start_period = true,

@@ -28,13 +28,16 @@ TypeInfo smb_check() {
         server_port_attribute("445"),
         {.name = "share",
          .kind = AttributeKind::text,
-         .description = "a share that must exist; it is checked with smbclient, anonymously unless user is set"},
-        {.name = "user", .kind = AttributeKind::text, .description = "the user to log in as; needs share and password-file"},
+         .description =
+             "a share that must exist; the check uses smbclient, and connects anonymously unless the attribute 'user' is set"},
+        {.name = "user",
+         .kind = AttributeKind::text,
+         .description = "the user to log in as; requires the attributes 'share' and 'password-file'"},
         password_file_attribute(),
     };
     return {
         .name = "smb",
-        .description = "checks that an SMB server responds, and can check that it offers a share",
+        .description = "checks that an SMB server responds, and can check that the server offers a specific share",
         .attributes = std::move(attributes),
         .example = R"(<health type="smb" address="10.0.0.100" share="docs" every="5s" timeout="3s"/>)",
         .validate = validate_smb_check,

@@ -9,7 +9,7 @@ TypeInfo unit_check() {
     };
     return {
         .name = "unit",
-        .description = "checks that a systemd unit is active, such as a server that runs on both nodes",
+        .description = "checks that a systemd unit is active; useful for a server that runs on both nodes",
         .attributes = std::move(attributes),
         .example = R"(<health type="unit" unit="smbd.service" every="5s"/>)",
 

@@ -52,12 +52,13 @@ TypeInfo disk_type() {
     std::vector<Attribute> attributes{
         {.name = "device",
          .kind = AttributeKind::path,
-         .description = "the block device; use a name that means this disk on both nodes, such as one in /dev/disk/by-id",
+         .description =
+             "the block device; use a path that refers to the same disk on both nodes, such as a path in /dev/disk/by-id",
          .required = true},
         {.name = "uuid",
          .kind = AttributeKind::uuid,
-         .description = "the expected UUID of the ext2/3/4 or xfs filesystem, or of the GPT, on the disk; a disk with a different "
-                        "UUID is refused"},
+         .description = "the expected UUID of the disk's filesystem (ext2/3/4 or xfs) or partition table (GPT); a disk with a "
+                        "different UUID is refused"},
         {.name = "size",
          .kind = AttributeKind::integer,
          .description = "the expected size in bytes, as printed by blockdev --getsize64; a disk with a different size is refused",
@@ -71,21 +72,23 @@ TypeInfo disk_type() {
          .max = "1d"},
         {.name = "check-timeout",
          .kind = AttributeKind::duration,
-         .description = "the resource fails if a test read takes longer than this",
+         .description = "the time limit for a test read; the resource fails if the read takes longer",
          .default_value = "10s",
          .min = "10ms",
          .max = "1h"},
         {.name = "protection",
          .kind = AttributeKind::choice,
-         .description = "how a failed node is kept from writing to the disk. reservation: the disk rejects its writes; fence: the "
-                        "node is fenced before the takeover; permit: the node stops writing when its permit expires",
+         .description = "how a failed node is prevented from writing to the disk. reservation: the disk rejects the node's writes; "
+                        "fence: the node is fenced before the takeover; permit: the node stops writing when its permit expires",
          .default_value = "permit",
          .choices = {"reservation", "fence", "permit"},
          .planned = {"watchdog"}},
     };
     return {
         .name = "disk",
-        .description = "a shared disk; clusterd verifies its identity, monitors it, and can reserve it for the owner",
+        .description =
+            "a shared disk; clusterd verifies the disk's identity, monitors the disk, and can reserve the disk for the node that "
+            "owns the group",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<disk name="web-disk" device="/dev/disk/by-id/wwn-1" protection="reservation"/>)",

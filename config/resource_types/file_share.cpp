@@ -107,19 +107,19 @@ std::vector<Attribute> file_share_attributes() {
          .default_value = "*"},
         {.name = "squash",
          .kind = AttributeKind::choice,
-         .description = "NFS: which client users are mapped to the user nobody",
+         .description = "NFS: which client users are mapped to the user 'nobody'",
          .default_value = "root",
          .choices = {"root", "all", "none"}},
         {.name = "export-id",
          .kind = AttributeKind::integer,
-         .description = "NFS: the export's number in file handles; by default, it is derived from the resource's name. With the "
-                        "kernel server, 0 is the NFSv4 root",
+         .description = "NFS: the export's number in file handles; by default, the number is derived from the resource's name. "
+                        "With the kernel's NFS server, 0 makes the export the NFSv4 root",
          .min = "0",
          .max = "65535"},
         {.name = "grace",
          .kind = AttributeKind::yes_no,
-         .description = "nfs-ganesha: whether a start begins a grace period in which clients reclaim their locks, using the "
-                        "records on the share's filesystem",
+         .description = "nfs-ganesha: whether a grace period begins when the resource starts. During the grace period, clients "
+                        "reclaim their locks. The server uses the recovery records on the share's filesystem",
          .default_value = "no"},
         {.name = "options",
          .kind = AttributeKind::text,
@@ -133,7 +133,9 @@ std::vector<Attribute> file_share_attributes() {
 TypeInfo file_share_type() {
     return {
         .name = "file-share",
-        .description = "an SMB share or NFS export that a running server offers on the owner only",
+        .description =
+            "an SMB share or NFS export; a server that is already running offers the share, but only on the node that owns the "
+            "group",
         .needs_root = true,
         .attributes = file_share_attributes(),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"

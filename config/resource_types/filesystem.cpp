@@ -59,7 +59,7 @@ TypeInfo filesystem_type() {
     std::vector<Attribute> attributes{
         {.name = "device",
          .kind = AttributeKind::path,
-         .description = "the block device; use a name that means the same device on both nodes",
+         .description = "the block device; use a path that refers to the same device on both nodes",
          .required = true},
         {.name = "mount",
          .kind = AttributeKind::path,
@@ -67,26 +67,27 @@ TypeInfo filesystem_type() {
          .required = true},
         {.name = "type",
          .kind = AttributeKind::choice,
-         .description = "the filesystem type; only these types can be shut down immediately when the permit expires",
+         .description = "the filesystem type; other types are not supported, because they cannot be shut down immediately when the "
+                        "permit expires",
          .required = true,
          .choices = {"ext4", "xfs"}},
         {.name = "options", .kind = AttributeKind::text, .description = "mount options, as for mount -o, such as noatime"},
         {.name = "fsck",
          .kind = AttributeKind::choice,
-         .description = "for ext4. auto: run e2fsck -p before each mount, which skips a clean filesystem; always: force a full "
-                        "check (-f); never: do not check",
+         .description = "when to check an ext4 filesystem. auto: run e2fsck -p before each mount (e2fsck skips a clean "
+                        "filesystem); always: force a full check (-f); never: do not check",
          .default_value = "auto",
          .choices = {"auto", "always", "never"}},
         {.name = "protection",
          .kind = AttributeKind::choice,
-         .description = "how a failed node is kept from writing to the filesystem; not needed if the filesystem depends on a disk "
-                        "with protection=\"reservation\" or \"fence\"",
+         .description = "how a failed node is prevented from writing to the filesystem; this attribute is not needed if the "
+                        "filesystem depends on a disk with protection=\"reservation\" or \"fence\"",
          .choices = {"permit", "fence"},
          .planned = {"watchdog"}},
     };
     return {
         .name = "filesystem",
-        .description = "a filesystem on a shared disk, mounted on the owner only",
+        .description = "a filesystem on a shared disk, mounted only on the node that owns the group",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"

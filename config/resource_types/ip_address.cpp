@@ -9,7 +9,8 @@ TypeInfo ip_address_type() {
         {.name = "address", .kind = AttributeKind::address_prefix, .description = "the virtual IP address", .required = true},
         {.name = "interface",
          .kind = AttributeKind::interface,
-         .description = "the interface that gets the address; by default, the one that has an address in the same subnet"},
+         .description =
+             "the interface that gets the address; by default, the interface that already has an address in the same subnet"},
         {.name = "announce",
          .kind = AttributeKind::integer,
          .description = "the number of gratuitous ARP packets (IPv6: neighbour advertisements) to send after a start",
@@ -18,7 +19,7 @@ TypeInfo ip_address_type() {
          .max = "100"},
         {.name = "probe-conflict",
          .kind = AttributeKind::yes_no,
-         .description = "whether to refuse to start while another host uses the address",
+         .description = "whether clusterd refuses to start the resource while another host uses the address",
          .default_value = "yes"},
     };
     return {

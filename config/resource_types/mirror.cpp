@@ -7,7 +7,7 @@ TypeInfo mirror_type() {
     std::vector<Attribute> attributes{
         {.name = "drbd",
          .kind = AttributeKind::name,
-         .description = "the name of the DRBD resource in /etc/drbd.d; it must be the same on both nodes",
+         .description = "the name of the DRBD resource in /etc/drbd.d; the name must be the same on both nodes",
          .required = true},
         {.name = "check-every",
          .kind = AttributeKind::duration,
@@ -18,7 +18,7 @@ TypeInfo mirror_type() {
     };
     return {
         .name = "mirror",
-        .description = "a disk that DRBD replicates between the two nodes; the owner is the DRBD primary",
+        .description = "a disk that DRBD replicates between the two nodes; the node that owns the group is the DRBD primary",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<mirror name="web-disk" drbd="r0"/>)"

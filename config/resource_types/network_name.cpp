@@ -56,10 +56,10 @@ TypeInfo network_name_type() {
         {.name = "dns-name", .kind = AttributeKind::dns_name, .description = "the DNS name to register", .required = true},
         {.name = "zone",
          .kind = AttributeKind::dns_zone,
-         .description = "the zone that contains the name; by default, clusterd queries the server for it"},
+         .description = "the DNS zone that contains the name; by default, clusterd queries the DNS server for the zone"},
         {.name = "server",
          .kind = AttributeKind::address,
-         .description = "the DNS server that accepts updates, which is the zone's primary",
+         .description = "the zone's primary DNS server, which accepts the updates",
          .required = true},
         {.name = "port",
          .kind = AttributeKind::integer,
@@ -69,8 +69,8 @@ TypeInfo network_name_type() {
          .max = "65535"},
         {.name = "address",
          .kind = AttributeKind::addresses,
-         .description =
-             "the addresses that the name points to; by default, those of the ip-address resources that this resource depends on"},
+         .description = "the addresses that the name points to; by default, the addresses of the ip-address resources that this "
+                        "resource depends on"},
         {.name = "ttl",
          .kind = AttributeKind::duration,
          .description = "how long resolvers may cache the records, in whole seconds",
@@ -79,13 +79,14 @@ TypeInfo network_name_type() {
          .max = "1d"},
         {.name = "key-file",
          .kind = AttributeKind::path,
-         .description =
-             "the TSIG key that signs the updates, as written by tsig-keygen; needed on both nodes, owned by root with mode 0600",
+         .description = "a file, as written by tsig-keygen, with the TSIG key that signs the updates; the file must exist on both "
+                        "nodes and be owned by root with mode 0600",
          .required = true,
          .secret_file = true},
         {.name = "remove",
          .kind = AttributeKind::yes_no,
-         .description = "whether a stop removes the name from DNS; records that someone else has changed are never removed",
+         .description = "whether the name is removed from DNS when the resource stops; records that someone else has changed are "
+                        "never removed",
          .default_value = "yes"},
         {.name = "check-every",
          .kind = AttributeKind::duration,

@@ -9,7 +9,7 @@ TypeInfo ocf_type() {
     std::vector<Attribute> attributes{
         {.name = "agent",
          .kind = AttributeKind::ocf_agent,
-         .description = "the resource agent; set its parameters with <param> elements",
+         .description = "the resource agent; set the agent's parameters with <param> elements",
          .required = true},
         {.name = "monitor-every",
          .kind = AttributeKind::duration,
@@ -19,30 +19,31 @@ TypeInfo ocf_type() {
          .max = "1d"},
         {.name = "monitor-timeout",
          .kind = AttributeKind::duration,
-         .description =
-             "a monitor action that takes longer has the result unknown; by default, the value in the agent's meta-data, or 20s",
+         .description = "the time limit for a monitor action; if the action takes longer, the result is 'unknown'; by default, the "
+                        "value in the agent's meta-data, or 20s",
          .min = "100ms",
          .max = "1h"},
         {.name = "check-level",
          .kind = AttributeKind::integer,
-         .description = "also run a deeper monitor action with this OCF_CHECK_LEVEL; the agent's meta-data lists its levels",
+         .description =
+             "the OCF_CHECK_LEVEL of an additional, more thorough monitor action; the agent's meta-data lists the supported levels",
          .min = "1",
          .max = "100"},
         {.name = "check-every",
          .kind = AttributeKind::duration,
-         .description = "the interval between the deeper monitor actions",
+         .description = "the interval between the additional monitor actions that the attribute 'check-level' enables",
          .default_value = "1min",
          .min = "1s",
          .max = "1d"},
         {.name = "protection",
          .kind = AttributeKind::choice,
-         .description = "for a workload that only the agent can stop. fence: the group is taken over only after the lost node is "
-                        "fenced; permit: accept the risk",
+         .description = "set this attribute if only the agent can stop the workload. fence: the group is taken over only after the "
+                        "lost node is fenced; permit: accept the risk that the workload still runs on the lost node",
          .choices = {"permit", "fence"}},
     };
     return {
         .name = "ocf",
-        .description = "an OCF resource agent, from the package resource-agents or your own",
+        .description = "an OCF resource agent, either from the package resource-agents or written by you",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<ocf name="db" agent="heartbeat:pgsql"> <param name="pgdata" value="/srv/db"/> </ocf>)",

@@ -32,14 +32,16 @@ TypeInfo print_queue_type() {
         {.name = "device",
          .kind = AttributeKind::text,
          .description = "the printer's URI as listed by lpinfo -v, such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100; "
-                        "both nodes must reach it",
+                        "both nodes must be able to reach the printer",
          .required = true},
         {.name = "model",
          .kind = AttributeKind::text,
          .description = "the printer driver. everywhere: query the printer (IPP Everywhere); raw: send jobs unchanged; or a model "
                         "name from lpinfo -m",
          .default_value = "everywhere"},
-        {.name = "ppd", .kind = AttributeKind::path, .description = "a PPD file to use instead of a model; needed on both nodes"},
+        {.name = "ppd",
+         .kind = AttributeKind::path,
+         .description = "a PPD file to use instead of the attribute 'model'; the file must exist on both nodes"},
         {.name = "info",
          .kind = AttributeKind::text,
          .description = "the description that appears in the list of printers; by default, the queue name"},
@@ -52,7 +54,8 @@ TypeInfo print_queue_type() {
          .default_value = "yes"},
         {.name = "wait",
          .kind = AttributeKind::duration,
-         .description = "how long a stop waits for queued jobs to be printed; the remaining jobs stay in the queue on this node",
+         .description = "how long clusterd waits for queued jobs to be printed when the resource stops; jobs that are not printed "
+                        "in time stay in the queue on this node",
          .default_value = "20s",
          .max = "1h"},
         {.name = "check-every",
@@ -68,7 +71,7 @@ TypeInfo print_queue_type() {
     };
     return {
         .name = "print-queue",
-        .description = "a CUPS print queue that accepts and prints jobs on the owner only",
+        .description = "a CUPS print queue that accepts and prints jobs only on the node that owns the group",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<ip-address name="print-ip" address="10.0.0.100/24" interface="eth0"/>)"

@@ -8,11 +8,11 @@ TypeInfo process_type() {
     std::vector<Attribute> attributes{
         {.name = "command",
          .kind = AttributeKind::command,
-         .description = "the command to run; it must stay in the foreground",
+         .description = "the command to run; the program must stay in the foreground",
          .required = true},
         {.name = "stop-command",
          .kind = AttributeKind::command,
-         .description = "a command that stops the process, used instead of stop-signal"},
+         .description = "a command that stops the process; if this attribute is set, 'stop-signal' is not used"},
         {.name = "stop-signal",
          .kind = AttributeKind::choice,
          .description = "the signal that stops the process",
@@ -20,7 +20,8 @@ TypeInfo process_type() {
          .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
         {.name = "stop-timeout",
          .kind = AttributeKind::duration,
-         .description = "processes that still run this long after the stop signal or stop command are killed",
+         .description = "how long clusterd waits after the stop signal or stop command; processes that are still running after "
+                        "this time are killed",
          .default_value = "10s",
          .max = "1d"},
         environment_attribute(),
@@ -29,14 +30,15 @@ TypeInfo process_type() {
         working_directory_attribute(),
         {.name = "ready",
          .kind = AttributeKind::ready,
-         .description = "when the resource is considered online: once the process has started, its TCP port accepts connections, "
-                        "it responds to an HTTP request, or a file exists",
+         .description = "when the resource is considered online. started: the process has started; tcp: the port accepts "
+                        "connections; http: the process responds to an HTTP request; file: the file exists",
          .default_value = "started"},
         warm_attribute(),
     };
     return {
         .name = "process",
-        .description = "a foreground process that clusterd starts and supervises; its exit is detected immediately",
+        .description =
+            "a foreground process that clusterd starts and supervises; clusterd detects immediately when the process exits",
         .attributes = std::move(attributes),
         .example = R"(<process name="web-server" command="/usr/sbin/nginx -g 'daemon off;'" stop-signal="QUIT" ready="tcp:80"/>)",
         .runs_program = true,

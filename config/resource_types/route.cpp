@@ -44,16 +44,17 @@ TypeInfo route_type() {
          .required = true},
         {.name = "gateway",
          .kind = AttributeKind::gateway,
-         .description = "the next hop; without it, the destination is directly connected to the interface"},
+         .description = "the next hop; if this attribute is not set, the destination is directly connected to the interface"},
         {.name = "interface",
          .kind = AttributeKind::interface,
-         .description = "the outgoing interface; by default, the kernel chooses the one that reaches the gateway"},
+         .description = "the outgoing interface; by default, the kernel chooses the interface that reaches the gateway"},
         {.name = "source",
          .kind = AttributeKind::address,
          .description = "the preferred source address for packets that use this route"},
         {.name = "metric",
          .kind = AttributeKind::integer,
-         .description = "of two routes to the same network, the one with the lower metric is used; by default 0 (IPv6: 1024)",
+         .description = "the route's metric; if two routes lead to the same network, the kernel uses the route with the lower "
+                        "metric; by default 0 (IPv6: 1024)",
          .min = "0",
          .max = "4294967295"},
         {.name = "table",
@@ -65,7 +66,7 @@ TypeInfo route_type() {
     };
     return {
         .name = "route",
-        .description = "an IP route that exists on the owner only",
+        .description = "an IP route that exists only on the node that owns the group",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<ip-address name="web-ip" address="10.0.0.100/24" interface="eth0"/>)"

@@ -8,17 +8,18 @@ TypeInfo script_type() {
     std::vector<Attribute> attributes{
         {.name = "start",
          .kind = AttributeKind::command,
-         .description = "the command that starts the resource and then exits with 0; it may leave processes running",
+         .description =
+             "the command that starts the resource and then exits with status 0; the command may leave processes running",
          .required = true},
         {.name = "stop",
          .kind = AttributeKind::command,
-         .description =
-             "the command that stops the resource and then exits with 0; it must also succeed if the resource is already stopped",
+         .description = "the command that stops the resource and then exits with status 0; the command must also succeed if the "
+                        "resource is already stopped",
          .required = true},
         {.name = "status",
          .kind = AttributeKind::command,
-         .description =
-             "the command that reports the state: exit status 0 means online, 3 or 7 means offline, and any other means failed",
+         .description = "the command that reports the state: exit status 0 means online, 3 or 7 means offline, and any other exit "
+                        "status means failed",
          .required = true},
         environment_attribute(),
         environment_file_attribute(),

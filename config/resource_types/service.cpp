@@ -17,18 +17,18 @@ TypeInfo service_type() {
     std::vector<Attribute> attributes{
         {.name = "unit",
          .kind = AttributeKind::unit,
-         .description = "the systemd unit; do not enable it at boot on either node",
+         .description = "the systemd unit; do not enable the unit at boot on either node",
          .required = true},
         {.name = "stop-signal",
          .kind = AttributeKind::choice,
-         .description =
-             "a signal to send to the main process when the stop begins; use it if the unit otherwise waits for open connections",
+         .description = "a signal to send to the main process when the stop begins; set this attribute if a normal stop of the "
+                        "unit would wait for open connections to close",
          .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
         warm_attribute(),
     };
     return {
         .name = "service",
-        .description = "a systemd unit; its failure is detected immediately",
+        .description = "a systemd unit; clusterd detects immediately when the unit fails",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<service name="web-server" unit="nginx.service"/>)",
