@@ -43,7 +43,7 @@ void add_agent(Syntax const& app, Options const& options, Chosen& chosen) {
     agent.require_subcommand();
     auto const once = agent.add_subcommand("try", "Run one health check once on this node. Exit code 0 means ok or degraded, and 1 means failed or unknown");
     auto const words = std::make_shared<std::vector<std::string>>();
-    once.add_option("AGENT", *words, "The health agent and its attributes, such as: http url=http://10.0.0.100/ timeout=300ms. `clusterctl show agents` lists the agents")
+    once.add_option("AGENT", *words, "The type of health check and its attributes, such as: http url=http://10.0.0.100/ timeout=300ms. `clusterctl show agents` lists the types")
         .required()
         .type_name("AGENT NAME=VALUE...")
         .expected(1, 64);

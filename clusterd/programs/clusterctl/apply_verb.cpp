@@ -206,10 +206,10 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const asked = std::make_shared<Asked>();
     auto const common = [asked](Syntax const& verb) {
         verb.add_flag("--yes", asked->yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
-        verb.add_option("--confirm", asked->confirm, "Roll back to the previous configuration after DURATION unless you run `clusterctl confirm`. Use this for changes that may lock you out").type_name("DURATION");
+        verb.add_option("--confirm", asked->confirm, "Roll back to the previous configuration after DURATION unless you run `clusterctl confirm`. Use this option if the change could cut your own access to the nodes").type_name("DURATION");
     };
     auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only what differs");
-    apply.add_option("FILE", asked->path, "The XML file; - is standard input");
+    apply.add_option("FILE", asked->path, "The XML file; use - for standard input");
     apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active").type_name("N");
     common(apply);
     apply.callback([&options, &chosen, asked] {

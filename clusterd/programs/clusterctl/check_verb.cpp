@@ -190,10 +190,10 @@ CheckedFile checked_file(std::string const& given_path, MachineChecks machine) {
 }
 
 void add_check(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("check", "Check a configuration file for errors; needs no daemon and no root");
+    auto const verb = app.add_subcommand("check", "Check a configuration file for errors; works without a running clusterd and without root privileges");
     auto const path = std::make_shared<std::string>();
     *path = default_config_path();
-    verb.add_option("FILE", *path, "The XML file (default: /etc/clusterd/cluster.xml); - is standard input");
+    verb.add_option("FILE", *path, "The XML file (default: /etc/clusterd/cluster.xml); use - for standard input");
     verb.callback([&options, &chosen, path] { chosen = [&options, path] { return check(*path, options.json); }; });
 }
 

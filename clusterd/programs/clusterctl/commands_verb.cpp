@@ -156,9 +156,9 @@ void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) 
     auto const verb = app.add_subcommand("maintenance", "Turn maintenance mode on or off for one group, for a node's groups, or for all groups");
     verb.require_subcommand();
     for (bool const on : {true, false}) {
-        auto const sub = verb.add_subcommand(on ? "on" : "off", on ? "Start maintenance mode: failures are reported, but they cause no restart and no failover" : "End maintenance mode, and start the resources that failed during it");
-        sub.add_option("GROUP|NODE", command->target, "The group, or the node whose groups are meant (default: all groups)");
-        if (on) sub.add_option("--for", *length, "End maintenance mode automatically after this time, such as 30min or 2h (default: only with `maintenance off`)").type_name("DURATION");
+        auto const sub = verb.add_subcommand(on ? "on" : "off", on ? "Start maintenance mode: failures are reported, but cause no restart and no failover" : "End maintenance mode, and start the resources that failed during the maintenance");
+        sub.add_option("GROUP|NODE", command->target, "The name of one group, or the name of a node to select all groups on that node (default: all groups)");
+        if (on) sub.add_option("--for", *length, "End maintenance mode automatically after this time, such as 30min or 2h (default: maintenance continues until you run `maintenance off`)").type_name("DURATION");
         sub.callback([&options, &chosen, command, length, on] {
             chosen = [&options, command, length, on] {
                 command->on = on;
@@ -176,7 +176,7 @@ void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) 
 Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb verb, std::shared_ptr<Command> const& command,
                    std::string const& target, std::string const& help, std::string const& other_name = {}) {
     auto const sub = app.add_subcommand(other_name.empty() ? std::string(spell(verb)) : other_name, help);
-    sub.add_option(target, command->target, "Its name in the configuration").required();
+    sub.add_option(target, command->target, "The name, as written in the cluster's configuration").required();
     command->verb = verb;
     sub.callback([&options, &chosen, command] {
         chosen = [&options, command] {
@@ -192,21 +192,21 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const fresh = [] { return std::make_shared<Command>(); };
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP",
-             "Start a group, or a resource and the resources it depends on. It stays online until you run `offline`");
+             "Start a group, or start a resource together with its dependencies. The group or resource stays online until you run `offline`");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP",
-             "Stop a group, or a resource and the resources that depend on it. It stays offline until you run `online`");
+             "Stop a group, or stop a resource together with the resources that depend on it. The group or resource stays offline until you run `online`");
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP", "The same as `online`", "start");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP", "The same as `offline`", "stop");
     add_restart(app, options, chosen);
     auto const move = fresh();
     add_move_destination(add_verb(app, options, chosen, Verb::move, move, "GROUP", "Move a group to the other node"), move->to);
-    add_verb(app, options, chosen, Verb::fail, fresh(), "RESOURCE", "Make a resource fail, to test recovery. This is handled and counted as a real failure");
-    add_verb(app, options, chosen, Verb::reset, fresh(), "RESOURCE|GROUP", "Clear the failure counts of a resource or group, and start its failed resources again");
+    add_verb(app, options, chosen, Verb::fail, fresh(), "RESOURCE", "Make a resource fail, to test recovery. The cluster handles and counts the failure like a real failure");
+    add_verb(app, options, chosen, Verb::reset, fresh(), "RESOURCE|GROUP", "Clear the failure counts of a resource or group, and start the failed resources again");
     auto const pause = fresh();
-    add_verb(app, options, chosen, Verb::pause, pause, "NODE", "Pause a node, so that no group is moved to it")
+    add_verb(app, options, chosen, Verb::pause, pause, "NODE", "Pause a node, so that no group is moved to that node")
         .add_flag("--drain", pause->drain, "Also move the node's groups to the other node");
     auto const resume = fresh();
-    add_verb(app, options, chosen, Verb::resume, resume, "NODE", "Resume a paused node, so that it can receive groups again")
+    add_verb(app, options, chosen, Verb::resume, resume, "NODE", "Resume a paused node, so that groups can move to that node again")
         .add_flag("--failback", resume->failback, "Move back the groups that `pause --drain` moved away");
     add_maintenance(app, options, chosen);
 }

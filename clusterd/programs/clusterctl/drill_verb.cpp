@@ -234,7 +234,7 @@ void add_drill(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const asked = std::make_shared<Asked>();
     auto const verb = app.add_subcommand("drill", "Test a real failover: move a group to the other node and back, and measure the downtime that a client sees");
     verb.add_option("GROUP", asked->group, "The group to test").required();
-    verb.add_flag("--hard", asked->hard, "Simulate a hung node: freeze clusterd on this node, which must own the group, until its permit expires. All its groups fail over, and only GROUP is moved back");
+    verb.add_flag("--hard", asked->hard, "Simulate a hung node: freeze clusterd on this node until the node's permit expires. This node must own GROUP. All groups on this node fail over, but only GROUP is moved back");
     verb.add_flag("--yes", asked->yes, "Do not ask for confirmation");
     verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return drill(options, asked->group, asked->hard, asked->yes); }; });
 }

@@ -104,7 +104,7 @@ int give_order(Options const& options, std::string const& node, bool confirmed) 
 }  // namespace
 
 void add_fence(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("fence", "Cut the power of a lost node through its fence devices, even if no group is waiting for fencing. A storage fence device cuts its access to the disks instead");
+    auto const verb = app.add_subcommand("fence", "Cut the power of a lost node through its fence devices, even if no group is waiting for fencing. A storage fence device cuts the node's access to the disks instead of the power");
     auto const node = std::make_shared<std::string>();
     verb.add_option("NODE", *node, "The lost node whose power is cut");
     verb.callback([verb, &options, &chosen, node] {
@@ -112,11 +112,11 @@ void add_fence(Syntax const& app, Options const& options, Chosen& chosen) {
         if (node->empty()) Syntax::misses("NODE");
         chosen = [&options, node] { return give_order(options, *node, false); };
     });
-    auto const confirm = verb.add_subcommand("confirm", "Declare that you have checked that a lost node is powered off, so that its groups can be taken over. You must type its name");
+    auto const confirm = verb.add_subcommand("confirm", "Declare that a lost node is powered off, so that the node's groups can be taken over. Check the machine first. You must type the node's name");
     auto const sure = std::make_shared<std::string>();
     confirm.add_option("NODE", *sure, "The lost node that you know is powered off").required();
     confirm.callback([&options, &chosen, sure] { chosen = [&options, sure] { return give_order(options, *sure, true); }; });
-    auto const on = verb.add_subcommand("on", "Power a fenced node on again through its fence devices");
+    auto const on = verb.add_subcommand("on", "Power on a fenced node through the node's fence devices");
     auto const again = std::make_shared<std::string>();
     on.add_option("NODE", *again, "The node to power on").required();
     on.callback([&options, &chosen, again] { chosen = [&options, again] { return switch_on(options, *again); }; });

@@ -205,14 +205,14 @@ void add_history(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const ev = app.add_subcommand("events", "List the cluster's events, oldest first");
     auto const follow = std::make_shared<bool>(false);
     auto const limit = std::make_shared<unsigned>(50);
-    ev.add_flag("--follow,-f", *follow, "Keep printing new events until Ctrl-C");
+    ev.add_flag("--follow,-f", *follow, "Keep printing new events until you press Ctrl-C");
     ev.add_option("--limit,-n", *limit, "The number of recent events to show").range(1U, most_events).capture_default_str();
     ev.callback(
         [&options, &chosen, follow, limit] { chosen = [&options, follow, limit] { return events(options, *follow, *limit); }; });
 
-    auto const fo = app.add_subcommand("failovers", "List past failovers and moves, oldest first, or show the timeline of one of them");
+    auto const fo = app.add_subcommand("failovers", "List past failovers and moves, oldest first, or show the timeline of one failover or move");
     auto const id = std::make_shared<std::string>();
-    fo.add_option("ID", *id, "The ID of a failover or move in the list");
+    fo.add_option("ID", *id, "The ID of a failover or move, as listed by `clusterctl failovers`");
     fo.callback([&options, &chosen, id] {
         chosen = [&options, id] {
             Daemon daemon(options.socket);

@@ -90,9 +90,9 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
         sub.add_option("NAME", *name, "The name of the DRBD resource, such as r0").required();
         sub.callback([&options, &chosen, name, run] { chosen = [&options, name, run] { return run(options, *name); }; });
     };
-    add("accept-loss", "Accept data loss: use an outdated replica because the newer one is permanently lost. You must type a confirmation", &accept_loss);
+    add("accept-loss", "Accept data loss: use an outdated replica because the newer replica is permanently lost. You must type a confirmation", &accept_loss);
     verb.add_subcommand("fence-peer", "Internal, run by DRBD as its fence-peer handler: mark the other node's replica as outdated").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
-    add("mark", "Internal, run by clusterd: print the ID of the mark that makes the other node's replica outdated", &mark);
+    add("mark", "Internal, run by clusterd: print the ID of the record that marks the other node's replica as outdated", &mark);
     auto const caught_up = verb.add_subcommand("caught-up", "Internal, run by clusterd: record that the outdated replica is up to date again");
     caught_up.add_option("NAME", *name, "The name of the DRBD resource").required();
     caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();

@@ -35,7 +35,7 @@ void add_plan(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const command = std::make_shared<Command>();
     auto const add = [&](Verb what, char const* target, char const* help, char const* happened) {
         auto const sub = verb.add_subcommand(std::string(spell(what)), help);
-        sub.add_option(target, command->target, "Its name in the configuration").required();
+        sub.add_option(target, command->target, "The name, as written in the cluster's configuration").required();
         sub.callback([&options, &chosen, command, what, happened] {
             chosen = [&options, command, what, happened] {
                 command->verb = what;
@@ -46,7 +46,7 @@ void add_plan(Syntax const& app, Options const& options, Chosen& chosen) {
     };
     add(Verb::fail, "NODE|RESOURCE", "Predict what happens if a node or a resource fails", "{} failed{}");
     add_move_destination(add(Verb::move, "GROUP", "Predict what happens if a group is moved", "{} were moved{}"), command->to);
-    add(Verb::pause, "NODE", "Predict what happens if a node is paused", "{} were paused{}").add_flag("--drain", command->drain, "Include moving the node's groups to the other node");
+    add(Verb::pause, "NODE", "Predict what happens if a node is paused", "{} were paused{}").add_flag("--drain", command->drain, "Also predict the move of the node's groups to the other node");
 
     auto const path = std::make_shared<std::string>();
     auto const planned = verb.add_subcommand("apply", "Show what a new configuration would change");

@@ -111,7 +111,7 @@ int force(Options const& options) {
 // The same names as in <quorum>.
 void add_access(Syntax const& verb, WitnessSpec& access) {
     verb.add_option("--header-file", access.header_file, "For a witness: a file with additional HTTP headers, such as credentials").type_name("FILE");
-    verb.add_option("--ca-file", access.ca_file, "For a witness: the CA certificates to trust instead of the system's").type_name("FILE");
+    verb.add_option("--ca-file", access.ca_file, "For a witness: the CA certificates to trust instead of the system's CA certificates").type_name("FILE");
     auto const own = verb.add_option("--certificate-file", access.certificate_file, "For a witness: this node's client certificate").type_name("FILE");
     verb.add_option("--certificate-key-file", access.certificate_key_file, "The private key of the client certificate").type_name("FILE").needs(own);
     auto const key = verb.add_option("--s3-key-file", access.s3_key_file, "For a witness in an S3 bucket: a file with one line, ACCESS-KEY:SECRET-KEY").type_name("FILE");
@@ -125,18 +125,18 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
     quorum.require_subcommand();
 
     auto const make =
-        quorum.add_subcommand("init", "Initialise a device, a file or a witness URL as the quorum disk of a new cluster. Run this once, on one node");
+        quorum.add_subcommand("init", "Initialise a device, a file or a witness URL as the quorum disk of a new cluster. Run this command once, on one node only");
     auto const request = std::make_shared<InitRequest>();
     make.add_option("PATH", request->path, "A block device, a file, or the URL of a witness").required();
     make.add_option("--cluster", request->cluster, "The cluster's name, as in cluster.xml").required().type_name("NAME");
-    make.add_option("--force", request->force, "Overwrite existing data. Repeat the path as the value, to confirm").type_name("PATH");
+    make.add_option("--force", request->force, "Overwrite existing data. To confirm, give the same path again as the value of this option").type_name("PATH");
     add_access(make, request->access);
     make.callback([&options, &chosen, request] { chosen = [&options, request] { return init(options, *request); }; });
 
     auto const exchange = quorum.add_subcommand("replace", "Replace the quorum disk with another device, file or witness, without stopping any resource");
     auto const other = std::make_shared<InitRequest>();
-    exchange.add_option("PATH", other->path, "The new quorum disk (default: the current path, if a new disk has been installed there)");
-    exchange.add_option("--force", other->force, "Overwrite existing data. Repeat the path as the value, to confirm").type_name("PATH");
+    exchange.add_option("PATH", other->path, "The new quorum disk (default: the path of the current quorum disk; use the default if a new disk is installed at the same path)");
+    exchange.add_option("--force", other->force, "Overwrite existing data. To confirm, give the same path again as the value of this option").type_name("PATH");
     exchange.callback([&options, &chosen, other] { chosen = [&options, other] { return replace_quorum_disk(options, *other); }; });
 
     auto const look = quorum.add_subcommand("show", "Print the contents of a quorum disk");
@@ -152,7 +152,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
         chosen = [&options, path, key, given, access] { return show(options, *path, *key, given, *access); };
     });
 
-    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the peer and the quorum disk. This causes split brain if the peer is running. You must type a confirmation");
+    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the peer and without the quorum disk. This command causes split brain if the peer is running. You must type a confirmation");
     go_on.callback([&options, &chosen] { chosen = [&options] { return force(options); }; });
 }
 

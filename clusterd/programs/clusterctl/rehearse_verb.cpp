@@ -152,8 +152,8 @@ int rehearse(Options const& options, Asked const& asked) {
 }  // namespace
 
 void add_rehearse(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("rehearse", "Test a configuration against thousands of simulated faults; needs no daemon and no root");
-    verb.footer("The simulation makes nodes, links, the quorum disk, networks and resources fail, alone and in combination. It reports the shortest\nsequence of faults that leaves a group offline although a healthy node could run it. The exit code is 1 if there is such a sequence.");
+    auto const verb = app.add_subcommand("rehearse", "Test a configuration against thousands of simulated faults; works without a running clusterd and without root privileges");
+    verb.footer("The simulation makes nodes, links, the quorum disk, networks and resources fail, alone and in combination. The report shows the shortest\nsequence of faults that leaves a group offline although a healthy node could run it. The exit code is 1 if there is such a sequence.");
     auto const asked = std::make_shared<Asked>();
     verb.add_option("FILE", asked->path, "The XML file").required();
     verb.add_option("--faults", asked->faults, "The number of fault scenarios to test").capture_default_str().range(1, 10'000'000).type_name("N");

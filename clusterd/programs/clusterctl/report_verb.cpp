@@ -135,14 +135,18 @@ int write_report(Options const& options, ReportRequest const& request) {
 
 void add_report(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<ReportRequest>();
-    auto const verb =
-        app.add_subcommand("report", "Write one archive for a bug report, from both nodes and without secrets; needs no daemon");
-    verb.add_option("FILE", request->path, "The new archive (default: clusterd-report-NODE-TIME.tar.gz); - is standard output");
+    auto const verb = app.add_subcommand(
+        "report",
+        "Collect information from both nodes into one archive for a bug report, without secrets; works without a running clusterd");
+    verb.add_option("FILE", request->path,
+                    "The new archive (default: clusterd-report-NODE-TIME.tar.gz); use - for standard output");
     auto const local = verb.add_flag("--local", request->local, "Do not contact the other node");
-    verb.add_option("--peer", request->peer, "The other node's ssh destination (default: its name, then its link addresses)")
+    verb.add_option("--peer", request->peer,
+                    "The other node's ssh destination (default: try the node's name, then the node's link addresses)")
         .type_name("[USER@]HOST")
         .excludes(local);
-    verb.add_flag("--collect", request->collect, "Print this node's part as JSON; the other node runs this through ssh");
+    verb.add_flag("--collect", request->collect,
+                  "Print this node's part of the report as JSON; the other node uses this option through ssh");
     verb.callback([&options, &chosen, request] { chosen = [&options, request] { return write_report(options, *request); }; });
 }
 

@@ -194,10 +194,10 @@ private:
 
 void add_restart(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const name = std::make_shared<std::string>();
-    auto const verb = app.add_subcommand(
-        "restart",
-        "Stop a resource and its dependents, or a group, and start them again on the same node. This is not counted as a failure");
-    verb.add_option("RESOURCE|GROUP", *name, "Its name in the configuration").required();
+    auto const verb = app.add_subcommand("restart",
+                                         "Restart a resource or a group on the same node. Resources that depend on the resource "
+                                         "are restarted too. The restart is not counted as a failure");
+    verb.add_option("RESOURCE|GROUP", *name, "The name of the resource or group to restart").required();
     verb.callback([&options, &chosen, name] { chosen = [&options, name] { return Restart(options, *name).run(); }; });
 }
 

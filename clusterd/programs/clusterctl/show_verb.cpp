@@ -149,17 +149,17 @@ void add_show(Syntax const& app, Options const& options, Chosen& chosen) {
         sub.callback([&chosen, action] { chosen = action; });
         return sub;
     };
-    add("timing", "Show the timing settings, the measured latencies, and whether the permit is long enough for them", [&options] { return timing(options); });
+    add("timing", "Show the timing settings, the measured latencies, and whether the permit is long enough for these latencies", [&options] { return timing(options); });
     auto const history = std::make_shared<bool>(false);
     auto const revision = std::make_shared<std::optional<std::uint64_t>>();
     auto const file = std::make_shared<std::string>();
-    auto const shown_config = add("config", "Print the active configuration as XML, or a file with its defaults filled in", [&options, history, revision, file] {
+    auto const shown_config = add("config", "Print the active configuration as XML, or print a configuration file with the default values added", [&options, history, revision, file] {
         if (!file->empty()) return print_config(options, with_defaults(checked_file(*file, MachineChecks::skipped).xml));
         return *history ? config_history(options) : config(options, *revision);
     });
-    auto const file_argument = shown_config.add_option("FILE", *file, "Print this file with its defaults filled in; needs no daemon; - is standard input");
+    auto const file_argument = shown_config.add_option("FILE", *file, "Print this configuration file with the default values added; works without a running clusterd; use - for standard input");
     shown_config.add_flag("--history", *history, "List the revisions that were active on this node, with their time, user and reason").excludes(file_argument);
-    shown_config.add_option("--revision", *revision, "Print revision N from that list").type_name("N").excludes(file_argument);
+    shown_config.add_option("--revision", *revision, "Print revision N of the configuration; --history lists the revisions").type_name("N").excludes(file_argument);
     add("types", "List the resource types",
         [&options] { return print(options.json ? list_json(resource_types(), "resource") : show_types()); });
     add("agents", "List the health agents", [&options] { return print(options.json ? list_json(agents(), "agent") : show_agents()); });

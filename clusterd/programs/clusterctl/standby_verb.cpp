@@ -111,7 +111,7 @@ int check(Options const& options) {
 }  // namespace
 
 void add_standby(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now: its programs, accounts, units, servers, devices, mount points, interfaces, ports and quorum disk");
+    auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now. The command checks the node's programs, accounts, units, servers, devices, mount points, interfaces, ports and quorum disk");
     verb.callback([&options, &chosen] { chosen = [&options] { return check(options); }; });
 }
 

@@ -233,11 +233,11 @@ int status(Options const& options, bool watch) {
 }  // namespace
 
 void add_status(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("status", "Show the state of the nodes, groups and resources, and any problems with their next steps");
+    auto const verb = app.add_subcommand("status", "Show the state of the nodes, groups and resources, and list each problem with the recommended next step");
     auto const watch = std::make_shared<bool>(false);
     auto const name = std::make_shared<std::string>();
     auto const only = verb.add_option("GROUP|RESOURCE|NODE", *name, "Show only this group, resource or node");
-    verb.add_flag("--watch", *watch, "Refresh every second until q or Ctrl-C. Keys run the commands move, online, offline, pause, reset and why").excludes(only);
+    verb.add_flag("--watch", *watch, "Refresh every second until you press q or Ctrl-C. Keyboard shortcuts run the commands move, online, offline, pause, reset and why").excludes(only);
     verb.callback([&options, &chosen, watch, name] {
         chosen = [&options, watch, name] { return name->empty() ? status(options, *watch) : print_status_of_one(options, *name); };
     });

@@ -32,7 +32,7 @@ int why(Options const& options, std::string const& name) {
 void add_why(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const name = std::make_shared<std::string>();
     auto const verb = app.add_subcommand("why", "Explain the current state of a group, resource or node: the facts, the rule that applied, the actions and their duration");
-    verb.add_option("GROUP|RESOURCE|NODE", *name, "Its name in the configuration (default: the whole cluster)");
+    verb.add_option("GROUP|RESOURCE|NODE", *name, "The name of the group, resource or node to explain (default: the whole cluster)");
     verb.callback([&options, &chosen, name] { chosen = [&options, name] { return why(options, *name); }; });
 }
 
