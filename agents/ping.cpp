@@ -39,7 +39,7 @@ public:
         if (!s.fd) {
             bool const refused = errno == EACCES || errno == EPERM;
             return {Health::unknown, fmt::format("{}: cannot open an ICMP socket: {}{}", name_, std::strerror(errno),
-                                                 refused ? "; run as root, or allow the group in net.ipv4.ping_group_range" : "")};
+                                                 refused ? "; run as root, or add the user's group ID to the sysctl net.ipv4.ping_group_range" : "")};
         }
         if (connect(s.fd.get(), reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) return not_sent(errno);
         Instant const begun = boot_now();

@@ -105,7 +105,7 @@ std::optional<PostgresProblem> PostgresSession::log_in(PostgresParameters const&
     }
     if (scram_ == Scram::started)
         return PostgresProblem{ProblemKind::cannot_check,
-                               "the server accepted the login without proving that it knows the password. "
+                               "the server accepted the login, but did not prove its identity, as SCRAM requires. "
                                "Check that the address belongs to the intended server"};
     return std::nullopt;
 }

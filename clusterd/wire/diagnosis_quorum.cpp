@@ -57,7 +57,7 @@ std::string advice_for_failed_disk(Findings const& found) {
         case DiskFault::unreachable:
             if (is_witness(path)) return "Check that its web server is running, and that this node can reach the URL in <quorum>.";
             if (found.facts.has_state) return "Check that the disk is attached to this node, and see the kernel's log.";
-            return "Check the path in <quorum>, and that the disk is attached. If you correct the file, restart clusterd.";
+            return "Check the path in <quorum>, and that the disk is attached. If you change the configuration, restart clusterd.";
         case DiskFault::bad_slot:
             if (!found.peer_heard()) return "Compare the key files of the two nodes, for example with sha256sum.";
             return "The nodes have the same key, so the disk is damaged. While both nodes are up, run: clusterctl quorum replace "

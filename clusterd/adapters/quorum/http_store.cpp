@@ -217,7 +217,7 @@ Result<Done> HttpStore::run(Requests& all, Instant until, bool side_by_side) {
     for (auto const& r : all) {
         if (!r->ended) return Error{gave_up_ = r->url + ": no response within " + std::to_string(to_ms(patience_)) + " ms"};
         if (r->code == CURLE_WRITE_ERROR && r->status >= 300) continue;  // a long error page: its status says enough
-        if (r->code == CURLE_WRITE_ERROR) return Error{r->url + ": the response is larger than any object that clusterd stores there"};
+        if (r->code == CURLE_WRITE_ERROR) return Error{r->url + ": the response is too large to be clusterd's data. Check the URL in <quorum>"};
         if (r->code != CURLE_OK) return Error{r->url + ": " + first_line(*r->error ? r->error : curl().easy_strerror(r->code))};
     }
     return Done{};

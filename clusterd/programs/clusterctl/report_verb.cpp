@@ -42,7 +42,7 @@ Result<NodeReport> fetch_peer_report(NodeReport const& own, ReportRequest const&
     bool const named = !request.peer.empty();
     if (request.local) return Error{"--local was given"};
     if (!named && options.socket.starts_with("https://")) return Error{"--remote reads only one node"};
-    if (!named && own.peer.empty()) return Error{"no configuration says which node is the peer"};
+    if (!named && own.peer.empty()) return Error{"the peer's name is unknown, because no configuration was found"};
     std::vector<std::string> destinations = named ? std::vector<std::string>() : own.peer_addresses;
     destinations.insert(destinations.begin(), named ? request.peer : own.peer);
     std::vector<std::string> failures;

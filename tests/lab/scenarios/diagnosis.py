@@ -205,10 +205,10 @@ def status_of_a_node_without_power(run):
     other node mention `quorum force`."""
     run.start_both()
     run.lab.cut()
-    diagnosed(run, run.beta, "split", "on the disk, alpha is alone")
+    diagnosed(run, run.beta, "split", "the quorum disk shows alpha as alone")
     run.alpha.power_cut()
-    text = diagnosed(run, run.beta, "peer-down", "on the disk, alpha last wrote", "permit from the quorum disk")
-    run.expect("alpha is alone" not in text, f"a node without power is shown as alone:\n{text}")
+    text = diagnosed(run, run.beta, "peer-down", "alpha last wrote", "permit from the quorum disk")
+    run.expect("alpha as alone" not in text, f"a node without power is shown as alone:\n{text}")
     run.lab.disk("beta", "eio")
     diagnosed(run, run.beta, "no-quorum", "powered off", offers=["quorum force"])
     run.expect("is expiring (won" not in run.beta.ctl("events").stdout, "the permit's end is blamed on winning the quorum disk")

@@ -266,7 +266,7 @@ def no_files_left(run):
         run.expect(run.alpha.ctl("status", timeout=60).returncode != 0, "the API answered without a file for the connection")
         allow(limits[0])
         run.settled("alpha")
-        run.expect("can't take the peer's connection: Too many open files" in run.alpha.ctl("events").stdout, "alpha doesn't say that it had no file left")
+        run.expect("cannot accept the peer's connection: Too many open files" in run.alpha.ctl("events").stdout, "alpha doesn't say that it had no file left")
         moved = run.alpha.ctl("pause", "beta"), run.alpha.ctl("resume", "beta")
         run.expect(all(each.returncode == 0 for each in moved), f"pause, resume: {[each.stderr for each in moved]}")
         run.judge(probe, lost=0, only_by="alpha")
