@@ -155,7 +155,7 @@ bool start_fresh() {
 }
 
 // Units and mounts outlive a killed guard, and the peer takes over when the permit expires. The systemd unit therefore runs this at once,
-// instead of leaving it to the next start. systemd has already emptied the guard's own cgroup.
+// instead of leaving it to the next start. systemd empties the guard's own cgroup.
 bool clean_up() {
     if (!take_run_dir()) return false;
     become_realtime();
