@@ -129,7 +129,7 @@ def cut_power(office, owner, standby):
 
 
 def kill_clusterd(office, owner, standby):
-    """The machine keeps running, and so would its units and mounts. clusterd is not restarted, because a start also removes them."""
+    """The machine keeps running, and so would its units and mounts. clusterd is not restarted, as a start also removes them."""
     drop_in = owner.root + "/etc/systemd/system/clusterd.service.d/no-restart.conf"
     os.makedirs(os.path.dirname(drop_in), exist_ok=True)
     with open(drop_in, "w") as file:

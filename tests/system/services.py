@@ -84,7 +84,7 @@ def start(world):
     settled(world, "alpha")
     expect(in_unit(world["alpha"]) and not in_unit(world["beta"]), "the unit runs on alpha only", "not so")
     for node in world.nodes.values():
-        expect(show(node, "Restart") == {"Restart": "no"}, f"{node.name}: Restart= is the cluster's", show(node, "Restart"))
+        wait_for(f"{node.name}: Restart= to be the cluster's", lambda: show(node, "Restart") == {"Restart": "no"})
     say(f"alpha: {show(world['alpha'], 'ActiveState', 'SubState', 'Restart', 'ControlGroup')}")
 
 

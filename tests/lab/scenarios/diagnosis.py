@@ -43,6 +43,10 @@ def diagnosed(run, node, code, *phrases, offers=()):
     return text
 
 
+def answer_of_why(node):
+    return node.ctl("why", "web", check=True).stdout.split("EVENTS THAT LED")[0]
+
+
 def both(run):
     return run.alpha, run.beta
 
@@ -285,13 +289,13 @@ def status_of_a_lost_carrier(run):
     run.start_both()
     run.beta.plug(0, up=False)
     wait_for("the group's note", lambda: "cannot move to beta" in run.web(run.alpha)["note"])
-    run.expect("cannot move to beta" in run.alpha.ctl("why", "web", check=True).stdout.split("EVENTS THAT LED")[0], "why lacks the note")
+    run.expect("cannot move to beta" in answer_of_why(run.alpha), "why lacks the note")
     run.alpha.plug(0, up=False)
     for node in both(run):
         wait_for("the driver's reason", lambda: any("carrier" in each["message"] for each in run.web(node)["resources"]))
         first = diagnosed(run, node, "resource-waiting").splitlines()[0]
         run.expect("web-ip is waiting" in first and "carrier" in first, f"the first line on {node.name} is: {first}")
-    run.expect("web-ip is waiting" in run.beta.ctl("why", "web", check=True).stdout.split("EVENTS THAT LED")[0], "why lacks the reason")
+    run.expect("web-ip is waiting" in answer_of_why(run.beta), "why lacks the reason")
     metrics = run.alpha.ctl("metrics", check=True).stdout
     run.expect('resource="web-ip"} 1' in "".join(line for line in metrics.splitlines() if "resource_waiting" in line), metrics)
     for node in both(run):
