@@ -251,6 +251,7 @@ class PrintServer:
         node.systemctl("start", "cups.service")
         self.prints("after the fault")
         world["alpha"].run(["clusterctl", "reset", self.group])
+        wait_for("the node to notice that CUPS is back", lambda: "CUPS isn't running" not in node.run(["clusterctl", "status"]).stdout, limit=60)
 
 
 class NamesAndRoutes:

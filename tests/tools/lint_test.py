@@ -10,7 +10,7 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 CLANG_TIDY = os.environ.get("CLANG_TIDY") or "clang-tidy"
-OLD_HEADER = "clusterd/core/model/ids.hpp"  # Any header of the exempt list will do.
+OLD_HEADER = "clusterd/wire/bytes.hpp"  # Any header of the exempt list that has not moved will do.
 OLD_CODE = "#pragma once\ninline   int* old_pointer() { return 0; }\n"
 CLEAN_CPP = "int answer() {\n    return 42;\n}\n"
 NULL_AS_ZERO = "inline int* pointer() {\n    return 0;\n}\n"

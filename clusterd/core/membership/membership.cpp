@@ -42,10 +42,13 @@ Membership::Membership(Self self, Terms stored, ResumeState const& resume, Now n
 
 BrokenInvariant Membership::broken_invariant() const {
     CLUSTERD_INVARIANT(role_ == Role::seeking || term() != 0);
-    CLUSTERD_INVARIANT(term() <= terms_.was_in());
+    // This does not hold while alone: a restarted worker continues with the highest stored claim, which a pending order to force may have raised.
+    CLUSTERD_INVARIANT(role_ == Role::alone || term() <= terms_.was_in());
     CLUSTERD_INVARIANT(role_ != Role::alone || leader_of(term()) == self_.node);
     CLUSTERD_INVARIANT(role_ != Role::joined || (offer_.term == 0 && joined_with_ == peer_view_.incarnation()));
-    CLUSTERD_INVARIANT(role_ == Role::seeking || (terms_.accepting() == 0 && !forcing_));
+    CLUSTERD_INVARIANT(role_ == Role::seeking || terms_.accepting() == 0);
+    // A node may win the quorum disk while an order to force is pending. The order has no effect then, and seek() drops it.
+    CLUSTERD_INVARIANT(role_ != Role::joined || !forcing_);
     CLUSTERD_INVARIANT(!forced_ || role_ == Role::alone);
     CLUSTERD_INVARIANT(flight_.id == 0 || read_id_ == 0);
     if (BrokenInvariant const broken = terms_.broken_invariant()) return broken;
