@@ -1,6 +1,7 @@
 """The examples of config/examples/ with the software they are about: each file itself, with other addresses and devices, is brought online in two
 containers, its service killed, moved, and its node cut from power, while a client on a third host asks again and again. Played by
 containers.py --example NAME; the world and the helpers are its."""
+import json
 import os
 import re
 import socket
@@ -505,6 +506,8 @@ def move_away_and_back(world):
             said = move(world, world.example, to)
         world.blackouts["move"] = max(world.blackouts.get("move", 0), client.stop())
         say(said)
+    phases = json.loads(world[to].run(["clusterctl", "--json", "failovers"]).stdout.splitlines()[-1])["phases"]
+    say("timeline: " + ", ".join(f"{phase['name']} {phase['ms']} ms" for phase in phases))
     expect(world.blackouts["move"] < SLOWEST_MOVE, "a move that does not wait for the open connection", f"{world.blackouts['move']} ms")
 
 
