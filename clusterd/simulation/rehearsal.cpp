@@ -208,12 +208,12 @@ private:
     std::string why(GroupSpec const& g, NodeIndex n) const {
         std::string const here = name_of(spec_, n), there = name_of(spec_, other(n));
         for (auto const& r : g.resources)
-            if (r.affects_group && !r.possible[at(n)] && !g.possible[at(n)]) return r.name + " may run only on " + there + " (possible=\"" + there + "\"). Allow it on " + here + " too, or accept the downtime";
-        if (!c_.permitted(n) && !spec_.quorum_disk) return here + " has only one of two votes, so it has no quorum. Add a third vote with <quorum disk=\"...\"/>";
+            if (r.affects_group && !r.possible[at(n)] && !g.possible[at(n)]) return r.name + " may run only on " + there + " (possible=\"" + there + "\"). Allow the resource on " + here + " too, or accept the downtime";
+        if (!c_.permitted(n) && !spec_.quorum_disk) return here + " has only one of two votes, and therefore has no quorum. Add a third vote with <quorum disk=\"...\"/>";
         auto const& machine = c_.machine(n);
         if (!machine.node) return "clusterd is not running on " + here;
         Status const status = machine.node->status(c_.now_at(n));
-        if (status.permit == PermitSource::none) return here + " has no permit, so it may not run any group";
+        if (status.permit == PermitSource::none) return here + " has no permit to run resources, and therefore may not run any group";
         auto const state = std::find_if(status.groups.begin(), status.groups.end(), [&](GroupStatus const& x) { return x.name == g.name; });
         if (state == status.groups.end()) return "the group is missing from the status of " + here;
         std::string failed;

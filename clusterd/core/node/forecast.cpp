@@ -148,7 +148,7 @@ private:
             changed.action = a.action;
             changed.state = state;
             changed.restart_here = state != ResourceState::failed;
-            if (state == ResourceState::failed) changed.message = "it has already failed on that node";
+            if (state == ResourceState::failed) changed.message = "the resource has already failed on that node";
             changed.obstacle = obstacle(n, a.resource);
             pending_.push_back({at, n, std::move(changed)});
         };
@@ -274,7 +274,7 @@ std::string why_no_loss(ForecastFrom const& from, NodeIndex lost) {
     if (!from.reports[at(lost)]) return name_of(from.spec, lost) + " is not up now";
     if (!from.reports[at(other(lost))]) return survivor + " is not up now: all groups would stop, and stay offline until " + name_of(from.spec, lost) + " is back";
     if (!from.disk_votes)
-        return "without a usable quorum disk, " + survivor + " cannot distinguish a lost node from a broken link, so it would stop its resources too. See 'clusterctl status'";
+        return "without a usable quorum disk, " + survivor + " cannot distinguish a lost node from a broken link, and would therefore stop its own resources too. See 'clusterctl status'";
     return {};
 }
 
@@ -323,7 +323,7 @@ ForecastInput Node::forecast_input(Now now) const {
     input.now = now;
     input.networks = n.view.networks_up();
     if (n.membership.role() == Role::seeking || !input.decision || !n.membership.permitted(now)) {
-        input.refused = "this node has no quorum at the moment (" + text_of(n.membership.last_change()) + "), so it cannot make a forecast. See 'clusterctl status'";
+        input.refused = "this node has no quorum at the moment (" + text_of(n.membership.last_change()) + "), and therefore cannot make a forecast. See 'clusterctl status'";
         return input;
     }
     auto const reports = n.view.known_reports();

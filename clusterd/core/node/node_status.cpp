@@ -61,41 +61,41 @@ void fill_groups(Node::Impl const& n, Now now, Status& s);
 void warn_of_departure(Node::Impl const& n, Status& s) {
     std::string const& self = name_of(n.spec(), n.self());
     std::string const& peer = name_of(n.spec(), n.peer());
-    char const* const remove = "Remove what is left of it manually, or reboot this node.";
-    char const* const repair = "Free some space in the state directory, or repair its filesystem.";
+    char const* const remove = "Stop the resource manually, or reboot this node.";
+    char const* const repair = "Free some space in the state directory, or repair the directory's filesystem.";
     auto const warn = [&](std::string const& what, char const* next) { s.warn(Cause::permit_released, self + " " + what + ".", next); };
     StepDown::Trigger const trigger = n.step_down.trigger();
     std::string const problem = text_of(n.step_down.problem());
     if (n.step_down.state() == StepDown::State::stepped_down) {
-        char const* const wait = "It rejoins automatically when the sync channel works.";
-        warn("released its permit, because " + problem, trigger == StepDown::Trigger::sync_channel_down ? wait : trigger == StepDown::Trigger::store_unwritable ? repair : remove);
+        char const* const wait = "This node rejoins automatically when the TCP connection between the nodes works.";
+        warn("released its permit to run resources, because " + problem, trigger == StepDown::Trigger::sync_channel_down ? wait : trigger == StepDown::Trigger::store_unwritable ? repair : remove);
     } else if (n.step_down.state() == StepDown::State::draining) {
-        warn("will release its permit after moving its other groups to " + peer + ", because " + problem, remove);
+        warn("will release its permit to run resources after moving its other groups to " + peer + ", because " + problem, remove);
     } else if (n.membership.handing_down()) {
-        warn("will step down in favour of " + peer + " after writing its last decision to the quorum disk",
-             "If this lasts, check that this node can write to the quorum disk.");
+        warn("will step down in favour of " + peer + " after writing the latest cluster state to the quorum disk",
+             "If this warning stays, check that this node can write to the quorum disk.");
     } else if (n.step_down.waits_for_peer_store()) {
-        warn("cannot store decisions, and will step down when " + peer + " confirms that it can take over", repair);
+        warn("cannot store the cluster state, and will step down when " + peer + " is ready to take over", repair);
     }
     if (n.emergency.leftovers()) {
-        s.warn(Cause::leftover_process, "No resource can start on this node: something that was killed is still present.",
-               "'clusterctl events' shows what it is. Remove it manually, or reboot this node.");
+        s.warn(Cause::leftover_process, "No resource can start on this node: a resource that was killed is still present.",
+               "'clusterctl events' names the resource. Stop the resource manually, or reboot this node.");
     }
 }
 
 void warn_of_votes(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     if (n.membership.forced()) {
-        s.warn(Cause::quorum_forced, "This node is running without the quorum disk and without its peer, because of 'clusterctl quorum force'.",
+        s.warn(Cause::quorum_forced, "This node is running without the quorum disk and without the other node, because of 'clusterctl quorum force'.",
                "Restore the quorum disk. Check the links before you power " + peer + " on.");
     }
     DecisionPtr const& acting = n.replication.acting();
     if (!acting || !has_one_vote(*acting)) return;
     if (n.membership.only_vote()) {
         s.warn(Cause::only_vote, peer + " was stopped, and this node now holds the only vote.",
-               "Start clusterd on " + peer + " while this node is up. It cannot start any group without this node.");
+               "Start clusterd on " + peer + " while this node is up. The stopped node cannot start any group without this node.");
     } else {
-        s.warn(Cause::vote_returned, "This node was stopped while " + peer + " kept running with the only vote. It cannot start any group until " + peer + " is up.");
+        s.warn(Cause::vote_returned, "This node was stopped while " + peer + " kept running with the only vote. This node cannot start any group until " + peer + " is up.");
     }
 }
 
@@ -108,7 +108,7 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
                "Decide which node's state to discard. On that node, stop clusterd, empty the state directory, and start clusterd again.");
     }
     if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
-        s.warn(Cause::peer_released_permit, peer + " released its permit.", "Run 'clusterctl status' on " + peer + " to see why.");
+        s.warn(Cause::peer_released_permit, peer + " released its permit to run resources.", "Run 'clusterctl status' on " + peer + " to see why.");
     }
     if (Reason const& why = n.fencing.problem()) {
         s.warn(Cause::fencing, text_of(why) + ".", "If you are certain that " + peer + " is off, run: clusterctl fence confirm " + peer);
@@ -118,14 +118,14 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
                "Check the cables and firewalls on the way to " + peer + " (UDP port " + port + ").");
     }
     if (n.joined() && !n.channel.works() && now.mono - n.view.sync_down_since() > m.talk_patience()) {
-        s.warn(Cause::sync_blocked, "The sync channel to " + peer + " is down, although heartbeats arrive. No group can move.",
+        s.warn(Cause::sync_blocked, "The TCP connection to " + peer + " is down, although heartbeats arrive. No group can move.",
                "Allow TCP port " + port + " between the nodes, in both directions.");
     }
     Instant const sent = n.replication.unanswered_since();
     if (n.joined() && sent != forever && now.mono - sent > 2 * n.spec().timing.permit) {
         std::string const seconds = std::to_string(to_ms(now.mono - sent) / 1000);
-        s.warn(Cause::peer_not_storing, peer + " has not stored the decision that was made " + seconds + " s ago, so no further decision can be made.",
-               "Run 'clusterctl status' and 'clusterctl events' on " + peer + ". If it runs an older clusterd, upgrade it.");
+        s.warn(Cause::peer_not_storing, peer + " has not stored the cluster state update that was made " + seconds + " s ago, so no further update can be made.",
+               "Run 'clusterctl status' and 'clusterctl events' on " + peer + ". If that node runs an older clusterd, upgrade clusterd on that node.");
     }
 }
 
@@ -143,7 +143,7 @@ void warn_of_this_node(Node::Impl const& n, Status& s) {
     s.warn(Cause::quorum_slow,
            "The quorum disk or the state directory is too slow for these timings (a write and read of the disk takes " + std::to_string(to_ms(m.cycle_p99())) +
                " ms, an fsync " + std::to_string(to_ms(m.fsync_p99())) + " ms).",
-           "See 'clusterctl show timing'. Use a faster disk or a longer permit.");
+           "See 'clusterctl show timing'. Use a faster disk, or increase the attribute 'permit' of <timing>.");
 }
 
 // The facts that the core knows. The shell adds those that come from its own observations (programs/worker/observations.hpp).
@@ -203,14 +203,14 @@ Status Node::status(Now now) const {
         }
         if (node.scheduling_delay >= spec.timing.suspect / 2)
             s.warn(Cause::cpu_starved, "clusterd on " + node.name + " had to wait " + std::to_string(to_ms(node.scheduling_delay)) + " ms for the processor within the last second. After " +
-                                           std::to_string(to_ms(spec.timing.suspect)) + " ms, the other node suspects that it is lost.");
+                                           std::to_string(to_ms(spec.timing.suspect)) + " ms, the other node suspects that the delayed node is lost.");
         for (auto const& l : spec.nodes[at(i)].links) node.links.push_back({l.address, false, -1});
     }
     s.quorum.disk = spec.quorum_disk.value_or("");
     s.quorum.state = quorum_state(m, spec, now, acting.get());
     if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();
     if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id()) {
-        s.quorum.message = m.disk_fresh() ? "it is new, and has no vote until both nodes are joined and can read it" : "it is not the disk that the cluster has registered as its quorum disk";
+        s.quorum.message = m.disk_fresh() ? "the disk is new, and has no vote until both nodes are joined and can read the disk" : "this disk is not the quorum disk that the cluster has registered";
         s.facts.disk_fault = DiskFault::no_vote;
     }
     if (s.quorum.state == QuorumState::failed && s.quorum.message.empty()) s.quorum.message = "does not respond";

@@ -8,12 +8,12 @@ REASON(no_such_node, "name first second",
        "Use one of the two node names that the message shows.")
 
 REASON(no_such_group_or_resource, "name",
-       "there is no group or resource '{name}'; 'clusterctl status' lists them",
+       "there is no group or resource '{name}'; 'clusterctl status' lists the names",
        "The command names a group or resource that is not in the active configuration.",
        "Check the name with `clusterctl status`. If the name is new in your configuration file, run `clusterctl apply` first.")
 
 REASON(no_such_group_or_node, "name",
-       "there is no group or node '{name}'; 'clusterctl status' lists them",
+       "there is no group or node '{name}'; 'clusterctl status' lists the names",
        "The maintenance command accepts the name of a group or a node. The active configuration has no group or node with the "
        "given name.",
        "Check the name with `clusterctl status`.")
@@ -24,22 +24,22 @@ REASON(group_not_placed, "group",
        "Run the command again.")
 
 REASON(move_needs_group, "resource group",
-       "'{resource}' is a resource, and only groups can be moved. To move its group, run 'clusterctl move {group}'",
+       "'{resource}' is a resource, and only groups can be moved. To move the resource's group, run 'clusterctl move {group}'",
        "All resources of a group always run on the same node, so a single resource cannot be moved.",
        "Move the resource's group.")
 
 REASON(fail_needs_resource, "group",
-       "'{group}' is a group, and only a resource can be made to fail. Name one of its resources",
+       "'{group}' is a group, and only a resource can be made to fail. Name one of the group's resources",
        "`clusterctl fail` simulates the failure of one resource, but the given name is the name of a group.",
        "Run the command with the name of a resource.")
 
 REASON(command_not_for_groups, "",
        "this command does not apply to a group or resource",
        "The command was given the name of a group or resource, but expects another kind of argument.",
-       "Run the command with `--help` to see its arguments.")
+       "Run the command with `--help` to see the valid arguments.")
 
 REASON(fail_needs_online_resource, "resource",
-       "{resource} is not online, so it cannot be made to fail",
+       "{resource} is not online, and only an online resource can be made to fail",
        "`clusterctl fail` works only on a resource that is online.",
        "Run `clusterctl online RESOURCE` first.")
 
@@ -54,7 +54,7 @@ REASON(maintenance_during_move, "group node",
        "Run the command again after the move.")
 
 REASON(move_back_during_move, "group node",
-       "group {group} is moving to {node}. Wait until the move has finished, then move it back",
+       "group {group} is moving to {node}. Wait until the move has finished, then move the group back",
        "A move that is in progress cannot be reversed.",
        "Run the command again after the move.")
 
@@ -65,13 +65,13 @@ REASON(move_not_possible, "group node",
        "If the group should run on the target node, change the attribute `possible` and run `clusterctl apply`.")
 
 REASON(move_to_outdated_replica, "group node mirror",
-       "group {group} cannot move to {node}, because the replica of {mirror} there is outdated. Wait until it is "
+       "group {group} cannot move to {node}, because the replica of {mirror} on {node} is outdated. Wait until the replica is "
        "resynchronised; see 'clusterctl status'",
        "The target node does not have the newest data of the mirrored disk.",
        "Reconnect the mirror, wait until DRBD has resynchronised the replicas, and run the command again.")
 
 REASON(move_target_down, "node",
-       "{node} is down. Start clusterd there first",
+       "{node} is down. Start clusterd on {node} first",
        "A group can move only to a node that has joined the cluster. The target node has not joined.",
        "Start clusterd on the target node. Then check with `clusterctl status` that the node has joined.")
 
@@ -82,63 +82,65 @@ REASON(move_target_paused, "node",
 
 REASON(move_target_blocked, "group node obstacle",
        "group {group} cannot run on {node} now. {obstacle}",
-       "One of the group's resources needs something that is missing on the target node, such as a network link or a device.",
+       "A resource of the group has a requirement, such as a network link or a device, that is missing on the target node.",
        "Fix the problem that the message names, then run the command again.")
 
 REASON(move_target_stopping, "node",
-       "clusterd on {node} is being stopped. Start it again before you move a group there",
+       "clusterd on {node} is being stopped. Start clusterd again before you move a group to {node}",
        "clusterd on the target node is shutting down, so the cluster moves no group to that node.",
        "Start clusterd on the target node again, then run the command again.")
 
 REASON(move_target_stepping_down, "node",
-       "{node} is stepping down because it cannot stop a resource; see 'clusterctl status'",
-       "A resource on the target node is still present after it was killed, so the cluster moves no group to that node.",
+       "{node} is stepping down because {node} cannot stop a resource; see 'clusterctl status'",
+       "clusterd killed a resource on the target node, but the resource is still present. The cluster therefore moves no group "
+       "to the target node.",
        "Stop that resource manually, or reboot the target node.")
 
 REASON(drain_target_down, "node",
-       "{node} cannot take the groups: it is down. Start clusterd there first",
+       "{node} cannot take the groups: the node is down. Start clusterd on {node} first",
        "`--drain` moves a node's groups to the other node, but the other node has not joined the cluster.",
        "Start clusterd on the other node, or pause without `--drain`.")
 
 REASON(drain_target_paused, "node",
-       "{node} cannot take the groups: it is paused. Run 'clusterctl resume {node}' first",
+       "{node} cannot take the groups: the node is paused. Run 'clusterctl resume {node}' first",
        "`--drain` moves a node's groups to the other node, but the other node is paused and accepts no groups.",
        "Resume the other node, or pause without `--drain`.")
 
 REASON(drain_target_stopping, "node",
-       "{node} cannot take the groups: it is being stopped. Start clusterd there again first",
+       "{node} cannot take the groups: the node is being stopped. Start clusterd on {node} again first",
        "`--drain` moves a node's groups to the other node, but clusterd on the other node is shutting down.",
        "Start clusterd on the other node again, or pause without `--drain`.")
 
 REASON(failback_target_down, "node",
-       "{node} is down, so no group can move back to it. Start clusterd there first",
+       "{node} is down, so no group can move back to {node}. Start clusterd on {node} first",
        "`--failback` moves groups back to the node that you resume, but that node has not joined the cluster.",
        "Start clusterd on the node, or resume the node without `--failback`.")
 
 REASON(failback_target_stopping, "node",
-       "{node} is being stopped, so no group can move back to it. Start clusterd there again first",
+       "{node} is being stopped, so no group can move back to {node}. Start clusterd on {node} again first",
        "`--failback` moves groups back to the node that you resume, but clusterd on that node is shutting down.",
        "Start clusterd on the node again, or resume the node without `--failback`.")
 
 REASON(nothing_to_confirm, "",
-       "no configuration is waiting for confirmation. Either it is already confirmed, or the deadline passed and it was rolled "
-       "back; see 'clusterctl events'",
+       "no configuration is waiting for confirmation. Either the configuration is already confirmed, or the deadline passed and "
+       "the configuration was rolled back; see 'clusterctl events'",
        "`clusterctl confirm` works only after `clusterctl apply --confirm`, and only until the deadline for the confirmation.",
        "Run `clusterctl show config` to see which configuration is active.")
 
 REASON(no_such_mirror_or_node, "mirror node",
        "no group has a mirror of {mirror}, or there is no node '{node}'",
-       "DRBD called its fence-peer handler with the name of a DRBD resource or node that is not in the cluster's active "
-       "configuration.",
+       "DRBD called its fence-peer handler with the name of a DRBD resource and of a node. One of these names is not in the "
+       "cluster's active configuration.",
        "Check that the attribute `drbd` and the node names match DRBD's configuration.")
 
 REASON(outdate_needs_ownership, "group node",
-       "{node} does not own group {group}, or is handing it over, so its replica must not continue without the peer",
+       "{node} does not own group {group}, or is handing over the group. The replica on {node} therefore must not continue "
+       "without the other node",
        "Only the node that owns the group may mark the other node's replica as outdated.",
        "Run `clusterctl status` to see which node owns the group. Then reconnect the mirror.")
 
 REASON(outdate_by_outdated_replica, "mirror node",
-       "the replica of {mirror} on {node} is itself outdated, so it must not continue without the peer",
+       "the replica of {mirror} on {node} is itself outdated, so this replica must not continue without the other node",
        "A node whose own replica is outdated may not mark the other node's newer replica as outdated.",
        "Reconnect the mirror, and wait until DRBD has resynchronised the replicas.")
 
@@ -171,8 +173,8 @@ REASON(not_paused, "node",
 
 REASON(outdated_mark_not_current, "mirror",
        "nothing was changed: no replica of {mirror} is marked as outdated, or the mark is from a later disconnection",
-       "Each time the mirror is disconnected, the outdated replica gets a new mark. A request to clear a mark has no effect "
-       "unless the request names the current mark.",
+       "Each time the mirror is disconnected, the cluster marks one replica as outdated. A request to clear the mark is ignored "
+       "if the request refers to an earlier disconnection.",
        "Run `clusterctl status` to see whether a replica is still outdated.")
 
 // Progress and results.
@@ -189,9 +191,9 @@ REASON(command_progress_with_message, "resource state node message",
        "If the state is `failed`, fix the problem that the message names.")
 
 REASON(command_leader_lost, "",
-       "the leader was lost before it responded, so the command may or may not have taken effect. Check 'clusterctl status', "
-       "and run the command again if necessary",
-       "Every command is sent to the leader, which is the node that makes the cluster's decisions. The connection to the leader "
+       "the leader node was lost before a response arrived, so the command may or may not have taken effect. Check 'clusterctl "
+       "status', and run the command again if necessary",
+       "Every command is sent to the leader, which is the node that decides where the groups run. The connection to the leader "
        "was lost before a response arrived.",
        "Run `clusterctl status`. If the command had no effect, run the command again.")
 
@@ -201,7 +203,7 @@ REASON(command_target_removed, "name",
        "Run `clusterctl status` to see the current groups and resources.")
 
 REASON(command_interrupted_by_maintenance, "",
-       "the group was put into maintenance before the command finished, so its resources are left as they are",
+       "the group was put into maintenance before the command finished, so the group's resources are not started or stopped",
        "The cluster does not start or stop the resources of a group in maintenance.",
        "Run `clusterctl maintenance off GROUP`. Your earlier command then takes effect.")
 
@@ -211,9 +213,9 @@ REASON(command_resource_failed, "resource message",
        "Fix the problem that the message names, then run `clusterctl online RESOURCE`.")
 
 REASON(command_resource_waiting, "resource node obstacle",
-       "{resource} is waiting on {node}, and starts automatically when this is fixed: {obstacle}",
-       "The resource needs something that is missing on its node, such as a network link or a device. The group cannot move to "
-       "the other node either.",
+       "{resource} is waiting on {node}, and starts automatically when this problem is fixed: {obstacle}",
+       "A requirement of the resource, such as a network link or a device, is missing on the group's current node. The group "
+       "cannot move to the other node either.",
        "Fix the problem that the message names.")
 
 REASON(command_replica_outdated, "group mirror owner peer",
@@ -228,13 +230,13 @@ REASON(online_done, "name node",
        "No action is needed.")
 
 REASON(online_overridden, "",
-       "another command took the group offline before this one finished",
+       "another command took the group offline before your command finished",
        "An `offline` command was given while your `online` command was running. The later command takes effect.",
        "Run `clusterctl events` to see who ran the later command.")
 
 REASON(online_owner_unreachable, "node",
        "the group's owner, {node}, is unreachable. The group comes online when {node} is back, or when the other node can take "
-       "it over",
+       "over the group",
        "The cluster has stored your command, but no node can start the group now.",
        "Run `clusterctl status` to see why the other node does not take over the group.")
 
@@ -244,7 +246,7 @@ REASON(offline_done, "name",
        "No action is needed.")
 
 REASON(offline_overridden, "",
-       "another command brought it online again before this one finished",
+       "another command brought the group or resource online again before your command finished",
        "An `online` command was given while your `offline` command was running. The later command takes effect.",
        "Run `clusterctl events` to see who ran the later command.")
 
@@ -255,8 +257,8 @@ REASON(offline_unconfirmed, "node",
 
 REASON(offline_owner_unreachable, "node",
        "the offline command is stored; the group's owner, {node}, is unreachable",
-       "The node that owns the group is unreachable. The cluster has stored your command, so that node will not start the "
-       "resources when it returns.",
+       "The node that owns the group is unreachable. The cluster has stored your command. When the unreachable node returns, the "
+       "resources will stay offline.",
        "No action is needed.")
 
 REASON(move_done, "group node milliseconds",
@@ -276,7 +278,7 @@ REASON(move_done_offline, "group node",
 
 REASON(move_owner_unreachable, "node",
        "the group has moved to {node}, but {node} is now unreachable; see 'clusterctl status'",
-       "The target node became unreachable before it reported that the group is online.",
+       "The target node became unreachable before reporting that the group is online.",
        "Run `clusterctl status` to see whether the other node takes over the group.")
 
 REASON(move_cancelled, "cause",
@@ -301,7 +303,7 @@ REASON(resume_done, "node",
 
 REASON(resume_with_failback_done, "node",
        "{node} is resumed, and its groups have moved back",
-       "The node is no longer paused. The groups that `clusterctl pause --drain` moved away have returned to the node.",
+       "The node is no longer paused. The groups had left the node because of `clusterctl pause --drain`, and have now returned.",
        "No action is needed.")
 
 REASON(drain_target_unreachable, "node",
@@ -320,14 +322,14 @@ REASON(apply_done, "",
        "No action is needed.")
 
 REASON(apply_awaits_confirmation, "seconds",
-       "the new configuration is active. It is rolled back {seconds} s after it was applied, unless you run 'clusterctl "
-       "confirm'",
-       "The configuration was applied with `--confirm`, so the cluster restores the previous configuration unless you confirm the "
-       "change in time.",
+       "the new configuration is active. The change is rolled back {seconds} s after the change was applied, unless you run "
+       "'clusterctl confirm'",
+       "The configuration was applied with `--confirm`, so the cluster restores the previous configuration unless you confirm "
+       "the change in time.",
        "Check that everything works, then run `clusterctl confirm` before the deadline.")
 
 REASON(apply_superseded, "",
-       "the new configuration was applied, but another one has already replaced it",
+       "the new configuration was applied, but has already been replaced by another configuration",
        "Before your command finished, another `clusterctl apply` or a rollback changed the configuration again.",
        "Run `clusterctl show config` to see the active configuration.")
 
@@ -339,12 +341,13 @@ REASON(apply_left_resources_offline, "problems",
 
 REASON(confirm_done, "",
        "confirmed: the configuration will not be rolled back",
-       "You confirmed the configuration that was applied with `--confirm`, so that configuration stays active.",
+       "A configuration was applied with `--confirm`, and you have confirmed the change. The new configuration stays active.",
        "No action is needed.")
 
 REASON(fail_done, "resource",
        "{resource} was made to fail; 'clusterctl status' shows how the cluster reacts",
-       "The cluster handles the simulated failure like a real failure: the resource is restarted, or its group fails over.",
+       "The cluster handles the simulated failure like a real failure: the resource is restarted, or the resource's group fails "
+       "over.",
        "Run `clusterctl reset RESOURCE` afterwards to clear the failure count.")
 
 REASON(reset_done, "name",
@@ -370,5 +373,5 @@ REASON(maintenance_on_done, "name",
 
 REASON(maintenance_off_done, "name",
        "{name} is no longer in maintenance",
-       "Maintenance has ended. If a resource fails, the cluster again restarts the resource or moves its group.",
+       "Maintenance has ended. If a resource fails, the cluster again restarts the resource or moves the resource's group.",
        "No action is needed.")

@@ -26,13 +26,13 @@ REASON(cause_target_unavailable, "node",
 
 REASON(cause_node_stopping, "node",
        "clusterd on {node} is being stopped",
-       "Before clusterd stops on a node, the node's groups move to the peer.",
+       "Before clusterd stops on a node, the node's groups move to the other node.",
        "No action is needed.")
 
 REASON(cause_node_stepping_down, "node",
-       "{node} is stepping down because it cannot stop a resource",
-       "A resource on the node is still present after it was killed. The node moves its other groups to the peer and then "
-       "releases its permit, so that the peer can take over.",
+       "{node} is stepping down because {node} cannot stop a resource",
+       "clusterd killed a resource on this node, but the resource is still present. This node moves its remaining groups to the "
+       "other node. This node then releases its permit to run resources, so that the other node can take over all groups.",
        "Run `clusterctl events` to see which resource could not be stopped. Stop that resource manually, or reboot the node.")
 
 REASON(cause_replica_outdated, "mirror node",
@@ -58,8 +58,8 @@ REASON(cause_failback_to_keep_apart, "node",
 
 REASON(cause_resource_blocked, "resource node obstacle",
        "{resource} is blocked on {node} ({obstacle})",
-       "The resource needs something, such as a network link, that is missing on the group's current node but present on the "
-       "other node. The move is not counted for `failover-limit`.",
+       "A requirement of the resource, such as a network link, is missing on the group's current node but present on the other "
+       "node. The move does not count towards the limit in the attribute `failover-limit`.",
        "Fix the problem that the message names.")
 
 REASON(cause_resource_failed, "resource node",
@@ -69,8 +69,8 @@ REASON(cause_resource_failed, "resource node",
 
 REASON(cause_resource_failed_counted, "resource node count limit",
        "{resource} failed on {node} (failover {count} of {limit})",
-       "The resource failed and could not be restarted on its node, so the group failed over. After the group has reached its "
-       "`failover-limit`, a failed resource no longer causes a failover.",
+       "The resource failed and could not be restarted on its node, so the group failed over. After the group has reached the "
+       "limit in the attribute `failover-limit`, a failed resource no longer causes a failover.",
        "Run `clusterctl why GROUP` to see the failure. After you have fixed the cause, run `clusterctl reset GROUP`.")
 
 REASON(cause_moved, "",
@@ -90,7 +90,8 @@ REASON(cause_node_drained, "node",
 
 REASON(cause_node_resumed, "node",
        "{node} was resumed with --failback",
-       "An operator ran `clusterctl resume --failback`, which moves back the groups that `clusterctl pause --drain` moved away.",
+       "An operator ran `clusterctl resume --failback`, so the groups return to the node. The groups had left the node because "
+       "of `clusterctl pause --drain`.",
        "No action is needed.")
 
 // The planner's events.
@@ -102,19 +103,19 @@ REASON(group_placed, "node",
 
 REASON(group_taken_over, "lost node",
        "{lost} is gone and its permit has expired: {node} takes over",
-       "The node that owned the group was lost, and that node's permit has expired. A node runs no resources without a permit, so "
-       "the other node can safely start the group.",
+       "The node that owned the group was lost, and the lost node's permit to run resources has expired. A node runs no "
+       "resources without a permit, so the other node can safely start the group.",
        "Run `clusterctl why GROUP` to see how the node was lost, and bring the node back.")
 
 REASON(stopped_group_taken_over, "lost node",
        "{lost} is gone, but had already stopped the group: {node} takes over",
-       "The node that owned the group was lost during a move, but had already reported that the group was stopped. The other node "
-       "therefore did not wait for the lost node's permit to expire.",
+       "The node that owned the group was lost during a move, but had already reported that the group was stopped. The other "
+       "node therefore did not wait until the lost node's permit to run resources had expired.",
        "Bring the lost node back.")
 
 REASON(takeover_needs_newest_replica, "cause lost mirror",
-       "{cause}, so the group stays offline. Bring {lost} back. If its data is lost permanently, run 'clusterctl mirror "
-       "accept-loss {mirror}'",
+       "{cause}, so the group stays offline. Bring {lost} back. If the data on {lost} is lost permanently, run 'clusterctl "
+       "mirror accept-loss {mirror}'",
        "The lost node wrote data while the mirror was disconnected. Starting the group on the surviving node would lose that "
        "data.",
        "Bring the lost node back. Run `clusterctl mirror accept-loss MIRROR` only if you accept the loss of the newer data.")
@@ -126,19 +127,20 @@ REASON(group_moves, "cause from to",
        "Run `clusterctl why GROUP` to see the events that led to the move.")
 
 REASON(group_handed_over, "from to cause",
-       "the group has stopped on {from}, and {to} owns it now ({cause})",
+       "the group has stopped on {from}, and {to} owns the group now ({cause})",
        "The previous owner reported that the group is stopped, so the new owner may start the group.",
        "No action is needed.")
 
 REASON(group_move_cancelled, "target owner",
        "the move is cancelled because {target} can no longer take the group. The group stays on {owner}",
-       "The target node was lost, paused or stopped during the move. A cancelled failover is not counted for `failover-limit`.",
+       "The target node was lost, paused or stopped during the move. A cancelled failover does not count towards the limit in "
+       "the attribute `failover-limit`.",
        "Run `clusterctl status` to check the target node.")
 
 REASON(maintenance_expired, "group",
-       "maintenance of group {group} has ended because its time limit has expired",
-       "The maintenance was started with a time limit, which has now expired. If a resource fails, the cluster again restarts the "
-       "resource or moves its group.",
+       "maintenance of group {group} has ended because the time limit has expired",
+       "The maintenance was started with a time limit, which has now expired. If a resource fails, the cluster again restarts "
+       "the resource or moves the resource's group.",
        "If you need more time, run `clusterctl maintenance on GROUP` again.")
 
 REASON(maintenance_interrupted, "group cause",
@@ -155,8 +157,8 @@ REASON(failover_target_available, "node",
        "No action is needed.")
 
 REASON(failover_target_unblocked, "node",
-       "{node} does not have this problem; the move does not count against failover-limit",
-       "A resource needs something, such as a network link, that is missing on the group's current node but present on the other "
+       "the resource is not blocked on {node}; the move does not count against the attribute 'failover-limit'",
+       "A requirement of a resource, such as a network link, is missing on the group's current node but present on the other "
        "node.",
        "Fix the problem on the node that the group has left.")
 
@@ -164,30 +166,32 @@ REASON(failover_target_unblocked, "node",
 
 REASON(failover_target_blocked, "group node obstacle",
        "Group {group} cannot move to {node} now. {obstacle}.",
-       "One of the group's resources needs something that is missing on the standby node, such as a network link or a device.",
-       "Fix the problem that the message names. Until then, the group moves only if its current node is lost or stopped.")
+       "A resource of the group has a requirement, such as a network link or a device, that is missing on the standby node.",
+       "Fix the problem that the message names. Until the problem is fixed, the group moves only if its current node is lost or "
+       "stopped.")
 
 REASON(failover_delayed, "group wait",
-       "Group {group} has failed over repeatedly, so a failed resource does not move it for another {wait}. 'clusterctl reset "
-       "{group}' ends the delay.",
+       "Group {group} has failed over repeatedly, so a resource failure does not move the group for another {wait}. 'clusterctl "
+       "reset {group}' ends the delay.",
        "If the attribute `failover-limit` is not set, the cluster delays repeated failovers. The delay doubles with each "
        "failover, up to 10 minutes.",
        "Fix the failing resource, then run `clusterctl reset GROUP`.")
 
 REASON(failback_delayed_by_failure, "group node wait resource",
-       "Group {group} does not fail back to {node} for another {wait}, because {resource} failed there. If that is fixed, run "
-       "'clusterctl reset {group}'.",
-       "After a group has failed on a node, the group does not fail back to that node until `failover-period` has passed.",
-       "Fix the resource on that node, then run `clusterctl reset GROUP`.")
+       "Group {group} does not fail back to {node} for another {wait}, because {resource} failed on {node}. After you have fixed "
+       "{resource}, run 'clusterctl reset {group}'.",
+       "After a group has failed on a node, the group does not fail back to that node until the time in the attribute "
+       "`failover-period` has passed.",
+       "Fix the resource on the node where the resource failed, then run `clusterctl reset GROUP`.")
 
 REASON(failback_delayed_by_flapping, "group node wait",
-       "Group {group} does not fail back to {node} for another {wait}, because it has had to leave that node repeatedly. To "
-       "move it now, run 'clusterctl move {group}'.",
-       "The group needs something, such as a network link, that disappears repeatedly on the preferred node. The failback delay "
+       "Group {group} does not fail back to {node} for another {wait}, because the group has had to leave {node} repeatedly. To "
+       "move the group now, run 'clusterctl move {group}'.",
+       "A requirement of the group, such as a network link, disappears repeatedly on the preferred node. The failback delay "
        "doubles each time, up to 10 minutes.",
        "Fix the unstable network link or other cause. Then wait for the failback, or run `clusterctl move GROUP`.")
 
 REASON(failback_scheduled, "group node time",
-       "Group {group} fails back to {node} at {time}. To move it now, run 'clusterctl move {group}'.",
-       "The group fails back only during the daily time window that its attribute `failback` specifies.",
+       "Group {group} fails back to {node} at {time}. To move the group now, run 'clusterctl move {group}'.",
+       "The attribute `failback` specifies a daily time window. The group fails back only during that window.",
        "Wait for the time window, or run `clusterctl move GROUP`.")

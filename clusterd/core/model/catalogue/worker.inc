@@ -1,15 +1,17 @@
 // What the worker observes and does outside the core. See all.inc for the form of an entry.
 
 // The start of the daemon.
-REASON(memory_not_locked, "", "clusterd cannot lock its memory (mlockall). If memory runs low, heartbeats may be late",
+REASON(memory_not_locked, "",
+       "clusterd cannot lock its memory (mlockall). If memory runs low, heartbeats may be late",
        "clusterd tries to lock its memory, so that swapping cannot delay heartbeats. The system refused to lock the memory.",
-       "Run clusterd as root with the capability CAP_IPC_LOCK, or raise its limit for locked memory (LimitMEMLOCK).")
+       "Run clusterd as root with the capability CAP_IPC_LOCK, or raise the limit for locked memory (LimitMEMLOCK).")
 REASON(realtime_not_granted, "", "clusterd cannot use real-time scheduling (SCHED_RR). Under heavy load, heartbeats may be late",
        "clusterd requests a real-time priority, so that other programs cannot delay heartbeats. The system refused the request.",
        "Run clusterd as root with the capability CAP_SYS_NICE. In a container, allow real-time scheduling.")
-REASON(not_running_as_root, "", "clusterd does not run as root, so this node cannot run ip-address resources",
-       "Only root can add IP addresses and install the address gate. The address gate blocks the virtual IP addresses when the "
-       "permit expires.",
+REASON(not_running_as_root, "",
+       "clusterd does not run as root, so this node cannot run ip-address resources",
+       "Only root can add IP addresses and install firewall rules (nftables). clusterd needs firewall rules to block the virtual "
+       "IP addresses when the permit to run resources expires.",
        "If the cluster needs ip-address resources, start clusterd as root.")
 REASON(state_directory_problem, "details", "{details}",
        "clusterd found a problem in its state directory during the start, and was able to start anyway.",
@@ -29,8 +31,9 @@ REASON(config_file_differs, "path",
 REASON(worker_restarts_for_config, "difference",
        "this node's configuration file differs from the cluster's configuration ({difference}). clusterd-worker restarts to use "
        "the cluster's configuration",
-       "This node had no stored state, so it started with its own configuration file. One setting in that file differs from the "
-       "cluster's configuration, and clusterd-worker must restart to change the setting. No resource was online on this node.",
+       "This node had no stored state, and therefore started with its own configuration file. One setting in that file differs "
+       "from the cluster's configuration, and clusterd-worker must restart to change the setting. No resource was online on this "
+       "node.",
        "No action is needed. To update the configuration file, replace the file with the output of 'clusterctl show config'.")
 REASON(leftover_address_removed, "details", "{details}",
        "A virtual IP address was present on this node when clusterd started. A node must not have a virtual IP address until the "
@@ -41,22 +44,25 @@ REASON(interface_monitor_failed, "details", "{details}",
        "Check the limit on open files and any sandbox settings of clusterd.service, then restart clusterd.")
 
 // Enforcement of the permit.
-REASON(gate_update_failed, "error", "the address gate could not be updated: {error}",
-       "The address gate is a set of nftables rules that blocks a virtual IP address unless this node may use the address. "
-       "clusterd could not update the rules, so clients may be unable to reach the address.",
+REASON(gate_update_failed, "error",
+       "the firewall rules that block cluster addresses could not be updated: {error}",
+       "clusterd uses nftables rules to block a virtual IP address unless this node may use the address. clusterd could not "
+       "update the rules, so clients may be unable to reach the address.",
        "Check that nftables works on this node: 'nft list tables'.")
-REASON(gate_notice, "details", "address gate: {details}",
-       "The address gate is a set of nftables rules that blocks virtual IP addresses when the permit expires. Another program "
+REASON(gate_notice, "details",
+       "address firewall (nftables): {details}",
+       "clusterd uses nftables rules to block virtual IP addresses when the permit to run resources expires. Another program "
        "changed these rules, or the rules had another problem.",
        "If the message repeats, find the program that changes the nftables rules, such as a firewall that flushes the ruleset.")
 REASON(gate_unavailable, "error",
-       "{error}. Without the address gate, the kernel removes this node's floating IP addresses when the permit expires "
-       "(valid_lft)",
+       "{error}. Without the address firewall (nftables), the kernel removes this node's floating IP addresses when the permit "
+       "to run resources expires (valid_lft)",
        "nftables cannot be used on this node. Instead, clusterd gives each virtual IP address a limited lifetime. This method is "
-       "possible because the permit lasts at least 3 s.",
+       "possible because the permit to run resources lasts at least 3 s.",
        "Install nftables, then restart clusterd on this node.")
-REASON(watchdog_not_armed, "error", "the watchdog is not armed: {error}",
-       "The configured watchdog device cannot be used, so nothing resets this machine if it hangs.",
+REASON(watchdog_not_armed, "error",
+       "the watchdog is not armed: {error}",
+       "The configured watchdog device cannot be used, so this machine is not reset automatically after a hang.",
        "Check that the device exists and supports the configured timeout. Also check that no other program uses the device.")
 REASON(watchdog_armed_with_warning, "details", "{details}",
        "The watchdog device is armed, but does not work exactly as configured.",
@@ -65,7 +71,7 @@ REASON(watchdog_armed_with_warning, "details", "{details}",
 // Configuration changes.
 REASON(rollback_impossible, "error",
        "cannot roll back, because the previous configuration is not valid: {error}. Apply a valid configuration, or keep the "
-       "current one with 'clusterctl confirm'",
+       "current configuration with 'clusterctl confirm'",
        "A configuration was applied with --confirm and was not confirmed in time. This version of clusterd cannot load the "
        "previous configuration, so the new configuration stays active.",
        "Run 'clusterctl apply' with a valid file, or run 'clusterctl confirm'.")
@@ -76,9 +82,9 @@ REASON(stray_resource_found, "details", "{details}",
        "node.",
        "Find out what started the resource, such as a line in /etc/fstab, and remove that cause.")
 REASON(stray_address_removed, "address interface node",
-       "{address} was found on {interface} of {node}, where the resource is offline, and was removed. If it is a floating "
-       "address, delete it from the network configuration of {node}. If it is that node's own address, give the resource another "
-       "one, then restore it",
+       "{address} was found on {interface} of {node}, where the resource is offline, and was removed. If {address} is a floating "
+       "address, delete the address from the network configuration of {node}. If {address} is the node's own address, give the "
+       "resource another address, then add {address} to {interface} again",
        "Only the node that owns a group may have the group's virtual IP addresses. Another program or a user added such an "
        "address on this node.",
        "Delete the address from this node's network configuration, or give the resource another address.")
@@ -89,21 +95,24 @@ REASON(stray_address_not_removed, "address interface node error",
        "remove the address.",
        "Remove the address manually. Also delete the address from this node's network configuration.")
 REASON(preexisting_address_removed, "address interface node",
-       "removed {address} from {interface} of {node}, because the resource went offline there. {node} had this address before it "
-       "was configured as a floating address",
+       "removed {address} from {interface} of {node}, because the resource went offline on {node}. {node} had this address "
+       "before the address was configured as a floating address",
        "This node already had the address before the address was added to the cluster's configuration. The address may therefore "
        "be the node's own address.",
        "If the removed address is the node's own address, give the resource a different address. Then add the removed address to "
        "the interface again.")
 
 // Fence devices.
-REASON(fence_device_unresponsive, "device error", "fence device {device} does not respond to this node: {error}",
-       "Each node regularly tests the fence devices for its peer. The test of this device failed, so fencing may fail too.",
+REASON(fence_device_unresponsive, "device error",
+       "fence device {device} does not respond to this node: {error}",
+       "Each node regularly tests the fence devices that can fence the other node. The test of this device failed, so fencing "
+       "may fail too.",
        "Check the device's address, user name and password. Also check that this node can reach the device.")
-REASON(fence_device_reports_off, "device", "fence device {device} reports off",
+REASON(fence_device_reports_off, "device",
+       "fence device {device} reports off",
        "This fence device controls a node's access to the shared storage. The device reports that the node has no access.",
-       "A node restores its own access to the storage automatically when that is safe. If the node cannot restore its access, "
-       "'clusterctl status' shows the cause.")
+       "A node restores its own access to the storage automatically as soon as the access is safe. If the node cannot restore "
+       "its access, 'clusterctl status' shows the cause.")
 REASON(fence_device_responds, "device", "fence device {device} responds again",
        "The regular test of this fence device had failed, and now succeeds again.",
        "No action is needed.")
@@ -114,33 +123,39 @@ REASON(fence_power_on_requested, "user node", "{user} requested that {node} be p
 REASON(fence_powered_on, "device", "fence device {device} has switched its node on",
        "An operator ran 'clusterctl fence on', and the fence device has powered on the node.",
        "Wait for the node to boot, then check with 'clusterctl status' that the node has joined.")
-REASON(fence_power_on_failed, "device error", "fence device {device} could not switch its node on: {error}",
+REASON(fence_power_on_failed, "device error",
+       "fence device {device} could not switch its node on: {error}",
        "An operator ran 'clusterctl fence on', but the fence device could not power on the node.",
-       "Check the device, or power the node on manually.")
-REASON(unfencing_failed, "device error", "fence device {device} could not give this node access to the storage: {error}",
-       "A node must be unfenced (given access to the shared storage) before it starts a disk or filesystem. Unfencing failed, so "
-       "disks and filesystems cannot start on this node.",
+       "Check the device, or power on the node manually.")
+REASON(unfencing_failed, "device error",
+       "fence device {device} could not give this node access to the storage: {error}",
+       "A node must be unfenced (given access to the shared storage) before a disk or filesystem can start on the node. "
+       "Unfencing failed, so disks and filesystems cannot start on this node.",
        "Check the fence device and the path from this node to the storage.")
 REASON(unfencing_needs_offline_storage, "cause",
-       "this node cannot be unfenced until its disks and filesystems are offline ({cause}). Move their groups to the peer, or "
-       "take them offline once",
-       "This node may have been fenced while it used the shared storage. If the node's access were restored now, old pending "
+       "this node cannot be unfenced until its disks and filesystems are offline ({cause}). Move the groups with disks or "
+       "filesystems to the other node, or take these groups offline and bring the groups online again",
+       "This node may have been fenced while using the shared storage. If the node's access were restored now, old pending "
        "writes could reach the storage.",
-       "Move the groups with disks or filesystems to the peer, or take these groups offline and bring them online again.")
+       "Move the groups with disks or filesystems to the other node, or take these groups offline and bring the groups online "
+       "again.")
 REASON(unfencing_would_lock_out_peer, "cause",
-       "this node is not unfenced, because that could lock the peer out of storage that it uses ({cause}). Move all groups with "
-       "disks or filesystems to one node, and upgrade the peer if it is older",
-       "Unfencing can reserve a disk so that only nodes registered with the disk can write. The peer is using shared storage and "
-       "may not be registered yet, so the peer could lose its access.",
-       "Move all groups with disks or filesystems to one node. If the peer runs an older version of clusterd, upgrade the peer.")
+       "this node is not unfenced, because unfencing could block the other node's access to storage that is in use ({cause}). "
+       "Move all groups with disks or filesystems to one node, and upgrade the other node if that node runs an older clusterd",
+       "Unfencing can reserve a disk so that only nodes registered with the disk can write. The other node is using shared "
+       "storage and may not be registered yet. The other node could therefore lose access to the storage.",
+       "Move all groups with disks or filesystems to one node. If the other node runs an older version of clusterd, upgrade that "
+       "node.")
 REASON(unfencing_recovered, "", "this node has access to the storage again",
        "An earlier attempt to give this node access to the shared storage (unfencing) had failed. A new attempt has succeeded.",
        "If a resource could not start while the node had no access, run 'clusterctl reset GROUP'.")
 
 // Key rotation.
 REASON(key_rotation_stored, "",
-       "key rotation, step 1 of 3: this node has stored the new key. It accepts both keys, and still sends with the old key",
-       "An operator ran 'clusterctl key rotate'. A node does not send with the new key until the peer has also stored the new key.",
+       "key rotation, step 1 of 3: this node has stored the new key. This node accepts both keys, and still sends with the old "
+       "key",
+       "An operator ran 'clusterctl key rotate'. A node does not send with the new key until the other node has also stored the "
+       "new key.",
        "No action is needed.")
 REASON(key_rotation_switched, "peer",
        "key rotation, step 2 of 3: {peer} accepts the new key. This node now sends with the new key, and still accepts the old key",
@@ -166,7 +181,8 @@ REASON(metrics_port_unavailable, "details", "{details}",
        "affected.",
        "Stop the program that uses the port, or correct the address or port in <metrics>.")
 REASON(log_messages_dropped, "count",
-       "{count} messages before this one are missing here, because the log was blocked. 'clusterctl events' shows them",
+       "{count} earlier messages are missing from this log, because the log was blocked. 'clusterctl events' shows the missing "
+       "messages",
        "The journal or the standard error output did not accept messages for a while. clusterd drops log messages instead of "
-       "waiting until they can be written.",
+       "waiting until the log accepts messages again.",
        "Check the journal, and the disk on which the journal is stored.")
