@@ -64,16 +64,16 @@ Command read_command(Fields const& in) {
     if (in.has("reason")) c.reason = name_of(in, "reason");
     if (in.has("drain")) c.drain = in.flag("drain");
     if (in.has("failback")) c.failback = in.flag("failback");
-    if (!c.to.empty() && c.verb != Verb::move && c.verb != Verb::outdate) throw Bad("to: only `move` and `outdate` take it");
-    if (c.drain && c.verb != Verb::pause) throw Bad("drain: only `pause` takes it");
-    if (c.failback && c.verb != Verb::resume) throw Bad("failback: only `resume` takes it");
-    if (((in.has("on") && c.verb != Verb::outdate) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes them");
+    if (!c.to.empty() && c.verb != Verb::move && c.verb != Verb::outdate) throw Bad("to: only `move` and `outdate` take this field");
+    if (c.drain && c.verb != Verb::pause) throw Bad("drain: only `pause` takes this field");
+    if (c.failback && c.verb != Verb::resume) throw Bad("failback: only `resume` takes this field");
+    if (((in.has("on") && c.verb != Verb::outdate) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes these fields");
     if (in.has("on")) c.on = in.flag("on");
     if (in.has("for_ms")) c.for_ms = in.integer("for_ms");
     if (c.for_ms < 0 || c.for_ms > longest_maintenance_ms || (c.for_ms > 0 && !c.on)) throw Bad("for_ms: must be between 0 and one year, and must be 0 if `on` is false");
     if (in.has("confirm_ms")) c.confirm_ms = in.integer("confirm_ms");
-    if (c.confirm_ms < 0 || c.confirm_ms > longest_confirm_ms || (c.confirm_ms > 0 && c.verb != Verb::apply)) throw Bad("confirm_ms: must be between 0 and one day, and only `apply` takes it");
-    if (in.has("config") != (c.verb == Verb::apply)) throw Bad("config: `apply` requires the XML text, and no other command takes it");
+    if (c.confirm_ms < 0 || c.confirm_ms > longest_confirm_ms || (c.confirm_ms > 0 && c.verb != Verb::apply)) throw Bad("confirm_ms: must be between 0 and one day, and only `apply` takes this field");
+    if (in.has("config") != (c.verb == Verb::apply)) throw Bad("config: `apply` requires the XML text, and no other command takes this field");
     if (c.verb != Verb::apply) return c;
     c.config = unread_config(in.text("config"));
     if (in.has("base")) {

@@ -150,21 +150,21 @@ Result<DecodedDecision> decode_decision_change(std::string_view bytes, Decision 
     std::uint32_t const size = r.u32();
     auto decoded = decode_decision(r.raw(size));
     if (!decoded) return decoded;
-    if (follows != before.id) return Error{"a change of decision " + std::to_string(follows.term) + "/" + std::to_string(follows.index) + " can't be read: this node does not have that decision"};
+    if (follows != before.id) return Error{"a change to cluster state version " + std::to_string(follows.term) + "/" + std::to_string(follows.index) + " can't be read: this node does not have that version"};
     auto& groups = decoded->decision.groups;
     for (auto const& [name, group] : before.groups) groups.try_emplace(name, group);
     for (std::size_t n = r.count(wire::max_groups, 4); n > 0 && r.ok(); --n) groups.erase(r.string(wire::max_name));
-    if (auto const end = r.finish("a change of a decision"); !end) return Error{end.error()};
+    if (auto const end = r.finish("a cluster state update"); !end) return Error{end.error()};
     return decoded;
 }
 
 Result<DecodedDecision> decode_decision(std::string_view bytes) {
     wire::Reader r(bytes);
-    if (r.raw(magic.size()) != magic) return Error{"a decision can't be read: it has no valid header"};
+    if (r.raw(magic.size()) != magic) return Error{"the cluster state can't be read: the data has no valid header"};
     std::uint8_t const v = r.u8();
     if (v > version_copies) return error_of(reasons::newer_format("the decision", int{v}, int{version_copies}));
     if (r.ok() && v < version)
-        return Error{"a decision can't be read: it is of version " + std::to_string(v) + ", this program knows versions up to " +
+        return Error{"the cluster state can't be read: the format is version " + std::to_string(v) + ", this program knows versions up to " +
                      std::to_string(version_copies) + "; install the same clusterd on both nodes"};
     DecodedDecision out;
     Decision& d = out.decision;
@@ -197,7 +197,7 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
         d.unconfirmed.for_ms = r.i64();
         d.unconfirmed.previous_xml = r.string(longest_unconfirmed_xml);
         if (r.ok() && (d.unconfirmed.until_wall_ms < 0 || d.unconfirmed.for_ms < 0 || (d.unconfirmed.until_wall_ms == 0) != d.unconfirmed.previous_xml.empty()))
-            r.fail("the rollback deadline and the configuration to roll back to must both be present or both be absent");
+            r.fail("a rollback needs a deadline and a previous configuration, but only one of the two is present");
     }
     if (v >= version_copies) {
         for (std::size_t n = r.count(wire::max_resources, 17); n > 0 && r.ok(); --n) {
@@ -207,7 +207,7 @@ Result<DecodedDecision> decode_decision(std::string_view bytes) {
             old.mark = r.string(wire::max_name);
         }
     }
-    if (auto const end = r.finish("a decision"); !end) return Error{end.error()};
+    if (auto const end = r.finish("the cluster state"); !end) return Error{end.error()};
     return out;
 }
 

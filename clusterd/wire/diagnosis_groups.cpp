@@ -12,9 +12,9 @@ namespace {
 // The end of a sentence that tells until when earlier failures count against a limit.
 std::string counting_until(Findings const& found, std::vector<std::int64_t> const& times) {
     if (times.empty()) return {};
-    if (times.size() == 1) return "; this counts against the limit until " + found.time(times.front());
-    return fmt::format("; the first counts against the limit until {}, the last until {}", found.time(times.front()),
-                       found.time(times.back()));
+    if (times.size() == 1) return "; this failure counts against the limit until " + found.time(times.front());
+    return fmt::format("; the first failure counts against the limit until {}, and the last failure until {}",
+                       found.time(times.front()), found.time(times.back()));
 }
 
 class GroupExaminer {
@@ -51,15 +51,16 @@ private:
     void report_not_taken_over() {
         add(Cause::group_offline, group_.name + " has not been taken over",
             fmt::format(" from {}, so its state is unknown.", found_.peer.name),
-            fmt::format(
-                "A takeover follows automatically if {} has stopped and the group may run here. If this lasts: clusterctl why {}",
-                found_.peer.name, group_.name));
+            fmt::format("A takeover follows automatically if {} has stopped and the group is allowed to run on this node. If no "
+                        "takeover follows: clusterctl why {}",
+                        found_.peer.name, group_.name));
     }
 
     void report_offline() {
         add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
             fmt::format(", but it should be online{}.", group_.cause.empty() ? "" : " (last change: " + group_.cause + ")"),
-            fmt::format("See what happened with 'clusterctl why {0}'. To start all of it: clusterctl online {0}", group_.name));
+            fmt::format("See what happened with 'clusterctl why {0}'. To start the whole group: clusterctl online {0}",
+                        group_.name));
     }
 
     void examine_policy() {
@@ -68,7 +69,7 @@ private:
             bool const endless = group_.maintenance_until == maintenance_without_end;
             add(Cause::maintenance, name + " is in maintenance",
                 (endless ? "" : " until " + found_.time(group_.maintenance_until)) + ": failed resources are not restarted.",
-                "When the work is done: clusterctl maintenance off " + name);
+                "When your maintenance work is done: clusterctl maintenance off " + name);
         }
         if (!group_.note.empty() && found_.has_room_for(Cause::group_held)) {
             StatusFinding& finding = found_.add(Cause::group_held, group_.note);
@@ -84,7 +85,7 @@ private:
             add(Cause::failover_limit,
                 fmt::format("{} has reached its limit of {}", name,
                             counted(static_cast<std::size_t>(group_.failover_limit), "failover")),
-                " and will not move if it fails again" + until + ".", "To allow failovers again: clusterctl reset " + name);
+                " and will not move after another failure" + until + ".", "To allow failovers again: clusterctl reset " + name);
         } else {
             add(Cause::recent_failovers, name + " failed over",
                 fmt::format(" {} recently (the limit is {}){}.",
@@ -93,10 +94,11 @@ private:
     }
 
     std::string advice_for_failure(ResourceStatus const& resource) const {
-        if (group_.maintenance_until != 0) return "It is started again when you run: clusterctl maintenance off " + group_.name;
+        if (group_.maintenance_until != 0)
+            return "The resource is started again when you run: clusterctl maintenance off " + group_.name;
         std::int64_t const retry = resource.report.retry_wall_ms;
-        return (retry > 0 ? "It is tried again at " + found_.time(retry) + ". " : "") +
-               "After fixing the cause, you can start it at once: clusterctl reset " + resource.name;
+        return (retry > 0 ? "The next attempt to start the resource is at " + found_.time(retry) + ". " : "") +
+               "After fixing the cause, you can start the resource at once: clusterctl reset " + resource.name;
     }
 
     void examine_state(ResourceStatus const& resource) {
@@ -123,7 +125,8 @@ private:
             std::string const until =
                 resource.restarts_until.size() == restarts ? counting_until(found_, resource.restarts_until) : "";
             add(Cause::resource_restarted, fmt::format("{} was restarted {} recently", resource.name, counted(restarts, "time")),
-                until + ".", fmt::format("See the service's own log. To clear the count: clusterctl reset {}", resource.name),
+                until + ".",
+                fmt::format("See the service's own log. To clear the restart count: clusterctl reset {}", resource.name),
                 &resource);
         }
         if (resource.stale_ms > 0) {
@@ -141,14 +144,14 @@ void examine_replicas(Findings& found) {
         std::string const& node = found.status.nodes[at(old.node)].name;
         NodeStatus const& newer = found.status.nodes[at(other(old.node))];
         bool const gone = newer.state == NodeState::down || newer.state == NodeState::unknown;
-        StatusFinding& finding =
-            found.add(Cause::outdated_replica,
-                      fmt::format("The replica of {} on {} has been outdated since {}. The later writes of {} are missing, so its "
-                                  "group cannot run on {}.",
-                                  mirror, node, found.time(old.since_wall_ms), newer.name, node),
-                      gone ? fmt::format("Bring {} back. If its data is permanently lost: clusterctl mirror accept-loss {}",
-                                         newer.name, mirror)
-                           : "This ends when DRBD has resynchronised the replica. To check: clusterctl check-standby");
+        StatusFinding& finding = found.add(
+            Cause::outdated_replica,
+            fmt::format("The replica of {} on {} has been outdated since {}. The later writes of {} are missing, so the group that "
+                        "uses the replica cannot run on {}.",
+                        mirror, node, found.time(old.since_wall_ms), newer.name, node),
+            gone ? fmt::format("Start {} again. If that node's data is permanently lost: clusterctl mirror accept-loss {}",
+                               newer.name, mirror)
+                 : "This warning ends when DRBD has resynchronised the replica. To check: clusterctl check-standby");
         finding.node = node;
         if (gone) finding.severity = Severity::error;
     }
@@ -160,7 +163,7 @@ void examine_groups(Findings& found) {
     Status const& status = found.status;
     if (status.confirm_until != 0) {
         found.add(Cause::config_unconfirmed,
-                  fmt::format("The configuration (revision {}) will be rolled back at {} unless you confirm it.",
+                  fmt::format("The configuration (revision {}) will be rolled back at {} unless you confirm the configuration.",
                               status.origin.revision, found.time(status.confirm_until)));
     }
     examine_replicas(found);

@@ -31,23 +31,25 @@ bool force_is_an_option(Findings const& found) {
 std::string force_advice(Findings const& found) {
     std::string const& peer = found.peer.name;
     if (found.facts.peer_outlived_links)
-        return fmt::format(" {} was still running after the links failed, so check it first.", peer);
+        return fmt::format(" {} was still running after the links failed, so check that node first.", peer);
     if (!force_is_an_option(found)) return {};
-    return fmt::format(" {0} may still be serving. Only if you have made sure that {0} is powered off: clusterctl quorum force",
-                       peer);
+    return fmt::format(
+        " {0} may still be running the groups. Run the following command only if you have made sure that {0} is powered off: "
+        "clusterctl quorum force",
+        peer);
 }
 
 void report_split(Findings& found) {
     std::string const& peer = found.peer.name;
     auto const& slot = found.status.quorum.slots[at(other(found.status.self))];
-    std::string effect = "No group can fail over to it.";
+    std::string effect = "No group can fail over to the other node.";
     if (!holds_permit(found.status)) {
         bool const peer_won = slot && slot->state == Role::alone;
         effect = peer_won ? fmt::format("{} holds the {} and runs the groups, so this node runs nothing.", peer, found.third_vote())
                           : fmt::format("Neither node holds the {} yet.", found.third_vote());
     }
     found.add(Cause::split,
-              fmt::format("{} is running and writes to the {}, but its heartbeats do not arrive on any link ({}). {}", peer,
+              fmt::format("{} is running and writes to the {}, but that node's heartbeats do not arrive on any link ({}). {}", peer,
                           found.third_vote(), heartbeat_text(last_heartbeat_ms(found.peer)), effect),
               fmt::format("Check {}. The nodes rejoin automatically.", link_advice(found)));
 }
@@ -57,8 +59,9 @@ void report_silent_peer(Findings& found) {
     StatusFacts const& facts = found.facts;
     if (facts.peer_rejected) {
         found
-            .add(Cause::peer_rejected, fmt::format("Packets arrive from the address of {}, but this node rejects them.", peer),
-                 "Check that both nodes have the same key file, cluster name and links, and different node names.")
+            .add(Cause::peer_rejected,
+                 fmt::format("Packets arrive from the address of {}, but this node rejects the packets.", peer),
+                 "Check that both nodes have the same key file, cluster name and links. Also check that the node names differ.")
             .summary = fmt::format("the heartbeats of {} are rejected", peer);
     } else if (facts.peer_writes_slot) {
         report_split(found);
@@ -66,17 +69,17 @@ void report_silent_peer(Findings& found) {
         std::string const what = fmt::format("{} was stopped by an operator at {}", peer, found.time(facts.peer_stopped_wall_ms));
         found
             .add(Cause::peer_stopped,
-                 what + " (systemctl stop, a reboot or a shutdown). Until it is back, nothing can fail over to it.",
-                 fmt::format("When the work is done, run on {}: systemctl start clusterd", peer))
+                 what + " (systemctl stop, a reboot or a shutdown). Until that node is back, nothing can fail over to that node.",
+                 fmt::format("When your maintenance work is done, run on {}: systemctl start clusterd", peer))
             .summary = what;
     } else {
         std::string const what = peer + (found.peer.state == NodeState::down ? " is down" : " does not respond");
         found
-            .add(
-                Cause::peer_down,
-                fmt::format("{} ({}): nothing can fail over to it.", what, heartbeat_text(last_heartbeat_ms(found.peer))),
-                fmt::format("Check that {} has power, and run 'systemctl status clusterd' there. If clusterd is running, check {}.",
-                            peer, link_advice(found)))
+            .add(Cause::peer_down,
+                 fmt::format("{} ({}): nothing can fail over to that node.", what, heartbeat_text(last_heartbeat_ms(found.peer))),
+                 fmt::format(
+                     "Check that {} has power, and run 'systemctl status clusterd' on that node. If clusterd is running, check {}.",
+                     peer, link_advice(found)))
             .summary = what;
     }
     found.all.back().node = peer;
@@ -84,11 +87,12 @@ void report_silent_peer(Findings& found) {
 
 void report_no_quorum(Findings& found) {
     std::string const& peer = found.peer.name;
-    std::string const what = found.self.name + " has no permit and runs nothing: it needs its peer " + peer;
+    std::string const what =
+        found.self.name + " has no permit to run resources and runs nothing: this node needs the other node " + peer;
     if (found.status.quorum.state == QuorumState::none) {
         found
             .add(Cause::no_quorum, what + ", because the cluster has no quorum disk.",
-                 fmt::format("Start {}, or restore a link to it.{}", peer, force_advice(found)))
+                 fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found)))
             .summary = fmt::format("{} does not respond, and there is no quorum disk", peer);
         return;
     }
@@ -107,7 +111,7 @@ void explain_waiting_alone(Findings& found) {
     if (facts.vote_returned) {
         for (auto& finding : found.all) {
             if (finding.cause != Cause::vote_returned) continue;
-            finding.next = fmt::format("Start {}, or restore a link to it.{}", peer, force_advice(found));
+            finding.next = fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found));
         }
     } else if (disk != QuorumState::ok && disk != QuorumState::slow) {
         // Before the first decision, the disk's own finding is the whole explanation.
@@ -116,13 +120,13 @@ void explain_waiting_alone(Findings& found) {
         found.add(Cause::arbitrating,
                   fmt::format("{} is claiming the {}, to run without {}.", found.self.name, found.third_vote(), peer));
     } else {
-        found.add(
-            Cause::no_vote,
-            fmt::format("The state directory of {} is new, but the {} belongs to a cluster that has run before. "
-                        "This node has no vote until it has joined {}.",
-                        found.self.name, found.third_vote(), peer),
-            fmt::format("Start clusterd on {0} and check the links. If {0} was reinstalled too, status then shows the next step.",
-                        peer));
+        found.add(Cause::no_vote,
+                  fmt::format("The state directory of {} is new, but the {} belongs to a cluster that has run before. "
+                              "This node has no vote for quorum until this node has joined {}.",
+                              found.self.name, found.third_vote(), peer),
+                  fmt::format("Start clusterd on {0} and check the links. If {0} was reinstalled too, 'clusterctl status' then "
+                              "shows the next step.",
+                              peer));
     }
 }
 
@@ -134,7 +138,7 @@ void examine_contact(Findings& found) {
     std::string const& peer = found.peer.name;
     bool const permitted = holds_permit(found.status);
     bool const sign_of_life = found.facts.peer_rejected || found.facts.peer_writes_slot;
-    std::string const ask_peer = fmt::format("If this lasts more than a few seconds, run 'clusterctl status' on {}.", peer);
+    std::string const ask_peer = fmt::format("If this state lasts more than a few seconds, run 'clusterctl status' on {}.", peer);
     if (found.has(Cause::starting) && !sign_of_life) return;
     if (!found.peer_heard()) {
         if (found.has(Cause::one_way_links)) return;
@@ -146,7 +150,8 @@ void examine_contact(Findings& found) {
     } else if (permitted && found.peer.state == NodeState::seeking && !found.has(Cause::peer_released_permit) &&
                !any_cause_up_to(found, Cause::sync_blocked)) {
         StatusFinding& finding = found.add(
-            Cause::peer_seeking, peer + " is trying to get quorum (seeking). It has no permit and runs nothing yet.", ask_peer);
+            Cause::peer_seeking,
+            peer + " is trying to get quorum (seeking). That node has no permit to run resources and runs nothing yet.", ask_peer);
         finding.summary = peer + " is seeking";
         finding.node = peer;
     }
@@ -158,13 +163,15 @@ void examine_node(Findings& found, NodeStatus const& node) {
         finding.summary = node.name + what;
         finding.node = node.name;
     };
-    if (node.leaving) add(Cause::node_stopping, " is being stopped", ": its groups move away or go offline.", {});
+    if (node.leaving)
+        add(Cause::node_stopping, " is being stopped", ": the node's groups move to the other node or go offline.", {});
     if (node.paused || node.state == NodeState::paused) {
-        add(Cause::node_paused, " is paused", ": no group moves to it.", "When the work is done: clusterctl resume " + node.name);
+        add(Cause::node_paused, " is paused", ": no group moves to that node.",
+            "When your maintenance work is done: clusterctl resume " + node.name);
     }
     if (node.flapping) {
-        add(Cause::node_flapping, " was lost three times within an hour", ": no group fails back to it.",
-            "Find the cause in its journal, then run: clusterctl resume " + node.name);
+        add(Cause::node_flapping, " was lost three times within an hour", ": no group fails back to that node.",
+            "Find the cause in the node's journal, then run: clusterctl resume " + node.name);
     }
 }
 
@@ -176,7 +183,7 @@ void examine_links(Findings& found) {
         found.add(
             Cause::link_down,
             fmt::format("Link {} to {} is down ({}).", found.self.links[i].address, far.address, heartbeat_text(far.last_heard_ms)),
-            fmt::format("Check its cable, switch and firewall (UDP and TCP port {}).", found.facts.port));
+            fmt::format("Check the link's cable, switch and firewall (UDP and TCP port {}).", found.facts.port));
     }
 }
 

@@ -24,18 +24,25 @@ void report_empty_disk(Findings& found) {
     std::string const& peer = found.peer.name;
     std::string const what = fmt::format("The {} {} is not initialised", found.third_vote(), found.status.quorum.disk);
     if (found.facts.peer_reads_disk) {
-        found.add(Cause::quorum_blank, fmt::format("{} on this node, but {} can read a valid one.", what, peer),
-                  "On this node, the path probably leads to the wrong place. Correct that, and do not initialise it.");
+        found.add(Cause::quorum_blank, fmt::format("{} on this node, but {} can read valid data at that path.", what, peer),
+                  "On this node, the path probably leads to the wrong place. Correct the path, and do not initialise the disk or "
+                  "witness.");
     } else if (found.facts.has_state || found.facts.peer_has_state) {
-        found.add(Cause::quorum_blank, what + ", although this cluster has used one before. The path is wrong, or it was erased.",
-                  "Check the path on both nodes. If the disk is lost, run this while both nodes are up: clusterctl quorum replace");
+        found.add(
+            Cause::quorum_blank,
+            what + ", although this cluster has used a quorum disk or witness before. The path is wrong, or the data was erased.",
+            "Check the path on both nodes. If the disk is lost, run this command while both nodes are up: clusterctl quorum "
+            "replace");
     } else if (both_nodes_are_new(found)) {
         found.add(Cause::quorum_new, what + ", and both nodes are new.",
                   "Check that this path leads to the same storage on both nodes. Then run on one node: " +
                       init_command(found.status, false));
     } else {
-        found.add(Cause::quorum_new, fmt::format("{}. It may be new, or {} may be using a different one.", what, peer),
-                  fmt::format("Start clusterd on {0} and check the links. When {0} responds, status shows the next step.", peer));
+        found.add(
+            Cause::quorum_new,
+            fmt::format("{}. The disk or witness may be new, or {} may be using a different disk or witness.", what, peer),
+            fmt::format("Start clusterd on {0} and check the links. When {0} responds, 'clusterctl status' shows the next step.",
+                        peer));
     }
     found.all.back().summary = fmt::format("the {} is not initialised", found.third_vote());
 }
@@ -44,9 +51,10 @@ void report_earlier_cluster(Findings& found) {
     found
         .add(Cause::state_lost,
              fmt::format("Both nodes have empty state directories, but the {} holds the data of an earlier cluster of this name. "
-                         "This happens after both nodes were reinstalled or restored.",
+                         "The usual cause is that both nodes were reinstalled or restored.",
                          found.third_vote()),
-             "If no other cluster uses it, stop clusterd on both nodes, run this on one node, and start both again: " +
+             "If no other cluster uses the disk or witness, stop clusterd on both nodes. Then run this command on one node, and "
+             "start clusterd on both nodes again: " +
                  init_command(found.status, true))
         .summary = fmt::format("the {} is from an earlier cluster", found.third_vote());
 }
@@ -55,7 +63,8 @@ std::string advice_for_failed_disk(Findings const& found) {
     std::string const& path = found.status.quorum.disk;
     switch (found.facts.disk_fault) {
         case DiskFault::unreachable:
-            if (is_witness(path)) return "Check that its web server is running, and that this node can reach the URL in <quorum>.";
+            if (is_witness(path))
+                return "Check that the witness's web server is running, and that this node can reach the URL in <quorum>.";
             if (found.facts.has_state) return "Check that the disk is attached to this node, and see the kernel's log.";
             return "Check the path in <quorum>, and that the disk is attached. If you change the configuration, restart clusterd.";
         case DiskFault::bad_slot:
@@ -63,18 +72,19 @@ std::string advice_for_failed_disk(Findings const& found) {
             return "The nodes have the same key, so the disk is damaged. While both nodes are up, run: clusterctl quorum replace "
                    "NEW-PATH";
         case DiskFault::no_vote:
-            if (!found.facts.disk_has_history) return "Check that both nodes are up and can read it.";
-            return "Check the path. If the disk is lost, run this while both nodes are up: clusterctl quorum replace";
+            if (!found.facts.disk_has_history) return "Check that both nodes are up and can read the quorum disk or witness.";
+            return "Check the path. If the disk is lost, run this command while both nodes are up: clusterctl quorum replace";
         case DiskFault::other:
             break;
     }
-    return "If this lasts, see what it contains: clusterctl quorum show " + path;
+    return "If the problem lasts, inspect the quorum disk or witness: clusterctl quorum show " + path;
 }
 
 void report_failed_disk(Findings& found) {
     bool const unreachable = found.facts.disk_fault == DiskFault::unreachable;
-    std::string const risk =
-        found.status.role == Role::joined ? " Until it works again, the loss of a node or of all links stops all groups." : "";
+    std::string const risk = found.status.role == Role::joined
+                                 ? " Until the problem is fixed, the loss of a node or of all links stops all groups."
+                                 : "";
     found
         .add(unreachable ? Cause::quorum_unreachable : Cause::quorum_unusable,
              fmt::format("The {} can't be used ({}).{}", found.third_vote(), found.status.quorum.message, risk),

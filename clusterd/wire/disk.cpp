@@ -62,7 +62,7 @@ Result<DiskHeader> decode_disk_header(std::string_view block) {
     r.raw(header_magic.size());
     if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format("the header", v, version));
     else if (v != version)
-        r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
+        r.fail("the format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     DiskHeader h;
     h.uuid = r.bytes<16>();
     h.disk = r.u64();
@@ -73,7 +73,7 @@ Result<DiskHeader> decode_disk_header(std::string_view block) {
     if (r.ok() && h.disk == 0) r.fail("the disk has no id");
     for (auto const size : {h.geometry.decision_area, h.geometry.config_area})
         if (r.ok() && (size % disk_block != 0 || size < disk_block || size > max_area)) r.fail("an area of " + std::to_string(size) + " bytes is impossible");
-    if (!all_zero(r.raw(r.left()))) r.fail("its unused bytes aren't zero");
+    if (!all_zero(r.raw(r.left()))) r.fail("the unused bytes aren't zero");
     if (auto const end = r.finish("the quorum disk's header"); !end) return Error{end.error()};
     return h;
 }
@@ -111,16 +111,16 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
     bytes = bytes.substr(0, area_header_bytes);
     if (bytes.substr(0, area_magic.size()) != area_magic) return Error{"the area has never been written"};
     if (key && !wire::same(wire::mac_of("area", on, node, bytes.substr(0, area_mac_at), *key), bytes.substr(area_mac_at)))
-        return Error{"it fails authentication (bad MAC): it is damaged, was written with another key, or was copied from another place"};
+        return Error{"the data fails authentication (bad MAC): the data is damaged, was written with another key, or was copied from another place"};
     wire::Reader r(bytes.substr(0, area_mac_at));
     r.raw(area_magic.size());
     if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format("the area", v, version));
     else if (v != version)
-        r.fail("its format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
+        r.fail("the format is version " + std::to_string(v) + ", this program reads " + std::to_string(version) + newer_elsewhere);
     AreaHeader h;
     h.kind = r.enumeration(AreaKind::config);
     if (r.ok() && h.kind != AreaKind::decision && h.kind != AreaKind::config) r.fail("the area has the invalid kind 0");
-    if (r.node() != node) r.fail("it belongs to the other node");
+    if (r.node() != node) r.fail("the area belongs to the other node");
     h.area = r.u8();
     if (h.area > 1) r.fail("area " + std::to_string(h.area) + " is named, but only areas 0 and 1 exist");
     h.id = r.decision_id();
@@ -128,8 +128,8 @@ Result<AreaHeader> decode_area_header(std::string_view bytes, std::uint64_t area
     h.length = r.u64();
     h.checksum = r.bytes<32>();
     if (area_size < area_header_bytes || h.length > area_size - area_header_bytes)
-        r.fail(std::to_string(h.length) + " bytes do not fit in an area of " + std::to_string(area_size));
-    if (!all_zero(r.raw(r.left()))) r.fail("its unused bytes aren't zero");
+        r.fail(std::to_string(h.length) + " bytes do not fit in a quorum disk area of size " + std::to_string(area_size));
+    if (!all_zero(r.raw(r.left()))) r.fail("the unused bytes aren't zero");
     if (auto const end = r.finish(name_of(h.kind, node).c_str()); !end) return Error{end.error()};
     return h;
 }
@@ -139,7 +139,7 @@ std::size_t area_read_bytes(AreaHeader const& header) { return whole_blocks(area
 Result<std::string_view> decode_area_content(std::string_view bytes, AreaHeader const& header) {
     if (bytes.size() < area_header_bytes || bytes.size() - area_header_bytes < header.length) return Error{"the area's content is truncated"};
     std::string_view const content = bytes.substr(area_header_bytes, header.length);
-    if (wire::blake2b(content) != header.checksum) return Error{"the area's content is damaged (bad checksum)"};
+    if (wire::blake2b(content) != header.checksum) return Error{"the data in an area of the quorum disk is damaged (bad checksum)"};
     return content;
 }
 

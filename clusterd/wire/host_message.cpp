@@ -201,7 +201,7 @@ void read(Reader& r, Ping& m) {
 void read(Reader& r, Welcome& m) {
     m.session = r.u64();
     m.current = r.left() != 0;
-    if (m.current && !r.boolean()) r.fail("the flag for a current agent host is present but false");
+    if (m.current && !r.boolean()) r.fail("the flag that marks the cluster-agent process as up to date is present but false");
 }
 void read(Reader& r, Busy& m) {
     m.ticket = r.u64();
@@ -287,13 +287,13 @@ void read(Reader& r, PeerMacs& m) {
 template <std::size_t I = 0>
 Result<Message> decode_as(std::size_t type, Reader& r) {
     if constexpr (I == std::variant_size_v<Message>) {
-        return Error{"a host frame can't be read: type " + std::to_string(type) +
-                     " is unknown; the worker and the agent host may have different versions"};
+        return Error{"a message between clusterd and cluster-agent can't be read: type " + std::to_string(type) +
+                     " is unknown; the clusterd-worker process and the cluster-agent process may have different versions"};
     } else {
         if (type != I) return decode_as<I + 1>(type, r);
         std::variant_alternative_t<I, Message> m;
         read(r, m);
-        if (auto end = r.finish("a host frame"); !end) return Error{end.error()};
+        if (auto end = r.finish("a message between clusterd and cluster-agent"); !end) return Error{end.error()};
         return Message{std::move(m)};
     }
 }
@@ -305,7 +305,7 @@ Result<std::string> encode(Message const& message) {
     std::visit([&](auto const& m) { body(w, m); }, message);
     if (w.size() + header_size > max_frame) {
         auto const* configure = std::get_if<Configure>(&message);
-        return Error{(configure ? "resource " + configure->resource.name + ": its attributes" : "a host frame") +
+        return Error{(configure ? "resource " + configure->resource.name + ": its attributes" : "a message between clusterd and cluster-agent") +
                      " are too long: " + std::to_string(w.size()) + " bytes where " + std::to_string(max_frame) +
                      " are allowed; shorten the longest attribute"};
     }
@@ -319,16 +319,16 @@ Result<std::string> encode(Message const& message) {
 
 Result<Message> decode(std::string_view frame) {
     if (frame.size() > max_frame)
-        return Error{"a host frame can't be read: it is longer than " + std::to_string(max_frame) + " bytes"};
+        return Error{"a message between clusterd and cluster-agent can't be read: the message is longer than " + std::to_string(max_frame) + " bytes"};
     Reader r(frame);
-    if (r.raw(2) != "CH") return Error{"a host frame can't be read: it doesn't begin with CH"};
+    if (r.raw(2) != "CH") return Error{"a message between clusterd and cluster-agent can't be read: the message doesn't begin with CH"};
     if (std::uint8_t const v = r.u8(); v != frame_version) {
-        return Error{"a host frame can't be read: version " + std::to_string(v) +
-                     ", but version 1 is expected; the worker and cluster-agent must come from the same package"};
+        return Error{"a message between clusterd and cluster-agent can't be read: version " + std::to_string(v) +
+                     ", but version 1 is expected; clusterd-worker and cluster-agent must come from the same package"};
     }
     std::uint8_t const type = r.u8();
     if (std::uint32_t const n = r.u32(); n != r.left()) {
-        return Error{"a host frame can't be read: " + std::to_string(r.left()) + " bytes of body, " + std::to_string(n) +
+        return Error{"a message between clusterd and cluster-agent can't be read: " + std::to_string(r.left()) + " bytes of body, " + std::to_string(n) +
                      " announced"};
     }
     return decode_as(type, r);

@@ -111,7 +111,7 @@ Result<PlanAnswer> parse_plan(std::string_view text) {
         a.typical = read_forecast(in);
         a.shortest = read_times(in, "shortest_us");
         a.longest = read_times(in, "longest_us");
-        if (a.shortest.size() != a.typical.groups.size() || a.longest.size() != a.typical.groups.size()) throw Bad("shortest_us, longest_us: one for each group is expected");
+        if (a.shortest.size() != a.typical.groups.size() || a.longest.size() != a.typical.groups.size()) throw Bad("shortest_us, longest_us: one value for each group is expected");
         if (in.has("used_up")) a.used_up = read_forecast(in.object("used_up"));
         a.measured = static_cast<std::size_t>(in.count("measured"));
         a.unmeasured = read_strings(in, "unmeasured");

@@ -66,9 +66,9 @@ std::string encode_report(Report const& report) {
 
 Result<Report> decode_report(std::string_view bytes) {
     wire::Reader r(bytes);
-    if (r.raw(magic.size()) != magic) return Error{"a report can't be read: it has no valid header"};
+    if (r.raw(magic.size()) != magic) return Error{"a report can't be read: the report has no valid header"};
     if (std::uint8_t const v = r.u8(); r.ok() && v != version)
-        return Error{"a report can't be read: it is of version " + std::to_string(v) + ", this program knows version " +
+        return Error{"a report can't be read: the format is version " + std::to_string(v) + ", this program knows version " +
                      std::to_string(version) + "; install the same clusterd on both nodes"};
     Report report;
     report.node = r.node();

@@ -16,7 +16,7 @@ constexpr char newer_elsewhere[] = "; install the same clusterd on both nodes";
 constexpr std::size_t checksum_at = slot_bytes - 64;
 constexpr std::size_t mac_at = slot_bytes - 32;
 
-std::string slot_of(NodeIndex node) { return std::string("the slot of node ") + (node == NodeIndex::a ? "1" : "2"); }
+std::string slot_of(NodeIndex node) { return std::string("the quorum disk record of node ") + (node == NodeIndex::a ? "1" : "2"); }
 
 }  // namespace
 
@@ -53,7 +53,7 @@ Result<Slot> decode_slot(std::string_view bytes, DiskBinding const& on, NodeInde
     if (!wire::same(wire::blake2b(bytes.substr(0, checksum_at)), bytes.substr(checksum_at, 32)))
         return Error{slot_of(node) + " is damaged (bad checksum)"};
     if (key && !wire::same(wire::mac_of("slot", on, node, bytes.substr(0, mac_at), *key), bytes.substr(mac_at)))
-        return Error{slot_of(node) + " fails authentication (bad MAC): it was written with another key, or copied from another place"};
+        return Error{slot_of(node) + " fails authentication (bad MAC): the record was written with another key, or copied from another place"};
     wire::Reader r(bytes.substr(0, checksum_at));
     if (r.raw(magic.size()) != magic) r.fail("it has no valid slot header");
     if (std::uint32_t const v = r.u32(); v > version) return error_of(reasons::newer_format(slot_of(node), v, version));

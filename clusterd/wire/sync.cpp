@@ -101,7 +101,7 @@ void read(Reader& r, sync::FollowerState& m, DecodedSync& out) {
 void read(Reader& r, sync::StoreDecision& m, DecodedSync& out) {
     m.term = r.u64();
     out.decision = read_optional(r);
-    if (!out.decision) r.fail("a request to store a decision contains no decision");
+    if (!out.decision) r.fail("a request to store the cluster state contains no cluster state");
 }
 void read(Reader& r, sync::DecisionStored& m, DecodedSync&) {
     m.term = r.u64();
@@ -189,14 +189,14 @@ std::string encode_sync(SyncMessage const& message, bool peer_reads_codes) {
 
 Result<DecodedSync> decode_sync(std::string_view bytes) {
     Reader r(bytes);
-    if (r.raw(magic.size()) != magic) return Error{"a sync message can't be read: it has no valid header"};
+    if (r.raw(magic.size()) != magic) return Error{"a message from the other node can't be read: the message has no valid header"};
     if (std::uint8_t const v = r.u8(); r.ok() && v != version)
-        return Error{"a sync message can't be read: it is of version " + std::to_string(v) + ", this program knows version " +
+        return Error{"a message from the other node can't be read: the format is version " + std::to_string(v) + ", this program knows version " +
                      std::to_string(version) + "; install the same clusterd on both nodes"};
     DecodedSync out;
     if (std::uint8_t const kind = r.u8(); r.ok() && !read_kind(kind, r, out))
         r.fail("kind " + std::to_string(kind) + " is unknown");
-    if (auto const end = r.finish("a sync message"); !end) return Error{end.error()};
+    if (auto const end = r.finish("a message from the other node"); !end) return Error{end.error()};
     return out;
 }
 

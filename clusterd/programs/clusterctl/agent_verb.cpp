@@ -41,7 +41,7 @@ int run_agent(std::vector<std::string> const& words, bool json) {
 void add_agent(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const agent = app.add_subcommand("agent", "Run a health check manually");
     agent.require_subcommand();
-    auto const once = agent.add_subcommand("try", "Run one health check once on this node. Exit code 0 means ok or degraded, and 1 means failed or unknown");
+    auto const once = agent.add_subcommand("try", "Run a health check once on this node. Exit code 0 means ok or degraded, and 1 means failed or unknown");
     auto const words = std::make_shared<std::vector<std::string>>();
     once.add_option("AGENT", *words, "The type of health check and its attributes, such as: http url=http://10.0.0.100/ timeout=300ms. `clusterctl show agents` lists the types")
         .required()

@@ -56,7 +56,7 @@ void warn_about_missing_names(Options const& options, Spec const& active, Spec c
             bool const is_new = change.added.contains(resource.name) || change.replaced.contains(resource.name);
             if (!is_new || !resource.possible[at(status->self)] || ++checked > most_resources_checked) continue;
             if (std::string const missing = missing_name(resource, node); !missing.empty())
-                fmt::print(stderr, "warning: {} cannot start on {}, because {} does not exist there. Check the name.\n",
+                fmt::print(stderr, "warning: {} cannot start on {}, because {} does not exist on that node. Check the name.\n",
                            resource.name, node, printable(missing));
         }
     }

@@ -68,7 +68,7 @@ CheckedFile kept_revision(Options const& options, std::uint64_t number) {
     CheckedFile file;
     file.xml = daemon.get(fmt::format("/v1/config/revisions/{}", number));
     auto result = parse_config(file.xml, fmt::format("revision {}", number));
-    if (!result.spec) throw Stop{exit_failed, fmt::format("this version of clusterctl cannot read revision {}. Save it to a file with 'clusterctl show config --revision {}', correct the file, and apply it", number, number)};
+    if (!result.spec) throw Stop{exit_failed, fmt::format("this version of clusterctl cannot read revision {}. Save the revision to a file with 'clusterctl show config --revision {}', correct the file, and apply the file", number, number)};
     file.spec = std::move(*result.spec);
     file.telling = std::move(result.telling);
     return file;
@@ -164,7 +164,7 @@ int edit(Options const& options, How const& how) {
         return apply_checked(options, std::move(file), "the edited configuration", how);
     } catch (Stop& stop) {
         draft.keep();
-        stop.message += "\nYour edits were saved. To apply them, run: clusterctl apply " + draft.path();
+        stop.message += "\nYour edits were saved. To apply the edits, run: clusterctl apply " + draft.path();
         throw;
     }
 }
@@ -208,7 +208,7 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
         verb.add_flag("--yes", asked->yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
         verb.add_option("--confirm", asked->confirm, "Roll back to the previous configuration after DURATION unless you run `clusterctl confirm`. Use this option if the change could cut your own access to the nodes").type_name("DURATION");
     };
-    auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only what differs");
+    auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only the parts that differ");
     apply.add_option("FILE", asked->path, "The XML file; use - for standard input");
     apply.add_option("--revision", asked->revision, "Without FILE: restore revision N (see `show config --history`). With FILE: apply the file only if revision N is still active").type_name("N");
     common(apply);

@@ -90,7 +90,7 @@ void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
             agent.replace(agent.find(':'), 1, "/");
             std::string const path = "/usr/lib/ocf/resource.d/" + agent, what = fmt::format("<ocf name=\"{}\">: ", r.name);
             if (access(path.c_str(), X_OK) != 0) {
-                problems.push_back({r.line, true, what + path + " isn't installed on this machine: its parameters are not checked"});
+                problems.push_back({r.line, true, what + path + " isn't installed on this machine: the agent's parameters are not checked"});
                 continue;
             }
             auto const metadata = parse_ocf_metadata(metadata_of({path, "meta-data"}));
@@ -99,7 +99,7 @@ void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
                 continue;
             }
             if (metadata->promotable && !ocf_runs_standalone(r))
-                problems.push_back({r.line, true, what + "the agent offers the actions promote and demote, which clusterd never calls. It runs as a single instance on the owner; a setup "
+                problems.push_back({r.line, true, what + "the agent offers the actions promote and demote, which clusterd never calls. The resource runs as a single instance on one node; a setup "
                                                          "with a primary and a replica does not work"});
             auto const wrongs = check_against(*metadata, r);
             for (auto const& wrong : wrongs) problems.push_back({r.line, true, what + wrong});
@@ -113,7 +113,7 @@ void check_fences(Spec const& spec, std::vector<Problem>& problems) {
         std::string const& agent = f.device.attributes.at("agent");
         std::string const path = agent.starts_with('/') ? agent : "/usr/sbin/" + agent, what = fmt::format("<fence name=\"{}\">: ", f.device.name);
         if (access(path.c_str(), X_OK) != 0) {
-            problems.push_back({f.device.line, true, what + path + " isn't installed on this machine (package fence-agents): its parameters are not checked"});
+            problems.push_back({f.device.line, true, what + path + " isn't installed on this machine (package fence-agents): the agent's parameters are not checked"});
             continue;
         }
         auto const metadata = parse_ocf_metadata(metadata_of({path, "-o", "metadata"}));
@@ -129,7 +129,7 @@ void check_witness(Spec const& spec, std::string const& xml, std::vector<Problem
     document.Parse(xml.data(), xml.size());
     int const line = document.RootElement()->FirstChildElement("quorum")->GetLineNum();
     for (auto const& file : {w.header_file, w.ca_file, w.certificate_file, w.certificate_key_file, w.s3_key_file})
-        if (!file.empty() && access(file.c_str(), F_OK) != 0 && errno == ENOENT) problems.push_back({line, true, "<quorum>: " + file + " does not exist on this machine; each node needs its own copy"});
+        if (!file.empty() && access(file.c_str(), F_OK) != 0 && errno == ENOENT) problems.push_back({line, true, "<quorum>: " + file + " does not exist on this machine; each node needs a copy of the file"});
 }
 
 std::string many(std::size_t n, std::string const& one) { return fmt::format("{} {}{}", n, one, n == 1 ? "" : "s"); }

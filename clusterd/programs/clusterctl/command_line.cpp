@@ -25,7 +25,7 @@ Result<Duration> parse_timeout(std::string const& text) {
     std::int64_t seconds = 0;
     auto const [end, failed] = std::from_chars(text.data(), text.data() + text.size(), seconds);
     if (failed == std::errc{} && end == text.data() + text.size()) {
-        if (seconds < 0 || seconds > 86'400 * 365) return Error{"is out of range: it must be between 0 seconds and one year"};
+        if (seconds < 0 || seconds > 86'400 * 365) return Error{"is out of range: the duration must be between 0 seconds and one year"};
         return Duration{std::chrono::seconds(seconds)};
     }
     return parse_duration(standard_duration(text).value_or(text));
@@ -44,14 +44,14 @@ void add_globals(CLI::App& app, Options& options) {
     app.add_option("--timeout", options.timeout_text, "How long to wait for the result, such as 500ms, 30s or 5min")
         ->capture_default_str()
         ->type_name("DURATION");
-    app.add_flag("--no-wait", options.no_wait, "Submit the command without waiting for its result");
+    app.add_flag("--no-wait", options.no_wait, "Submit the command without waiting for the result");
     app.add_option("--reason", options.reason, "A comment that is recorded with the command in the event history")->type_name("TEXT");
     app.set_version_flag("--version", version_line());
 }
 
 void add_remote(CLI::App& app, Options& options) {
     app.add_option("--remote", options.remote, "Connect over TLS to a node that runs clusterd-remote, such as https://alpha:7781")->type_name("URL")->envname("CLUSTERD_REMOTE");
-    app.add_option("--certificate", options.files.certificate, "For --remote: your certificate and its key, in one PEM file")->type_name("FILE")->envname("CLUSTERD_CERTIFICATE");
+    app.add_option("--certificate", options.files.certificate, "For --remote: one PEM file that contains your certificate and your private key")->type_name("FILE")->envname("CLUSTERD_CERTIFICATE");
     app.add_option("--ca", options.files.authority, "For --remote: the CA certificate that signed the node's certificate")->type_name("FILE")->envname("CLUSTERD_CA");
 }
 
@@ -101,7 +101,7 @@ int print_help(CLI::App const& app, std::vector<std::string> const& words) {
 
 void add_help_and_version(CLI::App& app, Options const& options, Chosen& chosen) {
     auto const words = std::make_shared<std::vector<std::string>>();
-    auto const help = Syntax(app).add_subcommand("help", "List the commands, or describe one of them");
+    auto const help = Syntax(app).add_subcommand("help", "List the commands, or describe one command");
     help.add_option("COMMAND", *words, "The command, such as `move` or `quorum init`");
     help.callback([&app, &chosen, words] { chosen = [&app, words] { return print_help(app, *words); }; });
     Syntax(app).add_subcommand("version", "Print the version and the revision of clusterctl").callback([&options, &chosen] {
@@ -151,7 +151,7 @@ int run_chosen(CLI::App const& app, Options& options, Chosen const& chosen) {
 
 void describe(CLI::App& app, Options& options, Chosen& chosen) {
     app.name("clusterctl");
-    app.description("Operates a two-node clusterd cluster: shows its status, starts, stops and moves groups, and explains problems.");
+    app.description("Operates a two-node clusterd cluster: shows the status, starts, stops and moves groups, and explains problems.");
     app.fallthrough();  // inherited by every verb: global options may stand behind it, too
     app.require_subcommand(1);
     app.footer("Exit codes: 0 done, 1 failed, 2 usage, 3 no daemon, 4 timed out, 5 refused.");

@@ -60,7 +60,7 @@ Ending wait_for(Daemon& daemon, Options const& options, std::string const& id) {
     while (true) {
         Duration const left = deadline - Clock::now();
         if (left.count() <= 0) {
-            return {"timed-out", fmt::format("the command did not finish within {}, but it is still running. Check with 'clusterctl status'", options.timeout_text),
+            return {"timed-out", fmt::format("the command did not finish within {}, but the cluster is still executing the command. Check with 'clusterctl status'", options.timeout_text),
                     exit_timed_out};
         }
         auto const wait = std::clamp<std::int64_t>(to_ms(left), 1, 20'000);
@@ -176,7 +176,7 @@ void add_maintenance(Syntax const& app, Options const& options, Chosen& chosen) 
 Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb verb, std::shared_ptr<Command> const& command,
                    std::string const& target, std::string const& help, std::string const& other_name = {}) {
     auto const sub = app.add_subcommand(other_name.empty() ? std::string(spell(verb)) : other_name, help);
-    sub.add_option(target, command->target, "The name, as written in the cluster's configuration").required();
+    sub.add_option(target, command->target, "The name of the group, resource or node, as written in the cluster's configuration").required();
     command->verb = verb;
     sub.callback([&options, &chosen, command] {
         chosen = [&options, command] {
@@ -192,9 +192,9 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
 void add_commands(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const fresh = [] { return std::make_shared<Command>(); };
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP",
-             "Start a group, or start a resource together with its dependencies. The group or resource stays online until you run `offline`");
+             "Start a group, or start a resource together with the resource's dependencies. The group or resource stays online until you run `offline`");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP",
-             "Stop a group, or stop a resource together with the resources that depend on it. The group or resource stays offline until you run `online`");
+             "Stop a group, or stop a resource together with all resources that depend on that resource. The group or resource stays offline until you run `online`");
     add_verb(app, options, chosen, Verb::online, fresh(), "RESOURCE|GROUP", "The same as `online`", "start");
     add_verb(app, options, chosen, Verb::offline, fresh(), "RESOURCE|GROUP", "The same as `offline`", "stop");
     add_restart(app, options, chosen);

@@ -146,7 +146,7 @@ void add_arguments(Candidates& found, Place const& place, Options const& options
     TypeInfo const* const agent = name == "AGENT" && !place.words.empty() ? find_agent(place.words.front()) : nullptr;
     if (agent == nullptr) return add_values(found, name, options);
     for (Attribute const& row : agent->attributes) found.push_back({std::string(row.name) + "=", std::string(row.description)});
-    found.push_back({"timeout=", "the check fails if it takes longer than this"});
+    found.push_back({"timeout=", "the time limit of the health check"});
 }
 
 }  // namespace

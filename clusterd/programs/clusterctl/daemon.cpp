@@ -32,7 +32,7 @@ Duration longest_answer = std::chrono::seconds(10);
 }  // namespace
 
 Stop no_answer(std::string const& where) {
-    return {exit_timed_out, fmt::format("the daemon at {} accepts the connection but does not respond. It may be frozen or overloaded. Check with 'systemctl status clusterd'", where)};
+    return {exit_timed_out, fmt::format("the daemon at {} accepts the connection but does not respond. The daemon may be frozen or overloaded. Check with 'systemctl status clusterd'", where)};
 }
 Stop answer_too_large() { return {exit_failed, "the daemon's response is larger than the limit of 16 MiB"}; }
 

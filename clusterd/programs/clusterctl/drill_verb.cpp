@@ -74,7 +74,7 @@ class Frozen {
 public:
     explicit Frozen(pid_t pid) : pid_(pid) {
         std::signal(SIGTSTP, SIG_IGN);  // Ctrl-Z would leave it so
-        if (kill(pid, SIGSTOP) != 0) throw Stop{exit_failed, fmt::format("cannot freeze the worker process (pid {}): {}. Run this command as root", pid, std::strerror(errno))};
+        if (kill(pid, SIGSTOP) != 0) throw Stop{exit_failed, fmt::format("cannot freeze the clusterd-worker process (pid {}): {}. Run this command as root", pid, std::strerror(errno))};
     }
     ~Frozen() {
         kill(pid_, SIGCONT);
@@ -175,24 +175,24 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     Daemon daemon(options.socket);
     Status const s = status_of(daemon);
     GroupStatus const& group = group_of(s, name);
-    if (group.state != GroupState::online || !group.owner) throw Stop{exit_refused, fmt::format("group {} is {}, but it must be online for a drill", name, spell(group.state))};
-    if (group.maintenance_until != 0) throw Stop{exit_refused, fmt::format("group {} is in maintenance. End that first: clusterctl maintenance off {}", name, name)};
+    if (group.state != GroupState::online || !group.owner) throw Stop{exit_refused, fmt::format("group {} is {}, but the group must be online for a drill", name, spell(group.state))};
+    if (group.maintenance_until != 0) throw Stop{exit_refused, fmt::format("group {} is in maintenance. End the maintenance first: clusterctl maintenance off {}", name, name)};
     std::string const from = s.nodes[at(*group.owner)].name, to = s.nodes[at(other(*group.owner))].name;
-    if (s.nodes[at(other(*group.owner))].state != NodeState::up) throw Stop{exit_refused, fmt::format("{} is {}, so it cannot take over the group", to, spell(s.nodes[at(other(*group.owner))].state))};
+    if (s.nodes[at(other(*group.owner))].state != NodeState::up) throw Stop{exit_refused, fmt::format("{} is {}, so that node cannot take over the group", to, spell(s.nodes[at(other(*group.owner))].state))};
     if (hard && *group.owner != s.self) throw Stop{exit_refused, fmt::format("--hard freezes clusterd on the node that owns the group, so run this command on {}", from)};
     std::string others;  // what else a hard one takes along
     for (auto const& g : s.groups)
         if (hard && g.name != name && g.owner == group.owner) others += (others.empty() ? "" : ", ") + g.name;
     if (hard && s.quorum.state != QuorumState::ok && s.quorum.state != QuorumState::slow)
-        throw Stop{exit_refused, fmt::format("--hard needs a working quorum disk or witness. Without it, {} cannot take over, and both nodes stop all their groups. See 'clusterctl status'.", to)};
+        throw Stop{exit_refused, fmt::format("--hard needs a working quorum disk or witness. Without a quorum disk or witness, {} cannot take over, and both nodes stop all their groups. See 'clusterctl status'.", to)};
     std::vector<std::string> moving;
     for (auto const& g : s.groups)
         if (g.name == name || (hard && g.owner == group.owner)) moving.push_back(g.name);
     warn_about_move(options, moving);
     auto const where = where_clients_ask(daemon, name);
     if (!yes && isatty(STDIN_FILENO) == 1) {
-        std::fprintf(stderr, "This drill interrupts the service: it moves group %s from %s to %s and back.%s%s Continue? [y/N] ", name.c_str(), from.c_str(), to.c_str(), hard ? " To cause the first move, clusterd on this node is frozen." : "",
-                    others.empty() ? "" : (" These groups also fail over, and they are not moved back: " + others + ".").c_str());
+        std::fprintf(stderr, "This drill interrupts the service: the drill moves group %s from %s to %s and back.%s%s Continue? [y/N] ", name.c_str(), from.c_str(), to.c_str(), hard ? " To cause the first move, the drill freezes clusterd on this node." : "",
+                    others.empty() ? "" : (" The following groups also fail over, and are not moved back: " + others + ".").c_str());
         std::string line;
         if (!std::getline(std::cin, line) || (line != "y" && line != "Y" && line != "yes")) throw Stop{exit_failed, "the drill was cancelled; nothing was done"};
     }
@@ -204,7 +204,7 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
         client.emplace(where->address, where->port);
         auto const since = Clock::now();
         while (!client->answered_since(since) && Clock::now() - since < std::chrono::seconds(5)) std::this_thread::sleep_for(look_pace);
-        if (!client->answered_since(since)) throw Stop{exit_refused, fmt::format("the service does not respond at {} port {}. Fix that before you run a drill", where->address, where->port)};
+        if (!client->answered_since(since)) throw Stop{exit_refused, fmt::format("the service does not respond at {} port {}. Fix the service before you run a drill", where->address, where->port)};
     }
     std::vector<Leg> legs;
     legs.push_back(go(options, daemon, name, from, to, hard ? timing->timing.permit : Duration{0}, client ? &*client : nullptr));
@@ -234,7 +234,7 @@ void add_drill(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const asked = std::make_shared<Asked>();
     auto const verb = app.add_subcommand("drill", "Test a real failover: move a group to the other node and back, and measure the downtime that a client sees");
     verb.add_option("GROUP", asked->group, "The group to test").required();
-    verb.add_flag("--hard", asked->hard, "Simulate a hung node: freeze clusterd on this node until the node's permit expires. This node must own GROUP. All groups on this node fail over, but only GROUP is moved back");
+    verb.add_flag("--hard", asked->hard, "Simulate a hung node: freeze clusterd on this node until the node's permit to run resources expires. This node must own GROUP. All groups on this node fail over, but only GROUP is moved back");
     verb.add_flag("--yes", asked->yes, "Do not ask for confirmation");
     verb.callback([&options, &chosen, asked] { chosen = [&options, asked] { return drill(options, asked->group, asked->hard, asked->yes); }; });
 }

@@ -112,7 +112,8 @@ int explain_event(Options const& options, EventRecord const& event) {
     if (!event.evidence.empty()) text += labelled_line("Facts:", event.evidence, paint);
     auto const explained = [&paint](Glossary const& entries, std::string const& name) {
         if (!entries.empty()) return "\n" + explanation_text(entries, paint);
-        return fmt::format("\n'{}' is from a newer version of clusterd, so this clusterctl cannot explain it.\n", printable(name));
+        return fmt::format("\n'{}' is from a newer version of clusterd, so this clusterctl has no explanation for that name.\n",
+                           printable(name));
     };
     if (!event.code.empty()) text += explained(reason, event.code);
     text += explained(kind, event.kind);

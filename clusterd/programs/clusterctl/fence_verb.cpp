@@ -48,9 +48,9 @@ int wait_until_off(Daemon& daemon, Options const& options, std::string const& no
         auto const known = fetch_events(daemon, "", most_events, 0);
         auto const last = std::find_if(known.rbegin(), known.rend(), is_of_fencing);
         under_way = last != known.rend() && !is(*last, EventKind::fenced);
-        if (!under_way) return done(node + " is already fenced, or has reported that it stopped all its resources");
+        if (!under_way) return done(node + " is already fenced, or has reported that all resources on that node are stopped");
     }
-    throw Stop{exit_timed_out, fmt::format("fencing of {} was not confirmed within {}, and is still being tried. See 'clusterctl events'", node, options.timeout_text)};
+    throw Stop{exit_timed_out, fmt::format("fencing of {} was not confirmed within {}. The cluster is still trying to fence the node. See 'clusterctl events'", node, options.timeout_text)};
 }
 
 // By each of its devices; one of them is enough.
@@ -83,7 +83,7 @@ int give_order(Options const& options, std::string const& node, bool confirmed) 
     Daemon daemon(options.socket);
     if (confirmed) {  // there is no option that skips it; a script can pipe the name
         std::fprintf(stderr,
-                     "This declares that %s is powered off. The groups that wait for fencing then start on this node.\nIf %s is still running, or comes back before its disks are released, both nodes write to the disks and destroy data.\nCheck the machine itself or its power supply. To confirm that it is off, type its name (%s): ",
+                     "This declares that %s is powered off. The groups that wait for fencing then start on this node.\nIf %s is still running, or starts again before the node's disks are released, both nodes write to the disks and destroy data.\nCheck the machine or the machine's power supply. To confirm that the machine is off, type the node's name (%s): ",
                      node.c_str(), node.c_str(), node.c_str());
         std::string typed;
         std::getline(std::cin, typed);
@@ -104,7 +104,7 @@ int give_order(Options const& options, std::string const& node, bool confirmed) 
 }  // namespace
 
 void add_fence(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("fence", "Cut the power of a lost node through its fence devices, even if no group is waiting for fencing. A storage fence device cuts the node's access to the disks instead of the power");
+    auto const verb = app.add_subcommand("fence", "Cut the power of a lost node through the node's fence devices, even if no group is waiting for fencing. A storage fence device cuts the node's access to the disks instead of the power");
     auto const node = std::make_shared<std::string>();
     verb.add_option("NODE", *node, "The lost node whose power is cut");
     verb.callback([verb, &options, &chosen, node] {
@@ -120,7 +120,7 @@ void add_fence(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const again = std::make_shared<std::string>();
     on.add_option("NODE", *again, "The node to power on").required();
     on.callback([&options, &chosen, again] { chosen = [&options, again] { return switch_on(options, *again); }; });
-    auto const history = verb.add_subcommand("history", "List the fencing attempts with their results, and the failures of fence devices");
+    auto const history = verb.add_subcommand("history", "List the fencing attempts, the result of each attempt, and the failures of fence devices");
     history.callback([&options, &chosen] {
         chosen = [&options] { return print_told(options, [](auto const& e) { return is_of_fencing(e) || is(e, EventKind::fence_device); }, "The event history contains no fencing."); };
     });

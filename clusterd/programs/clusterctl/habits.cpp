@@ -24,11 +24,13 @@ constexpr Habit known_habits[] = {
      "Use 'clusterctl move {}'.", "GROUP [NODE]"},
     {"failover", "To move a group, use 'clusterctl move {}'. To list past failovers, use 'clusterctl failovers'.", "GROUP"},
     {"ban|resource ban|demote",
-     "To move a group away, use 'clusterctl move GROUP'. To keep it away, set possible= on its resources with 'clusterctl edit'."},
+     "To move a group away, use 'clusterctl move GROUP'. To keep the group off a node, set the attribute 'possible' on the group's "
+     "resources with 'clusterctl edit'."},
     {"resource clear|unmove|unmigrate|resource unmove|resource unmigrate",
-     "A move leaves no constraint behind, so there is nothing to clear. To clear failures, use 'clusterctl reset {}'."},
+     "A move creates no location constraint, so there is no constraint to clear. To clear failures, use 'clusterctl reset {}'."},
     {"cleanup|clear|refresh|reprobe|reset-failed|resource cleanup|resource refresh|resource reprobe", "Use 'clusterctl reset {}'."},
-    {"failcount|resource failcount", "'clusterctl status NAME' shows the failures, and 'clusterctl reset NAME' clears them."},
+    {"failcount|resource failcount",
+     "'clusterctl status NAME' shows the failures, and 'clusterctl reset NAME' clears the failures."},
     {"unmanage|resource unmanage|freeze|node maintenance|resource maintenance|property set maintenance-mode=true|"
      "configure property maintenance-mode=true",
      "Use 'clusterctl maintenance on {}'.", "[GROUP|NODE]"},
@@ -45,19 +47,19 @@ constexpr Habit known_habits[] = {
      "Use 'clusterctl status'."},
     {"mon|monitor|watch|top|crm_mon", "Use 'clusterctl status --watch'."},
     {"log|logs|journal|tail|show log|show logs",
-     "Use 'clusterctl events' (--follow waits for new ones). The daemon's own log is in 'journalctl -u clusterd'."},
+     "Use 'clusterctl events' (--follow waits for new events). The daemon's own log is in 'journalctl -u clusterd'."},
     {"history", "Use 'clusterctl events', 'clusterctl failovers' or 'clusterctl show config --history'."},
     {"cat|dump|cib|cluster cib|config|config show|configure show|resource config|list-dependencies|export",
      "Use 'clusterctl show config'."},
     {"configure|config edit|cluster edit|create|add|delete|remove|set|update|property|constraint|resource create|resource delete|"
      "resource update|resource meta|resource group|stonith create",
-     "The configuration is one XML file. Change it with 'clusterctl edit', or with 'clusterctl apply FILE'."},
+     "The configuration is one XML file. Change the file with 'clusterctl edit', or with 'clusterctl apply FILE'."},
     {"reload|daemon-reload|cluster sync|sync",
      "To activate a changed file, use 'clusterctl apply /etc/clusterd/cluster.xml'. To load an upgraded clusterd, use "
      "'systemctl reload clusterd'."},
     {"load|import|push|commit|cib-push|cluster cib-push|config apply|configure load", "Use 'clusterctl apply {}'.", "FILE"},
     {"rollback|revert|undo|config checkpoint",
-     "'clusterctl show config --history' lists earlier revisions, and 'clusterctl apply --revision N' restores one."},
+     "'clusterctl show config --history' lists earlier revisions, and 'clusterctl apply --revision N' restores a revision."},
     {"verify|validate|lint|test|configtest|cluster verify|configure verify|config check", "Use 'clusterctl check {}'.", "[FILE]"},
     {"diff|config diff", "Use 'clusterctl plan apply {}'.", "FILE"},
     {"simulate|dry-run|crm_simulate", "Use 'clusterctl plan', for example 'clusterctl plan fail NODE'."},
@@ -67,7 +69,7 @@ constexpr Habit known_habits[] = {
     {"stonith fence|node fence", "Use 'clusterctl fence {}'.", "NODE"},
     {"stonith confirm|node clearstate", "Use 'clusterctl fence confirm {}'.", "NODE"},
     {"stonith history", "Use 'clusterctl fence history'."},
-    {"quorum unblock|quorum expected-votes", "Run 'clusterctl status' first. It names the cause and the next step."},
+    {"quorum unblock|quorum expected-votes", "Run 'clusterctl status' first. The output names the cause and the next step."},
     {"cluster start|cluster enable|start", "To start clusterd on this node, use 'systemctl enable --now clusterd'."},
     {"cluster stop|cluster disable|shutdown|stop", "To stop clusterd on this node, use 'systemctl stop clusterd'."},
     {"cluster restart|restart", "To restart clusterd without stopping any resource, use 'systemctl reload clusterd'."},
@@ -128,7 +130,7 @@ std::string advice_for_option(std::string_view option, std::vector<std::string_v
     std::string const line = std::string(option) + " ";
     for (auto const& [typed, ours] : synonyms)
         if (words_matched(typed, line) > 0 && std::ranges::count(valid, ours) > 0) return fmt::format("Use {}.", ours);
-    if (words_matched("--now|--no-pager|--full|-l", line) > 0) return "It is not needed; leave it out.";
+    if (words_matched("--now|--no-pager|--full|-l", line) > 0) return "The option is not needed; omit the option.";
     if (words_matched("--dry-run|--simulate", line) > 0) return "To see what a command would do, use 'clusterctl plan'.";
     return {};
 }

@@ -23,8 +23,8 @@ Stop unreadable_input(std::string const& path, int error) {
 Stop oversized_input(std::string const& path, std::string const& size) {
     Problem const problem{
         1, false,
-        fmt::format("the file has {} bytes, but a configuration may have at most {} (4 MiB); is it the right file?", size,
-                    config_max_bytes)};
+        fmt::format("the file has {} bytes, but a configuration may have at most {} (4 MiB); check that you named the right file",
+                    size, config_max_bytes)};
     return {exit_failed, format(problem, input_name(path)), problems_json({problem}, input_name(path))};
 }
 

@@ -39,20 +39,20 @@ int rotate(Options const& options) {
         std::printf("%s\n", options.json ? key_info_json(now).c_str() : message.c_str());
         std::fflush(stdout);
     };
-    if (options.no_wait) return tell(*before, "The key rotation has started. If it has to wait, 'clusterctl status' shows why."), exit_done;
+    if (options.no_wait) return tell(*before, "The key rotation has started. If the rotation has to wait, 'clusterctl status' shows why."), exit_done;
     catch_interrupts();
     auto const deadline = Clock::now() + options.timeout;
     std::string waits_for;
     while (Clock::now() < deadline) {
         auto const now = state_of_key(daemon);
         if (now && !now->changing && now->key != before->key)
-            return tell(*now, fmt::format("Both nodes have a new key (its ID is {}; the previous ID was {}). Nothing was restarted.", now->key, before->key)), exit_done;
+            return tell(*now, fmt::format("Both nodes have a new key (the key's ID is {}; the previous ID was {}). Nothing was restarted.", now->key, before->key)), exit_done;
         if (now && !now->changing) throw Stop{exit_failed, "the new key could not be stored, so the old key stays in use. 'clusterctl events' shows the cause"};
         if (now && now->waits_for != waits_for && !now->waits_for.empty() && !options.json) std::printf("waiting: %s\n", printable(now->waits_for).c_str());
         if (now) waits_for = now->waits_for;
         std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
-    throw Stop{exit_timed_out, fmt::format("the key rotation did not finish within {}. It continues automatically, and both keys are accepted until it ends. See 'clusterctl status'", options.timeout_text)};
+    throw Stop{exit_timed_out, fmt::format("the key rotation did not finish within {}. The rotation continues automatically, and both keys are accepted until the rotation ends. See 'clusterctl status'", options.timeout_text)};
 }
 
 }  // namespace
@@ -69,7 +69,7 @@ void add_key(Syntax const& app, Options const& options, Chosen& chosen) {
             auto const written = write_key(*path);
             if (!written) throw Stop{there ? exit_refused : exit_failed, written.error()};
             if (options.json) return std::printf("{\"path\":%s}\n", json_text(*path).c_str()), static_cast<int>(exit_done);
-            std::printf("Wrote %s, which only its owner can read. Copy it to the other node over a secure channel (scp -p).\n",
+            std::printf("Wrote %s, which only the file's owner can read. Copy the file to the other node over a secure channel (scp -p).\n",
                         path->c_str());
             return static_cast<int>(exit_done);
         };

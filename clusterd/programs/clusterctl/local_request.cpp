@@ -29,7 +29,7 @@ Stop unreachable(std::string const& socket, int error) {
     if (interrupted) return {exit_interrupted, "interrupted"};  // who tries again where there is no daemon mustn't try for ever
     if (error == EACCES || error == EPERM) {
         return {exit_refused,
-                fmt::format("permission denied on {}: you need to be in group clusterd for read-only access, in group clusterd-admin to operate the cluster, or root. Run 'sudo adduser NAME GROUP', then log in again", socket)};
+                fmt::format("permission denied on {}: you need to be in group clusterd for read-only access. To operate the cluster, you need to be root or in group clusterd-admin. Run 'sudo adduser NAME GROUP', then log in again", socket)};
     }
     if (error == ENAMETOOLONG) return {exit_no_daemon, fmt::format("{}: the path of a socket must not be longer than 107 characters", socket)};
     return {exit_no_daemon, fmt::format("cannot reach the daemon at {} ({}). Check that clusterd is running: systemctl status clusterd", socket,

@@ -37,7 +37,7 @@ int fence_peer(Options options) {
     constexpr int peer_is_outdated = 4, no_word = 1;  // drbd.conf(5)
     constexpr auto patience = std::chrono::minutes(1);
     char const* const mirror = std::getenv("DRBD_RESOURCE");
-    if (mirror == nullptr) throw Stop{exit_usage, "DRBD_RESOURCE is not set. This command is only for DRBD, which runs it as its fence-peer handler"};
+    if (mirror == nullptr) throw Stop{exit_usage, "DRBD_RESOURCE is not set. This command is only for DRBD, which runs the command as the fence-peer handler"};
     options.timeout = std::chrono::seconds(10);
     options.silent = true;
     for (auto until = std::chrono::steady_clock::now() + patience; std::chrono::steady_clock::now() < until; std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
@@ -68,7 +68,7 @@ int accept_loss(Options const& options, std::string const& mirror) {
     if (NodeState const there = s.nodes[at(other(old->second.node))].state; there != NodeState::down && there != NodeState::unknown)
         throw Stop{exit_refused, fmt::format("{} is running and has the data that is missing on {}, so no data needs to be lost. DRBD updates the outdated replica when the nodes reconnect", newer, node)};
     std::fprintf(stderr,
-                 "The replica of %s on %s has been outdated since %s.\nEverything that %s has written since then is permanently lost if %s uses this replica. The two cannot be merged later.\nIf you can bring %s back, do that instead. To accept the data loss, type %s: ",
+                 "The replica of %s on %s has been outdated since %s.\nEverything that %s has written since then is permanently lost if %s uses this replica. The two replicas cannot be merged later.\nIf you can start %s again, start that node instead. To accept the data loss, type %s: ",
                  mirror.c_str(), node.c_str(), local_time(old->second.since_wall_ms, wall_now_ms()).c_str(), newer.c_str(), node.c_str(), newer.c_str(), mirror.c_str());
     std::string typed;
     std::getline(std::cin, typed);
@@ -91,9 +91,9 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
         sub.callback([&options, &chosen, name, run] { chosen = [&options, name, run] { return run(options, *name); }; });
     };
     add("accept-loss", "Accept data loss: use an outdated replica because the newer replica is permanently lost. You must type a confirmation", &accept_loss);
-    verb.add_subcommand("fence-peer", "Internal, run by DRBD as its fence-peer handler: mark the other node's replica as outdated").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
-    add("mark", "Internal, run by clusterd: print the ID of the record that marks the other node's replica as outdated", &mark);
-    auto const caught_up = verb.add_subcommand("caught-up", "Internal, run by clusterd: record that the outdated replica is up to date again");
+    verb.add_subcommand("fence-peer", "Internal command that DRBD runs as the fence-peer handler: mark the other node's replica as outdated").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
+    add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated", &mark);
+    auto const caught_up = verb.add_subcommand("caught-up", "Internal command that clusterd runs: record that the outdated replica is up to date again");
     caught_up.add_option("NAME", *name, "The name of the DRBD resource").required();
     caught_up.add_option("MARK", *which, "The ID that `mirror mark` printed before the replica was checked").required();
     caught_up.callback([&options, &chosen, name, which] { chosen = [&options, name, which] { return outdate(options, *name, *which, false); }; });

@@ -69,9 +69,10 @@ std::string_view nearest_or_begun(std::string_view typed, std::vector<std::strin
 
 std::string advice_for_other_kind(TypedName const& typed, ConfiguredName const& found) {
     if (found.kind == "NODE" && (typed.command == "stop" || typed.command == "offline"))
-        return fmt::format("{0} is a node. To move its groups away, use 'clusterctl pause {0} --drain'.", found.name);
+        return fmt::format("{0} is a node. To move the node's groups to the other node, use 'clusterctl pause {0} --drain'.",
+                           found.name);
     if (found.kind == "NODE" && (typed.command == "start" || typed.command == "online"))
-        return fmt::format("{0} is a node. To end its pause, use 'clusterctl resume {0}'.", found.name);
+        return fmt::format("{0} is a node. To resume the node, use 'clusterctl resume {0}'.", found.name);
     if (found.kind == "NODE") return fmt::format("{} is a node.", found.name);
     if (typed.command == "pause" || typed.command == "resume")
         return fmt::format("{} is not a node. To {} managing group {}, use 'clusterctl maintenance {} {}'.", found.name,
@@ -79,7 +80,7 @@ std::string advice_for_other_kind(TypedName const& typed, ConfiguredName const& 
                            found.group);
     bool const group_would_do = found.kind == "RESOURCE" && typed.placeholder.find("GROUP") != std::string::npos;
     if (group_would_do && !typed.command.ends_with("move"))  // for a move, the daemon's own refusal names the group
-        return fmt::format("{} is a resource. Did you mean its group, '{}'?", found.name, found.group);
+        return fmt::format("{} is a resource. Did you mean the resource's group, '{}'?", found.name, found.group);
     return {};
 }
 
@@ -108,9 +109,9 @@ std::optional<Stop> unknown_kind_or_code(std::string const& typed) {
     std::set<std::string> names;
     for (GlossaryEntry const& entry : glossary()) names.insert(entry.name);
     std::string_view const near = nearest_or_begun(typed, {names.begin(), names.end()});
-    std::string const advice =
-        near.empty() ? ". 'clusterctl explain --all' lists them, and 'clusterctl why NAME' explains a group, resource or node."
-                     : fmt::format("; did you mean 'clusterctl explain {}'?", near);
+    std::string const advice = near.empty() ? ". 'clusterctl explain --all' lists all event kinds and codes, and 'clusterctl why "
+                                              "NAME' explains a group, resource or node."
+                                            : fmt::format("; did you mean 'clusterctl explain {}'?", near);
     return Stop{exit_failed, fmt::format("there is no event kind or code '{}'{}", typed, advice)};
 }
 

@@ -32,7 +32,7 @@ Status status_of(Daemon& daemon) {
 QuorumVote vote_of(Daemon& daemon) {
     auto const vote = parse_quorum_vote(daemon.get("/v1/quorum"));
     if (!vote) throw Stop{exit_failed, vote.error()};
-    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node has not joined a cluster yet. It is waiting for its peer or the quorum disk; see 'clusterctl status'"};
+    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node has not joined a cluster yet. This node is waiting for the other node or the quorum disk; see 'clusterctl status'"};
     return *vote;
 }
 
@@ -60,7 +60,7 @@ void expect_both_to_read(Daemon& daemon, QuorumPlace const& place, StoreId disk)
     if (!nodes) throw Stop{exit_failed, nodes.error()};
     for (auto const& seen : *nodes) {
         std::string const why = seen.disk == 0 ? seen.error : seen.disk != disk ? "on that node, the path leads to a different disk" : "";
-        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused: {1} cannot become the quorum disk, because {0} cannot read it: {2}", seen.node, place.path, why)};
+        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused: {1} cannot become the quorum disk, because {0} cannot read that disk: {2}", seen.node, place.path, why)};
     }
 }
 
@@ -92,7 +92,7 @@ std::string with_quorum_disk(std::string const& xml, std::string const& path) {
         if (word == "disk" || word == "url") return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), is_witness(path) ? "url" : "disk", escaped(path), xml.substr(end + 1));
         name = end + 1;
     }
-    throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add the first one, see \"Change what is fixed\" in docs/tasks.md"};
+    throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add a quorum disk, see \"Change what is fixed\" in docs/tasks.md"};
 }
 
 void check_new_quorum_disk(Options const& options, Spec const& wanted) {
@@ -104,12 +104,12 @@ void check_new_quorum_disk(Options const& options, Spec const& wanted) {
     if (there && there->header.uuid != vote.cluster) why = path + " was not initialised for this cluster";
     // One that was in use before has missed what was decided since.
     bool const used = there && std::any_of(there->decisions.begin(), there->decisions.end(), [](DecisionView const& d) { return d.state != DecisionView::State::none; });
-    if (used && there->header.disk != vote.disk) why = path + " is a former quorum disk of this cluster, and its contents are outdated";
+    if (used && there->header.disk != vote.disk) why = path + " is a former quorum disk of this cluster, and the data on that disk is outdated";
     if (why.empty()) {
         if (there->header.disk != vote.disk && status_of(daemon).permit == PermitSource::joined) expect_both_to_read(daemon, {path, wanted.witness}, there->header.disk);
         return;
     }
-    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> as 'clusterctl show config' prints it. To switch to that disk, run: clusterctl quorum replace {}", why, path)};
+    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> the same as in the output of 'clusterctl show config'. To switch to that disk, run: clusterctl quorum replace {}", why, path)};
 }
 
 namespace {
@@ -173,7 +173,7 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     interrupted = false;  // it may be why, and what was begun is ended all the same
     // The one before can only go on where the vote is still its own.
     bool const again = elsewhere && vote_of(daemon).disk == vote.disk && take_back(options, next, xml, *made, request.path);
-    throw Stop{exit_failed, fmt::format("the new quorum disk did not become active within {} s: {}. Check that both nodes can reach {}. {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes cannot read it" : why, request.path,
+    throw Stop{exit_failed, fmt::format("the new quorum disk did not become active within {} s: {}. Check that both nodes can reach {}. {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes cannot read the disk" : why, request.path,
                                         again ? before.quorum.disk + " is the quorum disk again" : "The cluster now has no working quorum disk. Run 'clusterctl status' on both nodes")};
 }
 

@@ -54,7 +54,7 @@ public:
         if (daemon_runs) daemon_output();
         if (local) machine_state();
         if (local && !daemon_runs) stored_history();
-        if (!local) report_.missing.emplace_back("the journal and the machine's state: they are not available with --remote");
+        if (!local) report_.missing.emplace_back("the journal and the machine's state: not available with --remote");
         for (std::string& line : report_.missing) line = redactor_.text(line);
         find_peer();
         return std::move(report_);
@@ -84,7 +84,8 @@ private:
         if (tinyxml2::XMLDocument().Parse(xml.data(), xml.size()) == tinyxml2::XML_SUCCESS)
             report_.files[name] = std::move(redacted);
         else
-            report_.missing.push_back(name + ": it is not well-formed XML, so its secrets cannot be removed reliably");
+            report_.missing.push_back(name +
+                                      ": the file is not well-formed XML, so secrets in the file cannot be removed reliably");
     }
 
     // Agents are not run here, as `check` would do: a report must not touch anything.
@@ -209,7 +210,7 @@ std::string node_report_json(NodeReport const& report) {
         if (files.size() + file.size() < json_fields::largest - most_report_part_bytes)
             files += (files.empty() ? "" : ",") + file;
         else
-            note_missing(name + ": it is too large to be sent; run 'clusterctl report --local' on that node");
+            note_missing(name + ": the file is too large to be sent; run 'clusterctl report --local' on that node");
     }
     return fmt::format(R"({{"node":{},"files":[{}],"missing":[{}]}})", json_text(report.node), files, missing);
 }

@@ -32,11 +32,11 @@ void warn_about_own_addresses(Options const& options, Spec const& proposed) {
         for (ResourceSpec const& resource : group.resources)
             for (NodeAddress const& own : *addresses)
                 if (would_take_over(resource, own))
-                    fmt::print(
-                        stderr,
-                        "warning: {0} is already configured on {1} of {2}. If it is {2}'s own address, do not use it for {3}: "
-                        "clusterd removes it from {2} whenever {3} is not online there, which ends all connections to it.\n",
-                        own.address, own.interface, own.node, resource.name);
+                    fmt::print(stderr,
+                               "warning: {0} is already configured on {1} of {2}. If the address is {2}'s own address, do not use "
+                               "the address for {3}. clusterd removes the address from {2} whenever {3} is not online on that "
+                               "node, and all connections to the address are then lost.\n",
+                               own.address, own.interface, own.node, resource.name);
 }
 
 }  // namespace clusterd::tool

@@ -22,7 +22,7 @@ int plan(Options const& options, Command const& command, std::string const& ques
     auto const answer = parse_plan(json);
     if (!answer) throw Stop{exit_failed, answer.error() + ". Check that clusterctl and clusterd have the same version"};
     if (!answer->typical.refused.empty())
-        throw Stop{.code = exit_refused, .message = "the command would be refused, or its result cannot be predicted: " + answer->typical.refused, .result = json};
+        throw Stop{.code = exit_refused, .message = "the command would be refused, or the command's result cannot be predicted: " + answer->typical.refused, .result = json};
     std::fputs((options.json ? json + "\n" : plan_text(*answer, question, stdout_paint())).c_str(), stdout);
     return exit_done;
 }
@@ -35,7 +35,7 @@ void add_plan(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const command = std::make_shared<Command>();
     auto const add = [&](Verb what, char const* target, char const* help, char const* happened) {
         auto const sub = verb.add_subcommand(std::string(spell(what)), help);
-        sub.add_option(target, command->target, "The name, as written in the cluster's configuration").required();
+        sub.add_option(target, command->target, "The name of the group, resource or node, as written in the cluster's configuration").required();
         sub.callback([&options, &chosen, command, what, happened] {
             chosen = [&options, command, what, happened] {
                 command->verb = what;

@@ -12,7 +12,7 @@ struct Kind {
     std::string_view meaning;
 };
 constexpr Kind kinds[] = {
-    {Protection::reservation, Tone::good, "reserved by the owner; the disk refuses the other node's writes"},
+    {Protection::reservation, Tone::good, "reserved by the node that runs the group; the disk refuses the other node's writes"},
     {Protection::fence, Tone::good, "taken over only after the other node has been fenced"},
     {Protection::watchdog, Tone::warn, "watchdog: a hung node is reset, but possibly after the other node took over"},
     {Protection::permit, Tone::warn, "permit only: a hung node that resumes can still write to the disk"},
@@ -29,7 +29,7 @@ std::string protection_text(Status const& status, Paint const& paint) {
         if (groups.empty()) continue;
         out += "  " + paint(kind.tone, wrapped(fmt::format("{}: {}", groups, kind.meaning), paint.width - 2, 4)) + "\n";
         if (kind.protection == Protection::permit)
-            out += "  " + wrapped("> To prevent this, use <disk protection=\"reservation\"> or a fence device. A <watchdog> lowers the risk by resetting a hung node (without watchdog hardware: modprobe softdog).", paint.width - 2, 4) + "\n";
+            out += "  " + wrapped("> To prevent writes from a hung node, use <disk protection=\"reservation\"> or a fence device. A <watchdog> lowers the risk by resetting a hung node (without watchdog hardware: modprobe softdog).", paint.width - 2, 4) + "\n";
     }
     return out.empty() ? out : "\n" + paint(Tone::faint, "SHARED DISKS") + "\n" + out;
 }

@@ -32,7 +32,7 @@ int init(Options const& options, InitRequest const& request) {
     if (!made->overwritten.empty()) std::printf("overwritten: %s\n", printable(made->overwritten).c_str());
     std::printf("%s is the %s of cluster %s (%s)%s.\n", request.path.c_str(), is_witness(request.path) ? "witness" : "quorum disk", request.cluster.c_str(),
                 hex_text(made->header.uuid).c_str(), made->created ? ", a new file" : "");
-    std::puts("Both nodes detect it automatically within seconds. Check with 'clusterctl status'.");
+    std::puts("Both nodes detect the new quorum disk or witness automatically within seconds. Check with 'clusterctl status'.");
     return exit_done;
 }
 
@@ -94,7 +94,7 @@ int force(Options const& options) {
     std::string const& peer = status->nodes[at(other(status->self))].name;
     std::fputs(daemon.get("/v1/quorum/force").c_str(), stderr);
     std::fprintf(stderr,
-                 "\nThis makes %s run the groups without quorum. If %s is still running them, both nodes will (split brain), which can destroy data.\nContinue only if you are certain that %s is powered off. To continue, type this node's name (%s): ",
+                 "\nThis command makes %s run the groups without quorum. If %s is still running the groups, the groups will run on both nodes (split brain). Split brain can destroy data.\nContinue only if you are certain that %s is powered off. To continue, type this node's name (%s): ",
                  self.c_str(), peer.c_str(), peer.c_str(), self.c_str());
     std::string typed;
     std::getline(std::cin, typed);
@@ -104,7 +104,7 @@ int force(Options const& options) {
     }
     std::string const answer = daemon.post("/v1/quorum/force", force_json(typed));
     std::printf("%s\n", options.json ? answer.c_str()
-                                     : fmt::format("Quorum is forced: {} now runs without its peer and the quorum disk. Check with 'clusterctl status'.", self).c_str());
+                                     : fmt::format("Quorum is forced: {} now runs without the other node and without the quorum disk. Check with 'clusterctl status'.", self).c_str());
     return exit_done;
 }
 
@@ -135,7 +135,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
 
     auto const exchange = quorum.add_subcommand("replace", "Replace the quorum disk with another device, file or witness, without stopping any resource");
     auto const other = std::make_shared<InitRequest>();
-    exchange.add_option("PATH", other->path, "The new quorum disk (default: the path of the current quorum disk; use the default if a new disk is installed at the same path)");
+    exchange.add_option("PATH", other->path, "The new quorum disk (default: the path of the current quorum disk). Use the default if you installed a new disk at the same path");
     exchange.add_option("--force", other->force, "Overwrite existing data. To confirm, give the same path again as the value of this option").type_name("PATH");
     exchange.callback([&options, &chosen, other] { chosen = [&options, other] { return replace_quorum_disk(options, *other); }; });
 
@@ -144,7 +144,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const key = std::make_shared<std::string>("/etc/clusterd/key");
     look.add_option("PATH", *path, "A block device, a file, or the URL of a witness").required();
     auto const key_option =
-        look.add_option("--key", *key, "The cluster's key file, used to verify the contents").capture_default_str().type_name("FILE");
+        look.add_option("--key", *key, "The cluster's key file, used to verify the contents of the quorum disk").capture_default_str().type_name("FILE");
     auto const access = std::make_shared<WitnessSpec>();
     add_access(look, *access);
     look.callback([&options, &chosen, path, key, key_option, access] {
@@ -152,7 +152,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
         chosen = [&options, path, key, given, access] { return show(options, *path, *key, given, *access); };
     });
 
-    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the peer and without the quorum disk. This command causes split brain if the peer is running. You must type a confirmation");
+    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the other node and without the quorum disk. This command causes split brain if the other node is running. You must type a confirmation");
     go_on.callback([&options, &chosen] { chosen = [&options] { return force(options); }; });
 }
 

@@ -133,7 +133,7 @@ int rehearse(Options const& options, Asked const& asked) {
     });
     if (tell) std::fputs("\r\033[K", stdout);
     if (!r.broken.empty()) {
-        throw Stop{exit_failed, fmt::format("the simulation found a violation of clusterd's own safety rules: {}\n{}This is a bug in clusterd, not an error in {}. Please report it, and include the file and --seed {}", r.broken,
+        throw Stop{exit_failed, fmt::format("the simulation found a violation of clusterd's own safety rules: {}\n{}This is a bug in clusterd, not an error in {}. Please report the bug, and include the file and --seed {}", r.broken,
                                             steps_text(r.broken_by, spec), asked.path, asked.seed)};
     }
     if (options.json) {
@@ -153,7 +153,7 @@ int rehearse(Options const& options, Asked const& asked) {
 
 void add_rehearse(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const verb = app.add_subcommand("rehearse", "Test a configuration against thousands of simulated faults; works without a running clusterd and without root privileges");
-    verb.footer("The simulation makes nodes, links, the quorum disk, networks and resources fail, alone and in combination. The report shows the shortest\nsequence of faults that leaves a group offline although a healthy node could run it. The exit code is 1 if there is such a sequence.");
+    verb.footer("The simulation makes nodes, links, the quorum disk, networks and resources fail, alone and in combination. The report shows the shortest\nsequence of faults that leaves a group offline although a healthy node could run the group. The exit code is 1 if there is such a sequence.");
     auto const asked = std::make_shared<Asked>();
     verb.add_option("FILE", asked->path, "The XML file").required();
     verb.add_option("--faults", asked->faults, "The number of fault scenarios to test").capture_default_str().range(1, 10'000'000).type_name("N");

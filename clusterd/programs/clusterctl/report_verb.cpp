@@ -42,7 +42,7 @@ Result<NodeReport> fetch_peer_report(NodeReport const& own, ReportRequest const&
     bool const named = !request.peer.empty();
     if (request.local) return Error{"--local was given"};
     if (!named && options.socket.starts_with("https://")) return Error{"--remote reads only one node"};
-    if (!named && own.peer.empty()) return Error{"the peer's name is unknown, because no configuration was found"};
+    if (!named && own.peer.empty()) return Error{"the other node's name is unknown, because no configuration was found"};
     std::vector<std::string> destinations = named ? std::vector<std::string>() : own.peer_addresses;
     destinations.insert(destinations.begin(), named ? request.peer : own.peer);
     std::vector<std::string> failures;
@@ -56,7 +56,7 @@ Result<NodeReport> fetch_peer_report(NodeReport const& own, ReportRequest const&
             if (!part) return Error{fmt::format("{} sent something unreadable ({})", destination, part.error())};
             return part;
         }
-        if (result.code == exit_usage) return Error{"its clusterctl is too old to have the command 'report'"};
+        if (result.code == exit_usage) return Error{"clusterctl on the other node is too old to have the command 'report'"};
         failures.push_back(fmt::format("ssh {} failed ({})", destination, result.failure));
         if (result.code != ssh_itself_failed) break;
     }
@@ -69,16 +69,17 @@ std::string report_summary(ReportContents const& contents, std::string const& pe
     for (std::string const& line : contents.missing) text += "  " + printable(line) + "\n";
     return text + peer_advice +
            "The cluster's key and secret files are not included, and recognised passwords and tokens are replaced by REDACTED.\n"
-           "Host names and addresses are included. Read the files before you publish them.\n";
+           "Host names and addresses are included. Read the files before you publish the archive.\n";
 }
 
 std::string advice_without_peer(NodeReport const& own) {
     std::string const peer = own.peer.empty() ? "the peer" : own.peer;
     std::string const known =
         own.files.contains("events.txt")
-            ? fmt::format("The files of {} include the events and states that it received from {}.\n", own.node, peer)
+            ? fmt::format("The files of {} include the events and states that were received from {}.\n", own.node, peer)
             : "";
-    return known + fmt::format("To add the logs of {}, use --peer USER@HOST, or run 'clusterctl report --local' there.\n", peer);
+    return known +
+           fmt::format("To add the logs of {}, use --peer USER@HOST, or run 'clusterctl report --local' on that node.\n", peer);
 }
 
 void write_report_file(std::string const& path, std::string_view archive) {

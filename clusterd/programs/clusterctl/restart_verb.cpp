@@ -36,10 +36,12 @@ RestartPlan current_restart_plan(Options const& options, std::string const& name
     GroupSpec const* const group = find_by_name(*spec, name).group;
     auto const shown = group == nullptr ? status->groups.end() : std::ranges::find(status->groups, group->name, &GroupStatus::name);
     if (shown == status->groups.end())
-        throw Stop{exit_refused, fmt::format("refused: there is no group or resource '{}'; 'clusterctl status' lists them", name)};
+        throw Stop{
+            exit_refused,
+            fmt::format("refused: there is no group or resource '{}'; 'clusterctl status' lists all groups and resources", name)};
     if (shown->draining_to)
         throw Stop{exit_refused,
-                   fmt::format("refused: group {} is moving to the other node; wait until it has arrived", group->name)};
+                   fmt::format("refused: group {} is moving to the other node; wait until the move has finished", group->name)};
     return plan_restart(*group, *shown, name);
 }
 
@@ -148,7 +150,7 @@ private:
         bool const waiting_ended = failure->code == exit_interrupted || failure->code == exit_timed_out;
         if (waiting_ended) failure->message = failure->code == exit_interrupted ? "interrupted" : "timed out";
         failure->message = fmt::format(
-            "the restart did not finish: {}\n{} was requested to start again, possibly before it had stopped. "
+            "the restart did not finish: {}\n{} was requested to start again, but the stop may not have finished first. "
             "Check with 'clusterctl status {}'.",
             failure->message, name_, name_);
         throw Stop(*failure);
@@ -164,7 +166,7 @@ private:
     }
 
     Stop left_offline(Stop stop) const {
-        stop.message += fmt::format("\n{} may now be offline. To start it, run: clusterctl start {}", name_,
+        stop.message += fmt::format("\n{} may now be offline. To start the resource or group, run: clusterctl start {}", name_,
                                     fmt::join(plan_.start, "; clusterctl start "));
         return stop;
     }

@@ -74,9 +74,9 @@ std::string timing_text(TimingInfo const& info, Paint const& paint) {
     values.add({{"profile"}, {t.profile}, {}});
     values.add(
         {{"heartbeat", Tone::plain}, {format_duration(t.heartbeat)}, {"H: the interval between heartbeats on each link", Tone::faint}});
-    values.add({{"suspect"}, {format_duration(t.suspect)}, {"the peer is suspected after this time without a renewal", Tone::faint}});
+    values.add({{"suspect"}, {format_duration(t.suspect)}, {"wait for a renewal before suspecting the other node", Tone::faint}});
     values.add({{"permit"}, {format_duration(t.permit)}, {"P: how long a permit (lease) lasts", Tone::faint}});
-    values.add({{"kill"}, {format_duration(t.kill)}, {"K: emergency stop begins this long before permit expiry", Tone::faint}});
+    values.add({{"kill"}, {format_duration(t.kill)}, {"K: time from the emergency stop until the permit expires", Tone::faint}});
     std::string out = values.text(paint) + "\n";
     Table measured;
     measured.add({{"MEASURED", Tone::faint}, {"P99", Tone::faint}, {"WORST", Tone::faint}});
@@ -88,14 +88,14 @@ std::string timing_text(TimingInfo const& info, Paint const& paint) {
     for (auto const& n : info.nodes)
         nodes.add({{n.name}, {shown(n.scheduling_delay), n.scheduling_delay >= t.suspect / 2 ? Tone::warn : Tone::plain}, {shown(n.disk_latency)}});
     if (!info.nodes.empty()) out += nodes.text(paint) + "\n";
-    out += "Shortest time left on a permit at its renewal: " +
+    out += "Shortest time left on a permit at renewal: " +
            (info.worst_margin_ms < 0 ? "no permit has been renewed yet" : for_people(info.worst_margin_ms)) + "\n\n";
     for (auto const& r : timing_rules(info)) {
         out +=
             fmt::format("{:<9} {:<34} {:>9} < {:<7} {}\n", r.name, r.formula, shown(r.sum), shown(t.permit),
                         r.met ? paint(Tone::good, "met") : paint(r.name == "required" ? Tone::bad : Tone::warn, "NOT MET"));
     }
-    if (info.cycle_p99.count() < 0) out += "No quorum disk cycle has been measured yet, so these sums use 0 for a cycle.\n";
+    if (info.cycle_p99.count() < 0) out += "No quorum disk cycle has been measured yet, so the sums above use 0 as the time of a cycle (one write and read).\n";
     return out;
 }
 
@@ -107,7 +107,7 @@ int timing(Options const& options) {
     if (!info) throw Stop{exit_failed, info.error()};
     std::string text = timing_text(*info, stdout_paint());
     if (auto const status = parse_status(daemon.get("/v1/status")); status && !status->watchdog_device.empty())
-        text += fmt::format("\nThe watchdog resets this machine {} after its last keepalive from clusterd. A permit lasts {}.\n", for_people(status->watchdog_ms), format_duration(info->timing.permit));
+        text += fmt::format("\nThe watchdog resets this machine {} after the last keepalive from clusterd. A permit to run resources lasts {}.\n", for_people(status->watchdog_ms), format_duration(info->timing.permit));
     return print(text);
 }
 
@@ -149,7 +149,7 @@ void add_show(Syntax const& app, Options const& options, Chosen& chosen) {
         sub.callback([&chosen, action] { chosen = action; });
         return sub;
     };
-    add("timing", "Show the timing settings, the measured latencies, and whether the permit is long enough for these latencies", [&options] { return timing(options); });
+    add("timing", "Show the timing settings, the measured latencies, and whether the permit to run resources lasts long enough for these latencies", [&options] { return timing(options); });
     auto const history = std::make_shared<bool>(false);
     auto const revision = std::make_shared<std::optional<std::uint64_t>>();
     auto const file = std::make_shared<std::string>();
@@ -158,12 +158,12 @@ void add_show(Syntax const& app, Options const& options, Chosen& chosen) {
         return *history ? config_history(options) : config(options, *revision);
     });
     auto const file_argument = shown_config.add_option("FILE", *file, "Print this configuration file with the default values added; works without a running clusterd; use - for standard input");
-    shown_config.add_flag("--history", *history, "List the revisions that were active on this node, with their time, user and reason").excludes(file_argument);
+    shown_config.add_flag("--history", *history, "List the revisions that were active on this node, with the time, user and reason of each revision").excludes(file_argument);
     shown_config.add_option("--revision", *revision, "Print revision N of the configuration; --history lists the revisions").type_name("N").excludes(file_argument);
     add("types", "List the resource types",
         [&options] { return print(options.json ? list_json(resource_types(), "resource") : show_types()); });
     add("agents", "List the health agents", [&options] { return print(options.json ? list_json(agents(), "agent") : show_agents()); });
-    add("defaults", "List every configuration attribute with its default",
+    add("defaults", "List every configuration attribute with the default value",
         [&options] { return print(options.json ? defaults_json() : show_defaults()); });
     auto const name = std::make_shared<std::string>();
     add("type", "Describe one resource type or health agent", [&options, name] { return one_type(options, *name); })

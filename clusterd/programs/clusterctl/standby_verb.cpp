@@ -79,11 +79,11 @@ bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint
     std::string const& name = node.name;
     if (!is_member(node) || !r) {
         char const* const why = node.state == NodeState::seeking && !node.leaving ? "has no quorum" : is_member(node) ? "does not respond" : "is not up";
-        line(Tone::bad, "! ", fmt::format("{} {}, so it cannot take over any group. See 'clusterctl status'.", name, why));
+        line(Tone::bad, "! ", fmt::format("{} {}, so that node cannot take over any group. See 'clusterctl status'.", name, why));
         return false;
     }
     if (!r->lacks.empty()) line(Tone::bad, "! ", fmt::format("{} is not ready to take over, because of these problems:", name));
-    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready; it is currently not the standby for any group.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
+    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready, but is currently not the standby for any group.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
     print_items(r->lacks, "", paint);
     print_items(r->remarks, "Note: ", paint);
     return r->lacks.empty();

@@ -47,7 +47,7 @@ StatusSelection select_by_name(Status const& status, std::string const& name) {
                             place_of_group(status, group)),
                 {narrowed}};
     }
-    throw Stop{exit_refused, fmt::format("there is no group, resource or node '{}'; 'clusterctl status' shows all of them", name)};
+    throw Stop{exit_refused, fmt::format("there is no group, resource or node '{}'; 'clusterctl status' shows all names", name)};
 }
 
 std::string selected_groups_text(std::vector<GroupStatus> const& groups, Paint const& paint) {

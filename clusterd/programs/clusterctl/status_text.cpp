@@ -75,7 +75,7 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
     bool const current = there ? age < 1000 : s.facts.peer_writes_slot;
     std::string const& name = s.nodes[at(node)].name;
     if (current) return fmt::format("the quorum disk shows {} as {} (written {} ago)", name, spell(slot.state), for_people(age));
-    return fmt::format("{} last wrote to the quorum disk {} ago (it was {} then)", name, for_people(age), spell(slot.state));
+    return fmt::format("{} last wrote to the quorum disk {} ago (the node was {} then)", name, for_people(age), spell(slot.state));
 }
 
 std::string quorum_text(Status const& s, Paint const& paint, std::int64_t now_ms) {

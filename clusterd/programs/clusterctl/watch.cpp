@@ -74,7 +74,7 @@ Watch::Order Watch::on_key(Key key, char c) {
     if (c == 'm' && i->kind == Item::Kind::group && !i->elsewhere.empty()) ask(fmt::format("Move group {} to {}?", name, i->elsewhere), {"move", name, "--to", i->elsewhere});
     if (c == 'o' && runs) ask(fmt::format("Bring {} online?", name), {"online", name});
     if (c == 'f' && runs) ask(fmt::format("Take {} offline?", name), {"offline", name});
-    if (c == 'r' && runs) ask(fmt::format("Clear the failures of {} and start it again?", name), {"reset", name});
+    if (c == 'r' && runs) ask(fmt::format("Clear the failures of {} and start the failed resources again?", name), {"reset", name});
     if (c == 'p' && !runs && !i->paused) ask(fmt::format("Pause {} and move its groups away?", name), {"pause", name, "--drain"});
     if (c == 'p' && !runs && i->paused) ask(fmt::format("Resume {} and move its groups back?", name), {"resume", name, "--failback"});
     return {};

@@ -250,7 +250,7 @@ std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
         out += "\n" + paint(Tone::faint, why.chain.empty() ? "RECENT EVENTS" : "LATER EVENTS") + "\n";
         for (auto const& e : why.since) out += event_lines(e, false, paint, now_ms);
     }
-    if (why.chain.empty() && why.since.empty()) out += "\nThe event history contains nothing about it.\n";
+    if (why.chain.empty() && why.since.empty()) out += "\nThe event history contains no related event.\n";
     return out;
 }
 

@@ -20,7 +20,7 @@ int why(Options const& options, std::string const& name) {
     if (!failovers) throw Stop{exit_failed, failovers.error()};
     std::int64_t const now = wall_now_ms();
     auto const found = find_why({std::move(*status), fetch_events(daemon, "", most_events, 0), std::move(*failovers)}, name, now);
-    if (!found) throw Stop{exit_refused, fmt::format("there is no group, resource or node '{}'; 'clusterctl status' shows all of them", name)};
+    if (!found) throw Stop{exit_refused, fmt::format("there is no group, resource or node '{}'; 'clusterctl status' shows all names", name)};
     Paint paint = stdout_paint();
     if (!paint.terminal) paint.width = 1000;  // a program gets a line an event
     std::fputs(options.json ? why_json(*found).c_str() : why_text(*found, paint, now).c_str(), stdout);
