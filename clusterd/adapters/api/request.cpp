@@ -48,17 +48,17 @@ std::string take_parameter(Request& r, std::string_view name, std::string const&
         return {};
     }
     if (name == "wait_ms") {
-        if (!n) return "wait_ms: a number of milliseconds is expected";
+        if (!n) return "the parameter 'wait_ms' must be a number of milliseconds";
         r.wait_ms = *n;
         return {};
     }
-    return "'" + std::string(name) + "' is not a parameter (after, limit, wait_ms)";
+    return "'" + std::string(name) + "' is not a parameter. The parameters are 'after', 'limit' and 'wait_ms'";
 }
 
 }  // namespace
 
 Result<Request> parse_target(Method method, std::string_view target) {
-    if (target.size() > longest_target) return Error{"the request's target is longer than 2048 characters"};
+    if (target.size() > longest_target) return Error{"the request's target (path and query) is longer than 2048 characters"};
     if (target.empty() || target.front() != '/') return Error{"the request's target doesn't start with /"};
     Request r;
     r.method = method;

@@ -21,10 +21,10 @@ Answer wrong(unsigned status, Error const& error) {
 }
 
 Answer revisions_unread() {
-    return wrong(503, "the configuration history is not loaded yet, because this node's worker has just started. Try again in a moment");
+    return wrong(503, "the configuration history is not loaded yet, because clusterd has just started on this node. Try again in a moment");
 }
 Answer unknown_command(std::string const& id) {
-    return wrong(404, "command '" + id + "' is not known on this node: it finished long ago, or the worker has restarted since it was submitted");
+    return wrong(404, "command '" + id + "' is not known on this node: the command finished long ago, or clusterd has restarted since the command was submitted");
 }
 
 std::string spelt(Method method) {
@@ -137,7 +137,7 @@ std::string Routes::configuration_for(Caller const& caller, std::string xml) {
 
 std::optional<Answer> Routes::config(Call const& call) {
     std::string xml = backend_.config_xml();
-    if (xml.empty()) return wrong(404, "this node has no configuration yet. It is waiting for its peer or the quorum disk");
+    if (xml.empty()) return wrong(404, "this node has no configuration yet. This node is waiting to get the configuration from the other node or the quorum disk");
     return Answer{200, configuration_for(call.caller, std::move(xml)), false};
 }
 
@@ -154,7 +154,7 @@ std::optional<Answer> Routes::give_command(Call const& call) {
     parsed->id = fresh_id();
     parsed->user = who(parsed->user, caller);
     // Before submit: its first update may come from within.
-    if (!commands_.open(parsed->id, call.now)) return wrong(503, "too many commands are in progress. Wait until some have finished");
+    if (!commands_.open(parsed->id, call.now)) return wrong(503, "too many commands are in progress. Wait until some commands have finished");
     std::string const id = parsed->id;
     backend_.submit(std::move(*parsed));
     return Answer{202, accepted_json(id)};
@@ -185,7 +185,7 @@ std::optional<Answer> Routes::failover(Call const& call) {
     for (auto const& f : backend_.failovers()) {
         if (f.id == call.id) return Answer{200, failover_json(f)};
     }
-    return wrong(404, "failover '" + call.id + "' is not known; `clusterctl failovers` lists them");
+    return wrong(404, "failover '" + call.id + "' is not known; `clusterctl failovers` lists the known failovers");
 }
 
 std::optional<Answer> Routes::look_at_readiness(Call const&) {
@@ -197,14 +197,14 @@ std::optional<Answer> Routes::revision(Call const& call) {
     if (!backend_.revisions_read()) return revisions_unread();
     std::uint64_t const number = std::strtoull(call.id.c_str(), nullptr, 10);
     if (auto xml = std::to_string(number) == call.id ? backend_.revision_xml(number) : std::nullopt) return Answer{200, configuration_for(call.caller, std::move(*xml)), false};
-    return wrong(404, "revision '" + call.id + "' is not stored on this node: it is too old, or this node was down while it was active. `clusterctl show config --history` lists the stored revisions");
+    return wrong(404, "revision '" + call.id + "' is not stored on this node: the revision is too old, or this node was down while the revision was active. `clusterctl show config --history` lists the stored revisions");
 }
 
 std::optional<Answer> Routes::plan(Call const& call) {
     auto const asked = parse_command(call.request.body);
     if (!asked) return wrong(400, asked.error());
     if (asked->verb == Verb::apply || asked->verb == Verb::maintenance || asked->verb == Verb::reset || asked->verb == Verb::outdate)
-        return wrong(400, "verb: only move, pause, resume, online, offline and fail can be planned");
+        return wrong(400, "the field 'verb': only 'move', 'pause', 'resume', 'online', 'offline' and 'fail' can be planned");
     if (auto const answer = backend_.plan(*asked)) return Answer{200, plan_json(*answer)};
     if (call.at_last) return wrong(503, "the plan is not ready yet. Try again in a moment");
     return std::nullopt;
@@ -225,7 +225,7 @@ std::optional<Answer> Routes::look_at_quorum_disk(Call const& call) {
 
 std::optional<Answer> Routes::change_key(Call const&) {
     if (auto const begun = backend_.change_key(); !begun) return wrong(409, begun.failure());
-    return Answer{202, message_json("message", "the key rotation has started; GET /v1/key shows its progress")};
+    return Answer{202, message_json("message", "the key rotation has started; GET /v1/key shows the progress")};
 }
 
 std::optional<Answer> Routes::fence(Call const& call) {
@@ -246,7 +246,7 @@ std::optional<Answer> Routes::force(Call const& call) {
     if (*typed != self) return wrong(409, "refused: the name of this node, '" + self + "', must be typed exactly");
     auto const done = backend_.force();
     if (!done) return wrong(409, done.failure());
-    return Answer{200, message_json("message", "quorum is forced: this node now runs without its peer and the quorum disk")};
+    return Answer{200, message_json("message", "quorum is forced: this node now runs without the other node and without the quorum disk")};
 }
 
 }  // namespace clusterd::api

@@ -47,7 +47,7 @@ void remove_stale(std::string const& path) {
     struct stat found {};
     if (lstat(path.c_str(), &found) != 0) return;
     if (!S_ISSOCK(found.st_mode))
-        throw cannot(path, "the path exists but is not a socket. Remove it, or specify another --run-dir", 0);
+        throw cannot(path, "the path exists but is not a socket. Remove the file, or specify another --run-dir", 0);
     if (unlink(path.c_str()) != 0 && errno != ENOENT) throw cannot(path, "cannot remove the old socket", errno);
 }
 
@@ -56,7 +56,7 @@ int listening_socket(std::string const& path) {
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
     if (path.size() >= sizeof address.sun_path)
-        throw cannot(path, "its path is longer than 107 characters; give a shorter --run-dir", 0);
+        throw cannot(path, "the socket's path is longer than 107 characters; specify a shorter --run-dir", 0);
     std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
     remove_stale(path);
     int const fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);

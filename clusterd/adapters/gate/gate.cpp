@@ -154,7 +154,7 @@ struct Gate::Impl {
 
     void after(int error) {
         if (error == 0 || state == State::restoring) return;  // while nft runs, the sets may be missing
-        reason = fmt::format("cannot update the nftables sets of the address gate: {}", std::strerror(error));
+        reason = fmt::format("cannot update the nftables sets of the address firewall: {}", std::strerror(error));
         if (!stands()) {
             restore();
         } else {
@@ -260,7 +260,7 @@ struct Gate::Impl {
         restored_at = now;
         reason = "another program removed its nftables rules";
         state = State::restoring;
-        tell(fmt::format("another program removed the address gate's nftables rules (table {}). They are being restored (occurrence {}). "
+        tell(fmt::format("another program removed the nftables rules that block cluster addresses (table {}). The rules are being restored (occurrence {}). "
                          "Check whether something runs `nft flush ruleset`, as Debian's nftables.service does at each reload",
                          options.table, restored));
         if (in_a_row <= 5)
@@ -322,7 +322,7 @@ struct Gate::Impl {
 
     void failed(std::string const& why) {
         reason = why;
-        tell(fmt::format("cannot restore the nftables rules of the address gate: {}. Retrying in {} ms", why, to_ms(retry)));
+        tell(fmt::format("cannot restore the nftables rules that block cluster addresses: {}. Retrying in {} ms", why, to_ms(retry)));
         retry_later();
     }
 
@@ -368,8 +368,8 @@ struct Gate::Impl {
 
     Result<Done> unavailable(std::string const& why) {
         state = State::unavailable;
-        reason = fmt::format("no address gate: {}. Run clusterd as root (CAP_NET_ADMIN) on a kernel with nftables. Without the gate, the permit "
-                             "must be at least 3 s", why);
+        reason = fmt::format("no address firewall (nftables): {}. Run clusterd as root (CAP_NET_ADMIN) on a kernel with nftables. Without the address firewall, "
+                             "the permit to run resources must last at least 3 s", why);
         return Error{reason};
     }
 
@@ -416,7 +416,7 @@ struct Gate::Impl {
                 (void)run_now(gate::removal(options.table, {"netdev"}));
                 hookable = hooked.empty();  // else it was refused where they are
                 hooked.clear();
-                tell("the kernel cannot filter address announcements, so only clusterd itself stops them when the permit expires: " + done.error());
+                tell("the kernel cannot filter address announcements, so only clusterd itself stops the announcements when the permit to run resources expires: " + done.error());
             }
         }
         event_watch = loop.on_readable(events.fd(), [this] { noticed(); });

@@ -272,7 +272,7 @@ Result<std::vector<std::string>> sweep_addresses(std::vector<AddressKeeper::Addr
             if (!removed)
                 return Error{fmt::format("address {}/{} of {} was left on {} by an earlier clusterd and can't be removed: {}. Run `ip address del {}/{} dev {}`",
                                          text, at.prefix, a.resource, interface, removed.error(), text, at.prefix, interface)};
-            done.push_back(fmt::format("address {}/{} of {} was removed from {}, because the resource is not online on this node. An earlier clusterd left it there, or somebody added it manually",
+            done.push_back(fmt::format("address {}/{} of {} was removed from {}, because the resource is not online on this node. An earlier clusterd left the address behind, or somebody added the address manually",
                                        text, at.prefix, a.resource, interface));
         }
     }

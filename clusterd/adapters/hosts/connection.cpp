@@ -80,7 +80,7 @@ void Connection::opened(Result<int> fd) {
     Instant const now = loop_.now().mono;
     if (!fd) {
         ++quick_ends_;
-        abandon_all(fmt::format("agent host {} can't be started: {}", name_, fd.error()));
+        abandon_all(fmt::format("cluster-agent process {} can't be started: {}", name_, fd.error()));
         call_guard(false, now + pause_after(quick_ends_));
         return;
     }
@@ -106,7 +106,7 @@ void Connection::send(host::Message const& message) {
     if (!connected()) return;
     auto frame = host::encode(message);
     if (!frame) {
-        fmt::print(stderr, "agent host {}: {}\n", name_, frame.error());
+        fmt::print(stderr, "cluster-agent process {}: {}\n", name_, frame.error());
         return;
     }
     queued_bytes_ += frame->size();
@@ -117,7 +117,7 @@ void Connection::send(host::Message const& message) {
         overflow_ = true;
         loop_.post([this, alive = std::weak_ptr<int>(alive_)] {  // the caller may be in the middle of a list
             if (alive.lock() && connected() && overflow_)
-                hung(fmt::format("agent host {} was killed: it stopped reading requests", name_));
+                hung(fmt::format("cluster-agent process {} was killed: the process stopped reading requests", name_));
         });
     }
 }
@@ -152,7 +152,7 @@ void Connection::readable() {
         if (n < 0 && errno == EINTR) continue;
         if (n < 0 && errno == EAGAIN) return;
         if (n <= 0) {
-            lost(fmt::format("agent host {} exited unexpectedly", name_));
+            lost(fmt::format("cluster-agent process {} exited unexpectedly", name_));
             return;
         }
         one_frame({buffer.get(), static_cast<std::size_t>(n)}, !(message.msg_flags & MSG_TRUNC));
@@ -160,9 +160,9 @@ void Connection::readable() {
 }
 
 void Connection::one_frame(std::string_view frame, bool whole) {
-    auto message = whole ? host::decode(frame) : Result<host::Message>(Error{"a message from the agent host is too long"});
+    auto message = whole ? host::decode(frame) : Result<host::Message>(Error{"a message from the cluster-agent process is too long"});
     if (!message) {
-        fmt::print(stderr, "agent host {}: {}\n", name_, message.error());
+        fmt::print(stderr, "cluster-agent process {}: {}\n", name_, message.error());
         return;
     }
     if (auto const* welcome = std::get_if<host::Welcome>(&*message)) {
@@ -247,7 +247,7 @@ void Connection::look_if_gone() {
     char byte = 0;
     if (!connected()) return;
     ssize_t const n = recv(fd_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) lost(fmt::format("agent host {} exited unexpectedly", name_));
+    if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) lost(fmt::format("cluster-agent process {} exited unexpectedly", name_));
 }
 
 void Connection::lost(std::string const& why) {
@@ -346,13 +346,13 @@ void Connection::look_at_deadlines(Instant now) {
         static constexpr char const* names[] = {"the state check", "the start", "the stop", "the kill", "the preparation"};
         for (auto const& [t, late] : in_flight_)
             if (late.sent && late.deadline <= now) overdue_.push_back(late.resource);
-        hung(fmt::format("agent host {} was killed: {} of {} did not return in {:.3g}s", name_,
+        hung(fmt::format("cluster-agent process {} was killed: {} of {} did not return in {:.3g}s", name_,
                          names[static_cast<std::size_t>(action.kind)], action.resource,
                          std::chrono::duration<double>(action.timeout + grace).count()));
         return;
     }
     if (pong_by_ <= now) {
-        hung(fmt::format("agent host {} was killed: it did not respond for {}s", name_,
+        hung(fmt::format("cluster-agent process {} was killed: the process did not respond for {}s", name_,
                          std::chrono::duration_cast<seconds>(pong_wait).count()));
     } else if (ping_at_ <= now) {
         ping_at_ = forever;

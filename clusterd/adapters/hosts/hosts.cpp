@@ -367,7 +367,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         if (auto const h = hanging.find(a.resource); h != hanging.end()) {
             if (a.kind != ActionKind::prepare)
                 tell_later(event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
-                                                  fmt::format("{}. The state of {} will be checked when that process has exited", h->second.why, a.resource), true});
+                                                  fmt::format("{}. The state of {} will be checked when the killed process has exited", h->second.why, a.resource), true});
             return;
         }
         Connection& c = connection(drivers_host(*it->second.spec));

@@ -176,7 +176,7 @@ struct Networks::Impl {
     // Empty if the test in use succeeds, or if there is none.
     static std::string silence(Network const& n) {
         std::string const on = interface_name(n).empty() ? "" : " on " + interface_name(n);
-        if (n.keep_failed_for > 0) return "no ping target responded" + on + " (" + n.pinger->target_list() + ") when this node last had an address there";
+        if (n.keep_failed_for > 0) return "no ping target responded" + on + " (" + n.pinger->target_list() + ") when this node last had an address in that network";
         if (n.probe && !n.probe->any_answers()) return "no next hop responds to ARP or neighbour probes" + on + " (" + n.probe->neighbour_list() + ")";
         if (n.pinger && n.pinging && n.pinger->able() && !n.pinger->any_answers()) return "no ping target responds" + on + " (" + n.pinger->target_list() + ")";
         return {};
@@ -187,7 +187,7 @@ struct Networks::Impl {
         if (name.empty()) return silence(n);
         if (!n.interface) return "interface " + name + " doesn't exist";
         if (!n.interface->enabled) return "interface " + name + " is administratively down (run: ip link set " + name + " up)";
-        if (!n.interface->carrier) return "interface " + name + " has no carrier: check its cable and switch";
+        if (!n.interface->carrier) return "interface " + name + " has no carrier: check the cable and the switch";
         return silence(n);
     }
 

@@ -70,7 +70,7 @@ bool Pinger::open(int family) {
         out_of_room_ = errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
         if (errno == EACCES || errno == EPERM) {
             able_ = false;
-            why_ = "clusterd may open neither ICMP nor raw sockets (run it as root, or add its group to net.ipv4.ping_group_range)";
+            why_ = "clusterd is not allowed to open ICMP or raw sockets (run clusterd as root, or add clusterd's group to net.ipv4.ping_group_range)";
         }
         return false;
     }

@@ -144,7 +144,7 @@ struct Replica::Impl {
                     if (auto const last = std::exchange(ordered, {})) send(*last);
                 return;
             default:
-                note(Severity::error, reasons::sync_message_invalid("the frame is of unknown kind; install the same clusterd on both nodes"));
+                note(Severity::error, reasons::sync_message_invalid("the other node sent a frame of unknown kind; install the same clusterd on both nodes"));
         }
     }
 

@@ -118,7 +118,7 @@ bool Session::read_some() {
     std::size_t const room =
         open_ ? sizeof buffer : std::min(sizeof buffer, max_before_hello - std::min(max_before_hello, in_.size() - in_at_));
     if (room == 0) {
-        close("the other side sent too much data before it authenticated");
+        close("the remote host sent too much data before authentication");
         return false;
     }
     ssize_t const n = ::recv(fd_.get(), buffer, room, MSG_DONTWAIT);
@@ -128,7 +128,7 @@ bool Session::read_some() {
         return static_cast<std::size_t>(n) == room;
     }
     if (n == 0)
-        close(open_ ? "the peer closed the connection" : "the peer closed the connection before it authenticated. Check that both nodes have the same key file");
+        close(open_ ? "the peer closed the connection" : "the other node closed the connection before authentication. Check that both nodes have the same key file");
     else if (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR)
         close(std::strerror(errno));
     return false;
@@ -166,7 +166,7 @@ Key Session::direction_key(Key const& shared, NodeIndex sender, std::string_view
 bool Session::parse_random() {
     std::string_view const have = std::string_view(in_).substr(in_at_);
     if (have.substr(0, magic.size()) != magic.substr(0, std::min(have.size(), magic.size()))) {
-        close("the other side does not use version 1 of clusterd's sync protocol");
+        close("the remote host does not use version 1 of clusterd's TCP protocol");
         return false;
     }
     if (have.size() < magic.size() + random_size) return false;
@@ -220,7 +220,7 @@ bool Session::parse_frame() {
     std::size_t const size = r.u32();
     std::size_t const limit = open_ ? max_sync_frame + 1 + seal_size : max_before_hello / 2;
     if (size < 1 + seal_size || size > limit) {
-        close("the other side sent a frame of " + std::to_string(size) + " bytes, but the limit is " + std::to_string(limit));
+        close("the remote host sent a frame of " + std::to_string(size) + " bytes, but the limit is " + std::to_string(limit));
         return false;
     }
     if (have.size() < 4 + size) return false;
@@ -228,7 +228,7 @@ bool Session::parse_frame() {
     bool const good = open_frame(have.substr(4, size), plain);
     in_at_ += 4 + size;
     if (!good) {
-        close(open_ ? "a frame was corrupted or modified in transit" : "the other side doesn't have this cluster's key. Both nodes need the same key file");
+        close(open_ ? "a frame was corrupted or modified in transit" : "the remote host doesn't have this cluster's key. Both nodes need the same key file");
         return false;
     }
     return take_frame(plain);
@@ -238,28 +238,28 @@ bool Session::parse_frame() {
 bool Session::take_frame(std::string_view plain) {
     auto const kind = static_cast<std::uint8_t>(plain[0]);
     if (!open_) {
-        if (kind != Kind::hello) return close("the other side did not identify itself in its first message"), false;
+        if (kind != Kind::hello) return close("the remote host did not identify itself in the first message"), false;
         return take_hello(plain.substr(1));
     }
     if (kind == Kind::data)
         owner_.session_frame(*this, plain.substr(1));
     else if (kind != Kind::ping)
-        close("the other side sent a frame of unknown kind " + std::to_string(kind));
+        close("the remote host sent a frame of unknown kind " + std::to_string(kind));
     return phase_ != Phase::closed;
 }
 
 bool Session::take_hello(std::string_view payload) {
     wire::Reader r(payload);
     if (r.raw(hello_magic.size()) != hello_magic || r.u8() != hello_version)
-        return close("the peer runs an incompatible version of clusterd; install the same clusterd on both nodes"), false;
+        return close("the other node runs an incompatible version of clusterd; install the same clusterd on both nodes"), false;
     ClusterTag const cluster = r.bytes<16>();
     NodeIndex const node = r.node();
     Incarnation const incarnation = r.u64();
-    if (!r.finish("hello")) return close("the peer's first message can't be decoded; install the same clusterd on both nodes"), false;
+    if (!r.finish("hello")) return close("the other node's first message can't be decoded; install the same clusterd on both nodes"), false;
     if (cluster != identity_.cluster)
-        return close("the other side belongs to another cluster that has the same key. Give each cluster its own key"), false;
+        return close("the remote host belongs to another cluster that has the same key. Give each cluster its own key"), false;
     if (node == identity_.self)
-        return close("the other side claims to be this node. Check that clusterd does not run with the same --node on both nodes"), false;
+        return close("the remote host claims to be this node. Check that clusterd does not run with the same --node on both nodes"), false;
     peer_ = incarnation;
     open_ = true;
     opened_ = loop_.now().mono;
@@ -273,7 +273,7 @@ bool Session::send(std::string_view payload) {
     if (payload.size() > max_sync_frame || out_.size() - out_at_ + payload.size() > max_sync_outgoing) {
         close(payload.size() > max_sync_frame ? "a message of " + std::to_string(payload.size()) +
                                                     " bytes is too large to send; the limit is " + std::to_string(max_sync_frame)
-                                              : "the peer reads too slowly, so the send queue is full");
+                                              : "the other node reads too slowly, so the send queue is full");
         return false;
     }
     send_frame(Kind::data, payload);
@@ -330,7 +330,7 @@ void Session::tick() {
     if (now - tick_due_ > pace()) last_received_ = now;
     if (!open_ && now - began_ > handshake_limit)
         return close(phase_ == Phase::connecting ? "no response within 2 s"
-                                                 : "the other side did not authenticate within 2 s. Check that both nodes have the same key file");
+                                                 : "the remote host did not authenticate within 2 s. Check that both nodes have the same key file");
     if (open_ && now - last_received_ > 2 * dead_)
         return close("no data was received for " + std::to_string(to_ms(now - last_received_)) + " ms");
     if (open_ && now - last_sent_ >= pace()) send_frame(Kind::ping, {});

@@ -261,7 +261,7 @@ struct SyncChannel::Impl : Session::Owner {
             current.reset();
             old->abandon();
             count_stall(*old);
-            callbacks.down("the peer opened a new connection");
+            callbacks.down("the other node opened a new connection");
         }
         current = taken;
         told.clear();
@@ -286,7 +286,7 @@ struct SyncChannel::Impl : Session::Owner {
             count_stall(session);
             current.reset();
             connect_later();
-            info.problem = "sync channel with " + where + " was closed: " + reason;
+            info.problem = "the TCP connection with " + where + " was closed: " + reason;
             callbacks.down(info.problem);
             return;
         }

@@ -92,7 +92,7 @@ Result<Done> fit_to_write(std::string const& path, int fd) {
     if (type == cifs || type == smb2)
         return Error{path + " is on an SMB share, where a delayed write of a killed clusterd could overwrite a newer write. Use NFS 4 or an HTTP witness (docs/witness.md)"};
     if (type != nfs) return Done{};
-    if (mounted_soft(fd)) return Error{path + " is on an NFS mount with the option 'soft', where a failed write can still take effect later. Mount it with the option 'hard'"};
+    if (mounted_soft(fd)) return Error{path + " is on an NFS mount with the option 'soft', where a failed write can still take effect later. Mount the share with the option 'hard'"};
     return end_earlier_writes(path);
 }
 
@@ -160,7 +160,7 @@ Result<std::unique_ptr<DiskFile>> open_disk(std::string const& path, DiskAccess 
     if (!direct) {
         if (facts->block_device || shared_filesystem(fd.get()))
             return Error{path + " does not support direct I/O (O_DIRECT), so this node might not see the other node's writes. Use another device"};
-        facts->warning = path + " is on a filesystem without O_DIRECT. It is suitable for tests on one machine, but not as a shared disk";
+        facts->warning = path + " is on a filesystem without O_DIRECT. The file is suitable for tests on one machine, but not as a shared disk";
     }
     if (access == DiskAccess::read_write && !facts->block_device)
         if (auto const fit = fit_to_write(path, fd.get()); !fit) return Error{fit.error()};

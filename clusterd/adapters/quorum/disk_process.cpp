@@ -148,7 +148,7 @@ Result<Done> take_lock(std::string const& name, std::map<std::string, int>& lock
     for (auto const until = std::chrono::steady_clock::now() + lock_patience; ::flock(fd, LOCK_EX | LOCK_NB) != 0; std::this_thread::sleep_for(std::chrono::milliseconds(5))) {
         if (std::chrono::steady_clock::now() < until) continue;
         ::close(fd);
-        return Error{"an earlier clusterd-disk process on this node is still waiting for the disk (" + name + " is locked). That process exits when its request completes or fails"};
+        return Error{"an earlier clusterd-disk process on this node is still waiting for the disk (" + name + " is locked). The earlier process exits when the disk request completes or fails"};
     }
     locks[name] = fd;
     return Done{};

@@ -231,9 +231,9 @@ bool is_passing(long status) { return status == 409 || status == 429 || status =
 Error refused(std::string const& url, long status, std::string const& body, bool reading) {
     std::string const what = url + ": the server responded with status " + std::to_string(status);
     if (std::string const reason = explain_s3_error(read_s3_error(body), reading); !reason.empty()) return Error{what + ": " + reason};
-    if (status == 401 || status == 403) return Error{what + ": access is denied. Check header-file, certificate-file and s3-key-file in <quorum>, and see the server's log. Signed requests also need a correct clock on this node"};
-    if (status == 404 || status == 409) return Error{what + ". Check that the directory exists and that the server can write to it"};
-    if (status == 405 || status == 501) return Error{what + ": it does not accept writes (WebDAV PUT) at this URL"};
+    if (status == 401 || status == 403) return Error{what + ": access is denied. Check the attributes 'header-file', 'certificate-file' and 's3-key-file' in <quorum>, and see the server's log. Signed requests also need a correct clock on this node"};
+    if (status == 404 || status == 409) return Error{what + ". Check that the directory exists and that the server can write to the directory"};
+    if (status == 405 || status == 501) return Error{what + ": the server does not accept writes (WebDAV PUT) at this URL"};
     return Error{what};
 }
 

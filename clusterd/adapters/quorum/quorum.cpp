@@ -237,7 +237,7 @@ void QuorumDisk::store_decision(std::uint64_t id, DecisionPtr decision, std::uin
     enqueue([id, decision = std::move(decision), area](State& s) {
         Instant const began = s.options.clock();
         auto ready = s.ready();
-        if (ready && !decision) ready = Error{"no decision to store on the quorum disk"};
+        if (ready && !decision) ready = Error{"no cluster state to store on the quorum disk"};
         auto const stored = ready ? s.session.store_decision(*decision, area) : ready;
         event::DiskDecisionStored done{id, bool(stored), area, stored ? "" : stored.error()};
         s.note(done.ok, done.error, s.options.clock() - began, nullptr);

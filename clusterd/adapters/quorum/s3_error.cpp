@@ -21,8 +21,8 @@ std::string s3_next_step(S3Error const& error, bool reading) {
     std::string const& code = error.code;
     if (!error.region.empty()) return "Set s3-region=\"" + error.region + "\" and use that region's endpoint in the URL";
     if (code == "AccessDenied" && reading)
-        return "The key needs s3:GetObject, and also s3:ListBucket on the bucket: without that, S3 refuses to report that an "
-               "object does not exist yet";
+        return "The key needs s3:GetObject, and also s3:ListBucket on the bucket. Without s3:ListBucket, S3 refuses to report that "
+               "an object does not exist yet";
     if (code == "AccessDenied") return "The key needs s3:PutObject and s3:GetObject";
     if (code == "RequestTimeTooSkewed") return "Correct this node's clock";
     if (code == "InvalidAccessKeyId" || code == "SignatureDoesNotMatch") return "Check the key in s3-key-file";

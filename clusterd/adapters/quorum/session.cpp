@@ -34,7 +34,7 @@ Result<Done> DiskSession::open() {
     uninitialised_ = false;
     fault_ = DiskFault::unreachable;
     auto file = settings_.opener(settings_.path, DiskAccess::read_write);
-    if (!file && settings_.only_look && !is_local_fault(file.failure().code)) return Error{file.error() + ". Check that the disk is attached to that node and has the same path on both nodes"};
+    if (!file && settings_.only_look && !is_local_fault(file.failure().code)) return Error{file.error() + ". Check that the disk is attached to both nodes and has the same path on both nodes"};
     if (!file) return file.failure();
     auto const bytes = (*file)->facts().bytes;
     BlockBuffer block(disk_block);
@@ -42,7 +42,7 @@ Result<Done> DiskSession::open() {
         if (auto const got = (*file)->read(0, block); !got) return got.failure();
     if (auto const good = check_header(block.view()); !good) return good;
     std::uint64_t const needed = std::max<std::uint64_t>(min_disk_bytes, header_.geometry.total());
-    if (bytes < needed) return about("it has only " + std::to_string(bytes) + " bytes but needs " + std::to_string(needed) + ". It was shrunk, or it is the wrong device");
+    if (bytes < needed) return about("the disk has only " + std::to_string(bytes) + " bytes but needs " + std::to_string(needed) + ". The disk was shrunk, or the path leads to the wrong device");
     if (!settings_.lock_dir.empty() && !settings_.only_look)
         if (auto const alone = (*file)->lock(settings_.lock_dir + "/quorum-" + std::to_string(header_.disk) + ".lock"); !alone) return about(alone.error());
     file_ = std::move(*file);
@@ -52,15 +52,15 @@ Result<Done> DiskSession::open() {
 Result<Done> DiskSession::check_header(std::string_view block) {
     fault_ = DiskFault::other;
     uninitialised_ = !looks_like_disk_header(block);
-    if (uninitialised_ && settings_.only_look) return about("it is not the disk that was just initialised. Check that the path leads to the same disk on both nodes");  // never: initialise that one, too
+    if (uninitialised_ && settings_.only_look) return about("this disk is not the disk that was just initialised. Check that the path leads to the same disk on both nodes");  // never: initialise that one, too
     if (uninitialised_) return about("it isn't initialised");  // Only the diagnosis knows whether initialising it is safe.
     auto header = decode_disk_header(block);
     if (!header && header.failure().code == ReasonCode::newer_format) return about(header.failure());
     if (!header) return about(header.error() + ". Inspect it with: clusterctl quorum show " + settings_.path);
     if (header->cluster != settings_.cluster)
-        return about("it belongs to the cluster '" + header->cluster + "', not to '" + settings_.cluster + "'. Check the path in <quorum>");
+        return about("the disk belongs to the cluster '" + header->cluster + "', not to '" + settings_.cluster + "'. Check the path in <quorum>");
     if (expected_ != Uuid{} && header->uuid != expected_)
-        return about("it belongs to another cluster of the same name (" + uuid_text(header->uuid) + ", expected " + uuid_text(expected_) + "). Check the path in <quorum>");
+        return about("the disk belongs to another cluster of the same name (" + uuid_text(header->uuid) + ", expected " + uuid_text(expected_) + "). Check the path in <quorum>");
     header_ = std::move(*header);
     return Done{};
 }
@@ -106,12 +106,12 @@ Result<DiskSession::Slots> DiskSession::read_front() {
 Result<Done> DiskSession::check_not_back(NodeIndex node, Slot const& slot) const {
     Seen const& seen = seen_[at(node)];
     if (seen.of != header_.disk) return Done{};
-    std::string const whose = "the slot of " + node_text(node);
+    std::string const whose = "the record of " + node_text(node);
     if (node == settings_.self && attempted_.of == header_.disk && slot.incarnation != attempted_.incarnation && slot.incarnation != seen.incarnation)
         return about(whose + " (this node) does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
     if (slot.incarnation == 0 && seen.incarnation != 0) return about(whose + " was wiped. The disk lost a write or was erased");
     bool const older = slot.alone_term < seen.alone_term || (slot.incarnation == seen.incarnation && slot.beat < seen.beat);
-    if (older) return about(whose + " has gone back to an older state (beat " + std::to_string(slot.beat) + " after " + std::to_string(seen.beat) + "). The disk lost a write or was restored from an old copy. When the storage is healthy and both nodes are up, run 'systemctl reload clusterd' on both nodes");
+    if (older) return about(whose + " has gone back to an older state (write counter " + std::to_string(slot.beat) + " after " + std::to_string(seen.beat) + "). The disk lost a write or was restored from an old copy. When the storage is healthy and both nodes are up, run 'systemctl reload clusterd' on both nodes");
     return Done{};
 }
 
@@ -122,16 +122,16 @@ Result<DiskSession::Slots> DiskSession::read_slots() {
     auto slots = read_front();
     // A node that lost its store must not found the cluster anew, whatever the other one has decided.
     if (slots && replaces_another(header_.disk) && expected_ == Uuid{} && !slots->own.newest.exists() && !slots->peer.newest.exists())
-        return about("it is a replacement disk for an existing cluster, and this node has no stored state of that cluster. This node is waiting to join the other node");
+        return about("the disk is a replacement disk for an existing cluster, and this node has no stored state of that cluster. This node is waiting to join the other node");
     if (slots) accepted_ = slots->disk;
     return slots;
 }
 
 // To whoever asks: the disk that read_slots() told of.
 Result<Done> DiskSession::is_known() const {
-    if (settings_.only_look) return about("it is open read-only, because it is not this cluster's quorum disk yet");
-    if (settings_.read_first && accepted_ == 0) return about("it replaces another disk, and cannot be used until its slots have been read");
-    if (accepted_ != 0 && header_.disk != accepted_) return about("it was initialised again, and cannot be used until its slots have been read");
+    if (settings_.only_look) return about("the disk is open read-only, because the disk is not this cluster's quorum disk yet");
+    if (settings_.read_first && accepted_ == 0) return about("the disk replaces another disk, and cannot be used until both nodes' records on the disk have been read");
+    if (accepted_ != 0 && header_.disk != accepted_) return about("the disk was initialised again, and cannot be used until both nodes' records on the disk have been read");
     return Done{};
 }
 
@@ -144,7 +144,7 @@ Result<Done> DiskSession::boot_wait_is_over() const {
     auto const pending = file_->facts().command_time - (settings_.clock() - Instant{});
     if (pending > Duration{})
         return about("this node has just booted, and commands from before the boot may still be pending in the device. The disk becomes usable automatically in " +
-                     std::to_string(std::chrono::ceil<std::chrono::seconds>(pending).count()) + " s, when its SCSI timeout has passed");
+                     std::to_string(std::chrono::ceil<std::chrono::seconds>(pending).count()) + " s, when the disk's SCSI timeout has passed");
     return Done{};
 }
 
@@ -153,10 +153,10 @@ Result<Done> DiskSession::may_write(Slot const& mine) const {
     Seen const& seen = seen_[at(settings_.self)];
     Term const ever = std::max(seen.alone_term, attempted_.of == header_.disk ? attempted_.alone_term : 0);
     if (mine.alone_term < ever)
-        return about("this node's slot records that it ran alone in term " + std::to_string(ever) + ", so the slot is not overwritten with the older term " + std::to_string(mine.alone_term));
+        return about("this node's record on the quorum disk shows that this node ran alone in leadership term " + std::to_string(ever) + ", so the record is not overwritten with the older term " + std::to_string(mine.alone_term));
     bool const stuck = (mine.incarnation == seen.incarnation && mine.beat <= seen.beat) ||
                        (attempted_.of == header_.disk && mine.incarnation == attempted_.incarnation && mine.beat <= attempted_.beat);
-    if (stuck) return about("beat " + std::to_string(mine.beat) + " was already written to this node's slot, so it is not written again");
+    if (stuck) return about("write number " + std::to_string(mine.beat) + " is already in this node's record on the quorum disk, so the write is not repeated");
     return Done{};
 }
 
@@ -177,7 +177,7 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     remember(settings_.self, mine);  // from now on an older one there is a lost write
     auto const front = read_front();
     if (!front) return front.failure();
-    if (front->own != mine) return about("this node's slot does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
+    if (front->own != mine) return about("this node's record on the quorum disk does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
     return front->peer;
 }
 
@@ -194,7 +194,7 @@ Result<std::optional<AreaHeader>> DiskSession::area_header(NodeIndex node, AreaK
     std::string_view const head = block.view().substr(0, area_header_bytes);
     if (all_zero(head)) return std::optional<AreaHeader>{};
     auto header = opened_area(head, kind, node);
-    if (header && (header->kind != kind || header->area != area)) header = Error{"it contains the header of a different area"};
+    if (header && (header->kind != kind || header->area != area)) header = Error{"the disk area contains the header of a different area"};
     if (!header) return about("area " + std::to_string(area) + " of " + node_text(node) + ": " + header.error());
     return std::optional<AreaHeader>{*header};
 }
@@ -269,7 +269,7 @@ Result<Done> DiskSession::store_decision(Decision const& decision, std::uint8_t 
     if (!front) return front.failure();
     if (auto const allowed = may_write_at_all(); !allowed) return allowed;
     if (front->own.newest.exists() && front->own.area == area && front->own.newest != decision.id)
-        return about("decision " + id_text(decision.id) + " must not overwrite decision " + id_text(front->own.newest) + ", which this node's slot refers to");
+        return about("decision " + id_text(decision.id) + " must not overwrite decision " + id_text(front->own.newest) + ", which this node's record on the quorum disk refers to");
     std::string const content = encode_decision(decision);
     std::uint64_t const room = size_of(AreaKind::decision) - area_header_bytes;
     if (content.size() > room)
@@ -294,21 +294,21 @@ Result<DecodedDecision> DiskSession::named_decision(NodeIndex node, Slot const& 
     if (!content) return content.failure();
     auto decoded = decode_decision(*content);
     if (!decoded) return about(what + "can't be read: " + decoded.error());
-    if (decoded->decision.id != slot.newest || decoded->config != (*header)->config) return about(what + "does not match the header of its area");
+    if (decoded->decision.id != slot.newest || decoded->config != (*header)->config) return about(what + "does not match the header of the disk area");
     return decoded;
 }
 
 Result<ConfigPtr> DiskSession::find_config(Hash const& hash, NodeIndex first) {
-    std::string found = "no configuration area contains it";
+    std::string found = "no configuration area contains the configuration";
     for (auto const node : {first, other(first)})
         for (std::uint8_t area = 0; area < 2; ++area) {
             auto const header = area_header(node, AreaKind::config, area);
             if (!header || !*header || (*header)->config != hash) continue;
             auto content = area_content(node, **header);
             if (content && hash_config(*content) == hash) return settings_.parse_config(std::move(*content));
-            found = content ? "its area contains different data" : content.error();
+            found = content ? "the configuration's area contains different data" : content.error();
         }
-    return about("the configuration " + to_hex(hash).substr(0, 12) + " of the newest decision can't be read: " + found);
+    return about("the configuration " + to_hex(hash).substr(0, 12) + " of the newest cluster state can't be read: " + found);
 }
 
 Result<DecisionPtr> DiskSession::load_decisions_once(DecisionId known_already) {

@@ -29,7 +29,7 @@ struct Looker {
         if (auto const got = disk.read(offset, first); !got) return Error{got.error()};
         auto const head = opened([&](Key const* key) { return decode_area_header(first.view(), size, header.binding(), node, key); });
         if (!head) return Error{head.error()};
-        if (head->kind != kind || head->area != number) return Error{"it contains the header of a different area"};
+        if (head->kind != kind || head->area != number) return Error{"the disk area contains the header of a different area"};
         found = *head;
         BlockBuffer all(area_read_bytes(found));
         if (auto const got = disk.read(offset, all); !got) return Error{got.error()};
@@ -117,7 +117,7 @@ Result<DiskView> quorum_show(std::string const& path, KeyRing const* keys, Witne
     auto header = decode_disk_header(front.view());
     if (!header) return Error{path + ": " + header.error()};
     view.header = *header;
-    if (view.header.geometry.total() > view.bytes) return Error{path + " is smaller than the size in its header, so it has been shrunk"};
+    if (view.header.geometry.total() > view.bytes) return Error{path + " is smaller than the size in the quorum disk header, so the disk has been shrunk"};
     std::optional<KeyRing> const own = keys ? std::optional<KeyRing>(subkeys(*keys, Purpose::quorum_disk)) : std::nullopt;
     Looker looker{**disk, view.header, own ? &*own : nullptr};
     for (auto const node : both_nodes) {

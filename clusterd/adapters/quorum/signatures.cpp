@@ -71,8 +71,8 @@ struct TailMagic {
     char const* name;
 };
 constexpr TailMagic from_end[] = {
-    {[](std::uint64_t n) { return n - 512; }, "EFI PART"sv, "a partition table (GPT, its copy at the end)"},
-    {[](std::uint64_t n) { return n - 4096; }, "EFI PART"sv, "a partition table (GPT, its copy at the end)"},
+    {[](std::uint64_t n) { return n - 512; }, "EFI PART"sv, "a partition table (GPT, the backup copy at the end of the disk)"},
+    {[](std::uint64_t n) { return n - 4096; }, "EFI PART"sv, "a partition table (GPT, the backup copy at the end of the disk)"},
     {[](std::uint64_t n) { return n / 65536 * 65536 - 65536; }, "\xfc\x4e\x2b\xa9"sv, "a member of a Linux RAID (md 0.90)"},
     {[](std::uint64_t n) { return (n / 512 - 16) / 8 * 8 * 512; }, "\xfc\x4e\x2b\xa9"sv, "a member of a Linux RAID (md 1.0)"},
     {[](std::uint64_t n) { return n / 4096 * 4096 - 4096 + 60; }, "\x83\x74\x02\x6b"sv, "a DRBD device"},

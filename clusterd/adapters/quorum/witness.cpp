@@ -111,13 +111,13 @@ public:
             settled_.insert(p.name);
             return Done{};
         }
-        return Error{p.name + " keeps being changed by another writer. Check whether a second clusterd is running as this node"};
+        return Error{p.name + " is repeatedly changed by another writer. Check whether a second clusterd is running as this node"};
     }
 
     HttpStore& store() { return store_; }
 
 private:
-    Error missing(Place const& p) const { return Error{"its object " + p.name + " is missing: the server lost it, or somebody removed it"}; }
+    Error missing(Place const& p) const { return Error{"its object " + p.name + " is missing: the server lost the object, or somebody removed the object"}; }
 
     Result<Done> look(Place const& p) {
         auto object = store_.get({p.name}, p.size + lengths);

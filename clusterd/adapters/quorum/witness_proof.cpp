@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t most_bytes = 4096;
 constexpr int tries = 3;
-constexpr char use_another[] = ", so it can't be a witness. A suitable server is lighttpd with mod_webdav (docs/witness.md)";
+constexpr char use_another[] = ", so the server can't be a witness. A suitable server is lighttpd with mod_webdav (docs/witness.md)";
 
 struct Proof {
     HttpStore& store;
@@ -21,8 +21,8 @@ struct Proof {
         auto object = store.get({name}, most_bytes);
         if (!object) return Error{object.error()};
         StoredObject const& o = object->front();
-        if (!o.exists) return Error{store.url() + "/" + name + " is missing: the server lost it, or somebody removed it"};
-        if (o.cached) return no("or a proxy in front of it responds from a cache");
+        if (!o.exists) return Error{store.url() + "/" + name + " is missing: the server lost the object, or somebody removed the object"};
+        if (o.cached) return no("or a proxy in front of the server responds from a cache");
         if (o.weak) return no("sends weak ETags, which conditional writes cannot use");
         if (o.etag.empty()) return no("sends no ETag for its objects");
         return o;
@@ -40,7 +40,7 @@ struct Proof {
         auto const answers = store.put_both(name, bytes, Unless::changed(etag));
         if (!answers) return Error{answers.error()};
         bool const first = (*answers)[0].taken, second = (*answers)[1].taken;
-        if (first && second) return no("does not check If-Match and write in one atomic step (a delayed write could overwrite a newer one)");
+        if (first && second) return no("does not perform the If-Match check and the write as one atomic step (a delayed write could overwrite a newer one)");
         if (!first && !second) return false;
         auto const now = look();
         if (!now) return Error{now.error()};
@@ -56,7 +56,7 @@ Result<Done> prove_server(HttpStore& store, std::string const& name) {
     Proof const proof{store, name};
     auto object = proof.look();
     if (!object) return Error{object.error()};
-    if (auto const good = proof.refuses(Unless::changed("\"clusterd-never-wrote-this\""), "ignores If-Match (a node could overwrite data that it has not read)"); !good) return good;
+    if (auto const good = proof.refuses(Unless::changed("\"clusterd-never-wrote-this\""), "ignores If-Match (a node could overwrite data without having read the data first)"); !good) return good;
     if (auto const good = proof.refuses(Unless::there(), "ignores If-None-Match"); !good) return good;
     for (int n = 0; n < tries; ++n) {
         auto const one = proof.takes_one_of_two(object->etag);

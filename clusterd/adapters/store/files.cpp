@@ -51,7 +51,7 @@ Result<UniqueFd> Directory::lock(std::string const& name, std::int64_t patience_
             char pid[32] = {};
             ssize_t const n = ::pread(fd.get(), pid, sizeof pid - 1, 0);
             std::string const who = n > 1 ? " (process " + std::string(pid, static_cast<std::size_t>(n)) + ")" : "";
-            return Error{"another clusterd" + who + " is using " + path_ + ". Stop it, or start this clusterd with a different --state-dir"};
+            return Error{"another clusterd" + who + " is using " + path_ + ". Stop the other clusterd, or start this clusterd with a different --state-dir"};
         }
         std::this_thread::sleep_for(std::chrono::milliseconds(step_ms));
     }

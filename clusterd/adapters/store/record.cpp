@@ -52,7 +52,7 @@ std::optional<Commit> decode_sector(std::string_view one, std::uint32_t& newer) 
 }  // namespace
 
 Error another_version(std::uint32_t found) {
-    if (found < version) return Error{"the file is damaged (its format number is 0)"};
+    if (found < version) return Error{"the file is damaged (the format number is 0)"};
     return error_of(reasons::newer_format("the file", found, version));
 }
 
@@ -121,12 +121,12 @@ std::string encode_decision_file(std::string_view decision) {
 Result<std::string_view> decode_decision_file(std::string_view bytes, Commit const& named) {
     if (bytes.size() < decision_header_bytes || bytes.size() - decision_header_bytes < named.length) return Error{"the file is too short"};
     wire::Reader r(bytes.substr(0, decision_header_bytes));
-    if (r.raw(decision_magic.size()) != decision_magic) return Error{"the file does not start with the header of a decision"};
+    if (r.raw(decision_magic.size()) != decision_magic) return Error{"the file does not start with the header of a cluster state file"};
     if (std::uint32_t const v = r.u32(); v != version)
         return another_version(v);
     std::uint64_t const length = r.u64();
     Hash const sum = r.bytes<32>();
-    if (length != named.length || sum != named.decision) return Error{"the file does not contain the decision that the newest terms file refers to"};
+    if (length != named.length || sum != named.decision) return Error{"the file does not contain the cluster state that the newest 'terms' file in the state directory refers to"};
     std::string_view const content = bytes.substr(decision_header_bytes, named.length);
     if (hash_of(content) != sum) return Error{"the file is damaged (bad checksum)"};
     return content;

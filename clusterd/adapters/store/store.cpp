@@ -33,7 +33,7 @@ std::optional<Hash> config_of(std::string const& name) {
 
 // What helps when the store can't be used. Never an older copy: a node that forgets a term can break the cluster's promise.
 std::string advice(std::string const& dir) {
-    return ". clusterd refuses to start, because an older state could bring a group online on both nodes. If the disk is healthy, empty " + dir +
+    return ". clusterd refuses to start, because an older state could bring a group online on both nodes. If the disk is healthy, empty the directory " + dir +
            ". The node then starts with an empty state and gets the current state from the other node";
 }
 
@@ -130,7 +130,7 @@ Result<Done> StateStore::State::read_terms(std::vector<std::string>& warnings) {
         auto const found = store::decode_commit(*bytes);
         if (found.newer != 0) return unreadable(options.dir, dir.path(terms_name(copy)), store::another_version(found.newer));
         if (found.right == 0)
-            return Error{dir.path(terms_name(copy)) + " is damaged in every sector. An interrupted write cannot cause that, and the file may have held the newest state" + advice(options.dir)};
+            return Error{dir.path(terms_name(copy)) + " is damaged in every sector. An interrupted write cannot cause such damage, and the file may have held the newest state" + advice(options.dir)};
         if (found.mixed) warnings.push_back(dir.path(terms_name(copy)) + ": the last write was interrupted. The file was repaired");
         if (found.right < 8) warnings.push_back(dir.path(terms_name(copy)) + ": " + std::to_string(8 - found.right) + " of 8 sectors were damaged. The file was repaired");
         if (newest && newest->sequence >= found.newest->sequence) continue;
@@ -150,7 +150,7 @@ Result<Done> StateStore::State::read_configs(std::vector<std::string>& warnings)
         if (!hash) continue;
         auto const xml = dir.read(name, max_config);
         if (xml && hash_config(*xml) == *hash) configs.insert(*hash);
-        else warnings.push_back(dir.path(name) + " is damaged: " + (xml ? "its content does not match the hash in its name" : xml.error()));
+        else warnings.push_back(dir.path(name) + " is damaged: " + (xml ? "the file's content does not match the hash in the file's name" : xml.error()));
     }
     return Done{};
 }
@@ -168,7 +168,7 @@ Result<DecisionPtr> StateStore::State::read_decision() {
     if (decoded->config != Hash{}) {
         std::string const config_file = config_name(decoded->config);
         if (configs.count(decoded->config) == 0)
-            return Error{dir.path(config_file) + " (the active configuration) is missing or damaged. Restore it by copying the file of the same name from the other node" +
+            return Error{dir.path(config_file) + " (the active configuration) is missing or damaged. Restore the file by copying the file of the same name from the other node" +
                          advice(options.dir)};
         auto xml = dir.read(config_file, max_config);
         if (!xml) return xml.failure();
@@ -214,7 +214,7 @@ Result<Done> StateStore::State::write_decision(Decision const& decision, Commit&
     std::string const bytes = encode_decision(decision);
     Hash const hash = store::hash_of(bytes);
     if (committed.length == bytes.size() && committed.decision == hash) return Done{};
-    if (bytes.size() > store::max_decision) return Error{"the decision is too large to store (" + std::to_string(bytes.size()) + " bytes)"};
+    if (bytes.size() > store::max_decision) return Error{"the cluster state is too large to store (" + std::to_string(bytes.size()) + " bytes)"};
     if (decision.config && configs.count(decision.config->hash) == 0) {
         if (auto const done = dir.replace(config_name(decision.config->hash), decision.config->xml, sync()); !done) return done;
         configs.insert(decision.config->hash);

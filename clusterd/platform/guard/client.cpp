@@ -92,7 +92,7 @@ struct GuardClient::Impl {
         std::uint64_t id;
         {
             std::lock_guard lock(mutex);
-            if (closed) return {true, "the guard has closed the connection", {}, -1};
+            if (closed) return {true, "the main clusterd process has closed the connection", {}, -1};
             id = ++last_id;
             waiting[id] = &mine;
         }
@@ -103,7 +103,7 @@ struct GuardClient::Impl {
         if (!request.p.ok)
             error = fmt::format("the request is larger than {} bytes", guard::max_payload);
         else if (!send(request, pass_fd))
-            error = fmt::format("the guard can't be reached: {}", std::strerror(errno));
+            error = fmt::format("the main clusterd process can't be reached: {}", std::strerror(errno));
         std::unique_lock lock(mutex);
         if (!error.empty()) {
             waiting.erase(id);
@@ -171,7 +171,7 @@ struct GuardClient::Impl {
         std::lock_guard lock(mutex);
         closed = true;
         for (auto& [id, one] : waiting) {
-            one->answer = {true, "the guard has closed the connection", {}, -1};
+            one->answer = {true, "the main clusterd process has closed the connection", {}, -1};
             one->done = true;
             one->came.notify_one();
         }
@@ -234,7 +234,7 @@ Result<int> number_or_error(Answer const& answer) {
     if (answer.failed) return Error{answer.error};
     Unpacker u{answer.payload.data(), answer.payload.size()};
     std::uint32_t const n = u.number();
-    if (!u.complete()) return Error{"the guard's response is malformed"};
+    if (!u.complete()) return Error{"the response of the main clusterd process is malformed"};
     return static_cast<int>(n);
 }
 
@@ -299,7 +299,7 @@ Result<int> GuardClient::kill_all(std::string const& resource) {
     if (!left || *left != 0) return left;
     ucred peer{};
     socklen_t size = sizeof peer;
-    if (getsockopt(impl_->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return Error{fmt::format("resource {}: cannot determine the guard's process id: {}", resource, std::strerror(errno))};
+    if (getsockopt(impl_->fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return Error{fmt::format("resource {}: cannot determine the pid of the main clusterd process: {}", resource, std::strerror(errno))};
     return guard::kill_runaways(peer.pid, resource);
 }
 
@@ -317,7 +317,7 @@ Result<std::vector<ProcessInfo>> GuardClient::processes(std::string const& resou
         process.wait_status = u.signed_number();
         result.push_back(std::move(process));
     }
-    if (!u.complete()) return Error{"the guard's response is malformed"};
+    if (!u.complete()) return Error{"the response of the main clusterd process is malformed"};
     return result;
 }
 
@@ -375,7 +375,7 @@ Result<Done> GuardClient::disown_mount(std::string const& resource) {
 Result<int> GuardClient::host(std::string const& name) {
     Answer const answer = impl_->ask(Message::host, [&](Packer& p) { p.text(name.c_str()); });
     if (answer.failed) return Error{answer.error};
-    if (answer.fd < 0) return Error{fmt::format("agent host {}: the guard sent no socket", name)};
+    if (answer.fd < 0) return Error{fmt::format("cluster-agent process {}: the main clusterd process sent no socket", name)};
     return answer.fd;
 }
 
@@ -384,7 +384,7 @@ Result<Done> GuardClient::kill_host(std::string const& name) {
 }
 
 Result<Done> GuardClient::emergency_stop() {
-    return done_or_error(impl_->ask(Message::emergency_stop, [](Packer& p) { p.text("requested by the worker"); }));
+    return done_or_error(impl_->ask(Message::emergency_stop, [](Packer& p) { p.text("requested by the clusterd-worker process"); }));
 }
 
 void GuardClient::watchdog(std::string const& path, int seconds) {

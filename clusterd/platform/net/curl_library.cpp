@@ -37,7 +37,7 @@ std::string load() {
     find(library.slist_append, "curl_slist_append");
     find(library.slist_free_all, "curl_slist_free_all");
     find(library.getdate, "curl_getdate");
-    if (!missing.empty()) return "libcurl is too old: it has no function " + missing;
+    if (!missing.empty()) return "libcurl is too old: the library has no function " + missing;
     return library.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK ? "" : "libcurl can't be initialised";
 }
 

@@ -147,11 +147,11 @@ Result<Done> add_route(Route const& route) {
     switch (*e) {
         case 0: return Done{};
         case EEXIST:
-            return Error{fmt::format("another route to that network with metric {} already exists (see \"ip route show table {}\"). Remove it, or give this route a different metric",
+            return Error{fmt::format("another route to the same network with metric {} already exists (see \"ip route show table {}\"). Remove the existing route, or give the cluster's route a different metric",
                                      metric_of(route), route.table)};
         case ENETUNREACH:
-        case EHOSTUNREACH: return Error{"the gateway is unreachable from this node: no interface that is up has an address in its subnet"};
-        case ENETDOWN: return Error{"the route's interface is down. Bring it up with 'ip link set'"};
+        case EHOSTUNREACH: return Error{"the gateway is unreachable from this node: no active interface has an address in the gateway's subnet"};
+        case ENETDOWN: return Error{"the route's interface is down. Enable the interface with 'ip link set'"};
         case EINVAL:
             if (route.source) return Error{fmt::format("the kernel rejected the route: {} is not an address of this node, or the gateway is not the address of a neighbour", format_address(*route.source))};
             return Error{"the kernel rejected the route. Check that the gateway is not one of this node's own addresses"};

@@ -26,13 +26,13 @@ Result<Done> check_key_file_access(int fd, std::string const& path) {
     if (::fstat(fd, &status) != 0) return key_file_error("examine", path, errno_text());
     if (!S_ISREG(status.st_mode)) return Error{fmt::format("the key file {} is not a regular file", path)};
     if ((status.st_mode & 077) != 0)
-        return Error{fmt::format("the key file {0} has mode {1:04o}, so other users can access it. Run: chmod 0600 {0}", path,
+        return Error{fmt::format("the key file {0} has mode {1:04o}, so other users can access the key. Run: chmod 0600 {0}", path,
                                  status.st_mode & 07777)};
     if (status.st_uid != 0 && status.st_uid != ::geteuid())
-        return Error{
-            fmt::format("the key file {0} belongs to user {1}, who could change it. It must belong to root or to the user "
-                        "that runs clusterd. Run: chown root {0}",
-                        path, status.st_uid)};
+        return Error{fmt::format(
+            "the key file {0} belongs to user {1}, who could change the key. The file must belong to root or to the user "
+            "that runs clusterd. Run: chown root {0}",
+            path, status.st_uid)};
     return Done{};
 }
 
@@ -43,8 +43,8 @@ Result<KeyRing> load_keys(std::string const& path) {
     UniqueFd const file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
     if (!file && errno == ENOENT)
         return Error{
-            fmt::format("the key file {0} is missing. Copy it from the other node. For a new cluster, create it with "
-                        "'clusterctl key new {0}' and copy it to the same path on the other node",
+            fmt::format("the key file {0} is missing. Copy the file from the other node. For a new cluster, create the file with "
+                        "'clusterctl key new {0}' and copy the file to the same path on the other node",
                         path)};
     if (!file) return key_file_error("open", path, errno_text());
     if (auto const allowed = check_key_file_access(file.get(), path); !allowed) return allowed.failure();
@@ -54,7 +54,7 @@ Result<KeyRing> load_keys(std::string const& path) {
     sodium_memzero(text->data(), text->size());
     if (!ring)
         return Error{
-            fmt::format("the key file {} does not contain a valid key (64 hexadecimal digits). Copy it again from the "
+            fmt::format("the key file {} does not contain a valid key (64 hexadecimal digits). Copy the file again from the "
                         "other node, or create a new key for both nodes with: clusterctl key new",
                         path)};
     return *ring;

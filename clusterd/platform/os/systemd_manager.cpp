@@ -118,7 +118,7 @@ Result<Done> SystemdManager::reload() {
     static std::uint64_t served = 0;
     std::uint64_t const request = ++requests;
     std::unique_lock const lock(one_at_a_time, std::chrono::system_clock::now() + std::chrono::milliseconds(deadline_ == forever ? 25'000 : ms_left(deadline_)));
-    if (!lock) return Error{"systemd: Reload: an earlier reload has not finished"};
+    if (!lock) return Error{"systemd cannot be reloaded: an earlier reload has not finished"};
     if (served >= request) return Done{};
     std::uint64_t const covered = requests;
     auto done = call("Reload", nullptr);

@@ -61,7 +61,7 @@ std::string post(host::Alert const& alert) {
     if (!alert.webhook_file.empty()) {
         auto const lines = read_secret_lines(alert.webhook_file);
         if (!lines) return lines.error();
-        if (lines->empty()) return alert.webhook_file + " is empty; its first line must be the webhook's URL";
+        if (lines->empty()) return alert.webhook_file + " is empty; the file's first line must be the webhook's URL";
         url = lines->front();
     }
     List headers;

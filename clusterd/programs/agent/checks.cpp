@@ -99,7 +99,7 @@ Instant AgentHost::look_at_stuck(Check& c, Instant now) {
     c.stuck = now + std::min<Duration>(look_again, makers_.stuck_after);
     bool const acts = std::any_of(resources_.begin(), resources_.end(), [](auto const& r) { return r.second.running != nullptr; });
     if (acts || ended_ || !can_be_ended(c.thread->load())) return c.stuck;
-    fmt::print(stderr, "cluster-agent {}: the {} check of {} is still hanging {} after its timeout of {}. This process exits to stop the check, and will be restarted\n", name_, c.spec.type,
+    fmt::print(stderr, "cluster-agent {}: the {} check of {} is still hanging {} after the timeout of {} expired. The cluster-agent process exits to stop the check, and will be restarted\n", name_, c.spec.type,
                c.resource, format_duration(makers_.stuck_after), format_duration(c.spec.timeout));
     ended_ = true;
     return c.stuck;

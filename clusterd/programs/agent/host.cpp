@@ -114,7 +114,7 @@ void AgentHost::read_frames() {
             ended_ = true;
             return;
         }
-        auto decoded = message.msg_flags & MSG_TRUNC ? Result<host::Message>(Error{"cannot read a message from the worker: it is too long"})
+        auto decoded = message.msg_flags & MSG_TRUNC ? Result<host::Message>(Error{"cannot read a message from the clusterd-worker process: the message is too long"})
                                                      : host::decode({buffer.get(), static_cast<std::size_t>(n)});
         if (decoded)
             std::visit([this](auto& m) { on(m); }, *decoded);
@@ -177,7 +177,7 @@ void AgentHost::on(host::Action const& m) {
         outbox_.send(worker_fd_, host::ActionDone{
                                      m.ticket,
                                      m.resource,
-                                     {ResourceState::unknown, "resource " + m.resource + " isn't known to this agent host", true}});
+                                     {ResourceState::unknown, "resource " + m.resource + " isn't known to this cluster-agent process", true}});
         return;
     }
     it->second.waiting.push_back({m, forever});

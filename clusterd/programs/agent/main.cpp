@@ -39,7 +39,7 @@ int main(int argc, char** argv) {
     int const guard_fd = fd_from("CLUSTERD_GUARD_FD"), worker_fd = fd_from("CLUSTERD_WORKER_FD");
     if (argc != 2 || guard_fd < 0 || worker_fd < 0) {
         fmt::print(stderr,
-                   "cluster-agent: do not run this program manually. clusterd starts it as cluster-agent NAME with CLUSTERD_GUARD_FD and "
+                   "cluster-agent: do not run this program manually. clusterd starts the program as 'cluster-agent NAME', with the variables CLUSTERD_GUARD_FD and "
                    "CLUSTERD_WORKER_FD set\n");
         return 2;
     }

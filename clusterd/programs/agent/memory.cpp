@@ -59,7 +59,7 @@ void limit_memory(std::size_t resources) {
     limit.rlim_cur = std::min<rlim_t>(base + resources * for_each_resource, limit.rlim_max);
     setrlimit(RLIMIT_DATA, &limit);
     last_words_size = fmt::format_to_n(last_words, sizeof last_words,
-                                       "cluster-agent {}: the agent host reached its memory limit of {} MiB, which indicates a bug in a resource driver or health check. It exits and will be restarted\n",
+                                       "cluster-agent {}: the process reached its memory limit of {} MiB, which indicates a bug in a resource driver or health check. The process exits and will be restarted\n",
                                        own_name, limit.rlim_cur >> 20)
                           .size;
     last_words_size = std::min(last_words_size, sizeof last_words);

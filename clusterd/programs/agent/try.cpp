@@ -106,7 +106,7 @@ int try_agent(std::vector<std::string> const& words, bool json) {
     if (words.empty()) return say("specify a health agent. Available agents: " + known_agents()), 2;
     std::string const& type = words.front();
     if (!find_agent(type)) return say(fmt::format("there is no health agent \"{}\". Available agents: {}", one_line(type, 50), known_agents())), 2;
-    if (type == "process") return say("the process agent counts the processes of a running resource, so 'agent try' cannot run it. 'clusterctl status' shows its result"), 2;
+    if (type == "process") return say("the health agent 'process' counts the processes of a running resource, so 'agent try' cannot run this agent. 'clusterctl status' shows the agent's result"), 2;
     std::vector<std::string> wrong;
     ParseResult const parsed = parse(type, {words.begin() + 1, words.end()}, wrong);
     for (auto const& p : parsed.problems)

@@ -23,7 +23,7 @@ void lock_memory() {
 
 int main(int count, char** words) {
     if (count != 2 || std::string_view(words[1]) != "3") {
-        std::fprintf(stderr, "clusterd-disk is started by clusterd-worker. Do not run it manually\n");
+        std::fprintf(stderr, "clusterd-disk is started by clusterd-worker. Do not run clusterd-disk manually\n");
         return 2;
     }
     // As prompt as the worker that waits for it. What isn't granted, that one has said.

@@ -47,10 +47,10 @@ void send_to(int slot, char const* data, std::size_t size, int fd) {
     if (sendmsg(g.clients[slot].fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) >= 0 || errno == EPIPE || errno == ECONNRESET) return;
     // It hasn't read for hundreds of messages. What it missed it can't be told again, so it starts anew.
     if (slot == 0) {
-        log(Level::error, "the worker does not read its messages (%s). It is killed and restarted", strerror(errno));
+        log(Level::error, "the clusterd-worker process does not read its messages (%s). The process is killed and restarted", strerror(errno));
         if (g.worker.pid) kill(g.worker.pid, SIGKILL);
     } else {
-        log(Level::error, "agent host %s does not read its messages (%s). It is killed", g.hosts[slot - 1].name.s, strerror(errno));
+        log(Level::error, "cluster-agent process %s does not read its messages (%s). The process is killed", g.hosts[slot - 1].name.s, strerror(errno));
         kill_host(slot - 1);
     }
 }
@@ -74,7 +74,7 @@ bool owe(Message message, ClientRef client, std::uint64_t id, char const* name, 
         owed.quiet = false;
         return true;
     }
-    answer(client, id, "the guard has too many pending requests; try again");
+    answer(client, id, "the main clusterd process has too many pending requests; try again");
     return false;
 }
 
@@ -177,7 +177,7 @@ void pay_owed(std::int64_t now) {
                 if (index >= 0 && !late) continue;
                 owed = {};
                 if (index >= 0) {
-                    why.add("agent host %s (pid %d) can't be killed: it is blocked on a device or network filesystem that does not respond", due.name.s, g.hosts[index].pid);
+                    why.add("cluster-agent process %s (pid %d) can't be killed: the process is blocked on a device or network filesystem that does not respond", due.name.s, g.hosts[index].pid);
                     make_room_for_another(index);
                 }
                 answer(due.client, due.id, why.empty() ? nullptr : why.s);
@@ -189,7 +189,7 @@ void pay_owed(std::int64_t now) {
                 if (must_wait && !late) continue;
                 owed = {};
                 if (must_wait) {
-                    why.add("agent host %s: the previous process has not exited yet", due.name.s);
+                    why.add("cluster-agent process %s: the previous process has not exited yet", due.name.s);
                     if (index >= 0 && !g.stop.active) make_room_for_another(index);  // of a worker that didn't live to hear it: for the next try
                 } else if (index < 0 && start_host(due.name.s, why))
                     index = find_host(due.name.s);

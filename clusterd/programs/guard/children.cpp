@@ -88,7 +88,7 @@ void worker_died(int status) {
     }
     w.quick_deaths = now - w.started < quick && !wanted ? w.quick_deaths + 1 : 0;
     if (!g.was_ready && w.quick_deaths >= give_up_after) {
-        log(Level::error, "the worker %s. It has now failed %d times during startup; start refused", how.s, w.quick_deaths);
+        log(Level::error, "the clusterd-worker process %s. The process has now failed %d times during startup; start refused", how.s, w.quick_deaths);
         begin_finish(1);
         return;
     }
@@ -97,10 +97,10 @@ void worker_died(int status) {
     if (delay > 5 * second) delay = 5 * second;
     w.start_at = now + delay;
     if (wanted)
-        log(Level::notice, "the old worker has exited; starting a new one");
+        log(Level::notice, "the old clusterd-worker process has exited; starting a new clusterd-worker process");
     else
-        log(Level::error, "the worker %s; restarting it %s", how.s,
-            delay ? "after a delay, because it ran only briefly" : "immediately");
+        log(Level::error, "the clusterd-worker process %s; restarting the process %s", how.s,
+            delay ? "after a delay, because the process ran only briefly" : "immediately");
 }
 
 void host_died(int index, int status) {
@@ -108,7 +108,7 @@ void host_died(int index, int status) {
     log_start_error(host.error_fd, "cluster-agent");
     // Its socket is often seen to be closed first, and it is killed for that: what it died of is told all the same.
     bool const by_us = host.dying && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
-    if (!by_us) log(Level::error, "agent host %s (pid %d) %s", host.name.s, host.pid, how_it_ended(status).s);
+    if (!by_us) log(Level::error, "cluster-agent process %s (pid %d) %s", host.name.s, host.pid, how_it_ended(status).s);
     if (!g.cgroup.empty()) {
         Path const path = cgroup_path(g.cgroup, "host", host.name.s);
         kill_cgroup(path.s);  // what it forked itself
@@ -137,7 +137,7 @@ bool start_worker() {
     Worker& w = g.worker;
     int control[2];
     if (!make_pair(control)) {
-        log(Level::error, "cannot create a socket for the worker: %s", strerror(errno));
+        log(Level::error, "cannot create a socket for the clusterd-worker process: %s", strerror(errno));
         return false;
     }
     std::uint32_t const starts = g.shared->worker_starts.fetch_add(1) + 1;
@@ -167,7 +167,7 @@ bool start_worker() {
     close(control[1]);
     if (started.pid < 0) {
         close(control[0]);
-        log(Level::error, "the worker can't be started: %s", strerror(error));
+        log(Level::error, "the clusterd-worker process can't be started: %s", strerror(error));
         return false;
     }
     w.pid = started.pid;
@@ -198,22 +198,22 @@ bool start_host(char const* name, Line& why) {
     int index = 0;
     while (index < max_hosts && g.hosts[index].pid) ++index;
     if (index == max_hosts) {
-        why.add("agent host %s can't be started: the limit of %d agent hosts is reached", name, max_hosts);
+        why.add("cluster-agent process %s can't be started: the limit of %d cluster-agent processes is reached", name, max_hosts);
         return false;
     }
     Path program;
     program.add("%s/cluster-agent", g.programs.s);
     if (access(program.s, X_OK) != 0) {
-        why.add("agent host %s: %s: %s", name, program.s, strerror(errno));
+        why.add("cluster-agent process %s: %s: %s", name, program.s, strerror(errno));
         return false;
     }
     int control[2], frames[2];
     if (!make_pair(control)) {
-        why.add("agent host %s: cannot create a socket: %s", name, strerror(errno));
+        why.add("cluster-agent process %s: cannot create a socket: %s", name, strerror(errno));
         return false;
     }
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, frames) != 0) {
-        why.add("agent host %s: cannot create a socket: %s", name, strerror(errno));
+        why.add("cluster-agent process %s: cannot create a socket: %s", name, strerror(errno));
         close(control[0]);
         close(control[1]);
         return false;
@@ -239,7 +239,7 @@ bool start_host(char const* name, Line& why) {
     close(control[1]);
     close(frames[1]);
     if (started.pid < 0) {
-        why.add("agent host %s can't be started: %s", name, strerror(error));
+        why.add("cluster-agent process %s can't be started: %s", name, strerror(error));
         close(control[0]);
         close(frames[0]);
         return false;
@@ -269,7 +269,7 @@ void kill_host(int index) {
 void make_room_for_another(int index) {
     Host& host = g.hosts[index];
     if (std::strncmp(host.name.s, "r-", 2) == 0 || std::strchr(host.name.s, '~')) return;
-    log(Level::error, "agent host %s (pid %d) can't be killed: it is blocked on a device or network filesystem that does not respond. A new agent host replaces it", host.name.s, host.pid);
+    log(Level::error, "cluster-agent process %s (pid %d) can't be killed: the process is blocked on a device or network filesystem that does not respond. A new cluster-agent process replaces the blocked process", host.name.s, host.pid);
     Name const name = host.name;
     host.name = {};
     host.name.add("%.100s~%d", name.s, host.pid);
@@ -339,7 +339,7 @@ bool record(char const* resource) {
         if (owned.resource == resource) cgroup = owned.path.s;
     bool const ok = write_owned(g.options.run_dir.s, resource, {processes, n_processes, addresses, n_addresses, mounts, n_mounts, cgroup});
     if (!ok)
-        log(Level::error, "resource %s: can't record its processes and addresses in %s/owned: %s", resource, g.options.run_dir.s, strerror(errno));
+        log(Level::error, "resource %s: can't record the resource's processes and addresses in %s/owned: %s", resource, g.options.run_dir.s, strerror(errno));
     return ok;
 }
 

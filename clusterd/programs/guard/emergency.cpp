@@ -172,7 +172,7 @@ void enforce_permit(std::int64_t now) {
     if (end <= 0)
         begin_stop("the permit was released");
     else if (now < end)
-        begin_stop("the permit is about to expire and was not renewed");
+        begin_stop("the permit to run resources is about to expire and was not renewed");
     else
         begin_stop("the permit has expired");
 }
@@ -194,7 +194,7 @@ void begin_stop(char const* reason) {
         log(Level::warning, "emergency stop: %s; killing all resources", reason);
     else if (!g.finishing) {
         long const left_ms = static_cast<long>((g.permit_end - now) / ms);
-        log(Level::warning, "emergency stop: %s (%ld ms %s the permit's expiry); killing all resources", reason,
+        log(Level::warning, "emergency stop: %s (%ld ms %s the expiry of the permit to run resources); killing all resources", reason,
             left_ms < 0 ? -left_ms : left_ms, left_ms < 0 ? "after" : "before");
     }
     drop_addresses();

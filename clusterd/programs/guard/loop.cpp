@@ -136,7 +136,7 @@ void do_what_is_due(std::int64_t now) {
     }
     if (g.finishing && !g.stop.active) {
         bool const in_vain = g.worker.pid != 0 && now > g.finishing_since + kill_limit;
-        if (in_vain) log(Level::error, "the worker (pid %d) can't be killed: it is blocked on a device or network filesystem that does not respond. clusterd exits without waiting for it", g.worker.pid);
+        if (in_vain) log(Level::error, "the clusterd-worker process (pid %d) can't be killed: the process is blocked on a device or network filesystem that does not respond. clusterd exits without waiting for the process", g.worker.pid);
         g.finished = g.worker.pid == 0 || in_vain;
     }
     if (g.finishing && g.stop.active &&
@@ -190,7 +190,7 @@ bool set_up_loop() {
     g.timer_fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
     g.epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (g.signal_fd < 0 || g.timer_fd < 0 || g.epoll_fd < 0) {
-        log(Level::error, "cannot set up signalfd, timerfd or epoll: %s; not started", strerror(errno));
+        log(Level::error, "cannot set up signalfd, timerfd or epoll: %s; clusterd was not started", strerror(errno));
         return false;
     }
     g.watchdog = watchdog_interval();

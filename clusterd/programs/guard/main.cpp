@@ -23,7 +23,7 @@ constexpr std::int64_t lock_limit = 2 * second;
 bool find_programs() {
     ssize_t const n = readlink("/proc/self/exe", g.self.s, sizeof g.self.s - 1);
     if (n <= 0) {
-        log(Level::error, "cannot read /proc/self/exe: %s. Check that /proc is mounted; not started", strerror(errno));
+        log(Level::error, "cannot read /proc/self/exe: %s. Check that /proc is mounted; clusterd was not started", strerror(errno));
         return false;
     }
     g.self.s[n] = 0;
@@ -41,21 +41,21 @@ bool find_programs() {
         g.programs.set(directory);
         return true;
     }
-    log(Level::error, "clusterd-worker is neither in %s nor in %s; not started", here.s, installed.s);
+    log(Level::error, "clusterd-worker is neither in %s nor in %s; clusterd was not started", here.s, installed.s);
     return false;
 }
 
 bool take_run_dir() {
     char const* dir = g.options.run_dir.s;
     if (mkdir(dir, 0755) != 0 && errno != EEXIST) {
-        log(Level::error, "can't create the run directory %s: %s; not started", dir, strerror(errno));
+        log(Level::error, "can't create the run directory %s: %s; clusterd was not started", dir, strerror(errno));
         return false;
     }
     Path path;
     path.add("%s/guard.pid", dir);
     g.lock_fd = open(path.s, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0644);
     if (g.lock_fd < 0) {
-        log(Level::error, "can't open %s: %s; not started", path.s, strerror(errno));
+        log(Level::error, "can't open %s: %s; clusterd was not started", path.s, strerror(errno));
         return false;
     }
     // A killed guard's child that was just being started holds the lock until its exec; from then on the sweep can find it.
@@ -69,15 +69,15 @@ bool take_run_dir() {
         read_file(path.s, pid, sizeof pid);
         if (char* end = std::strchr(pid, '\n')) *end = 0;
         log(Level::error,
-            "run directory %s is in use by another clusterd (pid %s). Stop it, or use a different --run-dir. Not "
-            "started",
+            "run directory %s is in use by another clusterd (pid %s). Stop the other clusterd, or use a different --run-dir. This "
+            "clusterd was not started",
             dir, pid);
         return false;
     }
     Text<32> pid;
     pid.add("%d\n", getpid());
     if (ftruncate(g.lock_fd, 0) != 0 || pwrite(g.lock_fd, pid.s, std::strlen(pid.s), 0) < 0) {
-        log(Level::error, "can't write %s: %s; not started", path.s, strerror(errno));
+        log(Level::error, "can't write %s: %s; clusterd was not started", path.s, strerror(errno));
         return false;
     }
     return true;
@@ -133,7 +133,7 @@ std::uint32_t acquire_rights() {
         granted |= granted_cgroup;
     else {
         g.cgroup = {};
-        log(Level::warning, "no cgroups (%s): process groups and the process tree are used instead", why.s);
+        log(Level::warning, "no cgroups (%s): clusterd tracks the processes of resources by process group and process tree instead", why.s);
     }
     return granted;
 }
@@ -145,7 +145,7 @@ bool start_fresh() {
     g.shared_fd = make_shared_memory();
     g.shared = g.shared_fd < 0 ? nullptr : map_shared_memory(g.shared_fd, true);
     if (!g.shared) {
-        log(Level::error, "cannot create shared memory for the worker: %s; not started", strerror(errno));
+        log(Level::error, "cannot create shared memory for the clusterd-worker process: %s; clusterd was not started", strerror(errno));
         return false;
     }
     g.shared->granted.store(granted);
@@ -166,12 +166,12 @@ bool clean_up() {
 bool start_again() {
     std::uint32_t const granted = acquire_rights();
     if (!set_up_loop() || !take_over_state()) {
-        log(Level::error, "the guard's state from before the reload can't be read. clusterd exits, so that it can be restarted cleanly");
+        log(Level::error, "the main clusterd process can't read the state that was saved before the reload. clusterd exits to allow a clean restart");
         return false;
     }
     g.shared->granted.store(granted);
     arm_recorded_watchdog();
-    log(Level::notice, "re-executed as clusterd " CLUSTERD_VERSION "; agent hosts and resources keep running");
+    log(Level::notice, "re-executed as clusterd " CLUSTERD_VERSION "; cluster-agent processes and resources keep running");
     return true;
 }
 

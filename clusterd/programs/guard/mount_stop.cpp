@@ -58,11 +58,11 @@ void do_own_mount(int slot, std::uint64_t id, Unpacker& u) {
     if (!u.complete() || !safe_name(resource))
         why.set("own_mount: the request is malformed");
     else if (!good_mount_point(point))
-        why.add("'%.200s' is not a valid mount point: it must be an absolute path without spaces", point);
+        why.add("'%.200s' is not a valid mount point: a mount point must be an absolute path without spaces", point);
     else if (g.stop.active)
         why.add("%.200s refused: an emergency stop is in progress", point);
     else if (to_start && !permit_holds(boot_now()))
-        why.add("mount of %.200s refused: this node has no permit, so it may not bring resources online", point);
+        why.add("mount of %.200s refused: this node has no permit to run resources", point);
     else
         own(resource, point, device, why);
     answer(ref(slot), id, why.empty() ? nullptr : why.s);

@@ -126,7 +126,7 @@ Parsed parse_options(int argc, char** argv, Options& options) {
         }
     }
     if (options.node.empty()) {
-        std::fputs("clusterd: --node NAME is missing. It must give this machine's <node> name from the configuration. See clusterd --help\n",
+        std::fputs("clusterd: --node NAME is missing. NAME must be this machine's <node> name from the configuration. See clusterd --help\n",
                    stderr);
         return Parsed::usage;
     }
@@ -136,21 +136,21 @@ Parsed parse_options(int argc, char** argv, Options& options) {
 bool key_file_is_safe(char const* path) {
     struct stat st;
     if (stat(path, &st) != 0) {
-        log(Level::error, "key file %s: %s. Copy it from the other node, or create the first key with `clusterctl key new %s`. Not started", path,
+        log(Level::error, "key file %s: %s. Copy the file from the other node, or create the first key with `clusterctl key new %s`. clusterd was not started", path,
             strerror(errno), path);
         return false;
     }
     if (!S_ISREG(st.st_mode)) {
-        log(Level::error, "key file %s is not a regular file; not started", path);
+        log(Level::error, "key file %s is not a regular file; clusterd was not started", path);
         return false;
     }
     if (st.st_mode & (S_IRWXG | S_IRWXO)) {
-        log(Level::error, "key file %s has mode %04o, so other users can access it. Run `chmod 0600 %s`. Not started", path,
+        log(Level::error, "key file %s has mode %04o, so other users can access the key. Run `chmod 0600 %s`. clusterd was not started", path,
             static_cast<unsigned>(st.st_mode & 07777), path);
         return false;
     }
     if (st.st_uid != 0 && st.st_uid != geteuid()) {
-        log(Level::error, "key file %s belongs to uid %u, but must belong to uid 0 or %u; not started", path, st.st_uid, geteuid());
+        log(Level::error, "key file %s belongs to uid %u, but must belong to uid 0 or %u; clusterd was not started", path, st.st_uid, geteuid());
         return false;
     }
     return true;

@@ -157,7 +157,7 @@ bool end_mounts_of_record() {
             if (owned.child <= 0 && !is_mounted(owned.device)) ++swept.unmounted;
         }
         if (owned.child <= 0 && !is_mounted(owned.device)) continue;
-        log(Level::error, "filesystem %s, left by an earlier clusterd, can't be unmounted; not started", owned.point.s);
+        log(Level::error, "filesystem %s, left by an earlier clusterd, can't be unmounted; clusterd was not started", owned.point.s);
         clean = false;
     }
     for (OwnedMount& each : g.mounts) each = {};
@@ -199,7 +199,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     Path directory;
     directory.add("%s/owned", run_dir);
     if (mkdir(directory.s, 0700) != 0 && errno != EEXIST) {
-        log(Level::error, "can't create %s: %s; not started", directory.s, strerror(errno));
+        log(Level::error, "can't create %s: %s; clusterd was not started", directory.s, strerror(errno));
         return false;
     }
     swept = {};
@@ -207,7 +207,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     for_each_record(run_dir, read_record);
     bool const ended = end_processes(cgroup_base);
     if (!ended)
-        log(Level::error, "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; not started", swept.names.s);
+        log(Level::error, "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; clusterd was not started", swept.names.s);
     int removed = 0;
     bool clean = end_mounts_of_record() && ended;
     for (int i = 0; i < swept.n_addresses; ++i) {
@@ -216,7 +216,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
         if (result == Removed::gone) ++removed;
         if (result != Removed::failed) continue;
         log(Level::error,
-            "address %s on %s, left by an earlier clusterd, can't be removed: %s; run `ip address del %s dev %s`. Not started",
+            "address %s on %s, left by an earlier clusterd, can't be removed: %s; run `ip address del %s dev %s`. clusterd was not started",
             owned.address.s, owned.interface.s, strerror(errno), owned.address.s, owned.interface.s);
         clean = false;
     }

@@ -146,7 +146,7 @@ bool read_line(char const* line, Read& r) {
         g.stop.active = true;
         g.stop.begun = boot_now();
         g.stop.pause = 2 * ms;
-        g.stop.reason.set("the stop began before clusterd was reloaded");
+        g.stop.reason.set("the emergency stop began before clusterd was reloaded");
         return true;
     }
     if (std::strcmp(line, "end\n") == 0)

@@ -19,7 +19,7 @@ bool refused(char const* what, char const* resource, bool needs_permit, Line& wh
     if (g.stop.active)
         why.add("%s of %s refused: an emergency stop is in progress", what, resource);
     else if (needs_permit && !permit_holds(boot_now()))
-        why.add("%s of %s refused: this node has no permit, so it may not bring resources online", what, resource);
+        why.add("%s of %s refused: this node has no permit to run resources", what, resource);
     else
         return false;
     return true;
@@ -100,16 +100,16 @@ bool take_spawn(Unpacker& u, int fd, Line& why) {
     fields.has_output = u.number() != 0;
     std::uint32_t argc = 0;
     if (!take_strings(u, fields.argv, argc) || !take_environment(u) || !u.complete()) {
-        why.add("spawn: the request is malformed, or has more than %zu arguments or variables", max_arguments);
+        why.add("the request to start a process is malformed, or has more than %zu arguments or variables", max_arguments);
         return false;
     }
     if (!good_resource(fields.resource, why)) return false;
     if (fields.role[0] == 0 || std::strlen(fields.role) > max_role)
-        why.add("spawn for %s: a role of 1 to %zu letters is needed", fields.resource, max_role);
+        why.add("cannot start a process for %s: the name of the process's role must have 1 to %zu letters", fields.resource, max_role);
     else if (argc == 0 || fields.argv[0][0] == 0)
-        why.add("spawn for %s: no command", fields.resource);
+        why.add("cannot start a process for %s: no command", fields.resource);
     else if (fields.has_output && fd < 0)
-        why.add("spawn for %s: the output descriptor is missing", fields.resource);
+        why.add("cannot start a process for %s: the output descriptor is missing", fields.resource);
     return why.empty();
 }
 
@@ -125,7 +125,7 @@ Process* room_for(char const* resource, char const* role, Line& why) {
         }
     }
     Process* process = free_process();
-    if (!process) why.add("spawn for %s: the limit of %d processes is reached", resource, max_processes);
+    if (!process) why.add("cannot start a process for %s: the limit of %d processes is reached", resource, max_processes);
     return process;
 }
 
@@ -139,7 +139,7 @@ Launched launch_for_resource(int output) {
     if (!g.cgroup.empty()) {
         launch.cgroup_fd = open_cgroup(g.cgroup, "res", fields.resource, launch.cgroup_fresh);
         if (launch.cgroup_fd < 0)
-            log(Level::warning, "resource %s: cannot create its cgroup: %s. Its process group is used instead", fields.resource, strerror(errno));
+            log(Level::warning, "resource %s: cannot create the resource's cgroup: %s. clusterd tracks the resource by process group instead", fields.resource, strerror(errno));
     }
     Launched const started = clusterd::guard::launch(launch);
     int const error = errno;
@@ -291,7 +291,7 @@ void do_worker_request(Message message, std::uint64_t id, Unpacker& u) {
         case Message::kill_host: {
             char const* name = u.text();
             if (!u.complete() || !safe_name(name)) {
-                answer(ref(0), id, "host: the name of the agent host is not valid");
+                answer(ref(0), id, "the name of the cluster-agent process is not valid");
                 return;
             }
             int const index = find_host(name);
@@ -306,7 +306,7 @@ void do_worker_request(Message message, std::uint64_t id, Unpacker& u) {
                 return;
             }
             (void)owe(Message::emergency_stop, ref(0), id, "", 0);  // no room for an answer: stopped all the same
-            begin_stop(u.complete() && reason[0] ? reason : "requested by the worker");
+            begin_stop(u.complete() && reason[0] ? reason : "requested by the clusterd-worker process");
             return;
         }
         case Message::ready:
@@ -389,7 +389,7 @@ void handle_request(int slot, Header const& header, Unpacker& u, int fd) {
     if (slot == 0)
         do_worker_request(message, header.id, u);
     else
-        answer(ref(slot), header.id, "an agent host may not make this request");
+        answer(ref(slot), header.id, "a cluster-agent process may not make this request");
 }
 
 int passed_fd(msghdr& message) {
@@ -439,7 +439,7 @@ void handle_message(int slot) {
     Unpacker u{in, static_cast<std::size_t>(n)};
     Header header;
     if (!u.header(header) || static_cast<std::size_t>(n) > max_packet) {
-        log(Level::error, "ignored a malformed message from %s", slot == 0 ? "the worker" : g.hosts[slot - 1].name.s);
+        log(Level::error, "ignored a malformed message from %s", slot == 0 ? "the clusterd-worker process" : g.hosts[slot - 1].name.s);
         if (u.ok && header.magic == Header::magic_value) answer(ref(slot), header.id, "the request is too large");
     } else
         handle_request(slot, header, u, fd);

@@ -101,7 +101,7 @@ void end_late_units(std::int64_t now) {
     name_running_units(running);
     if (running.empty()) return;
     Line reason;
-    reason.add("%.300s are running without a permit (check whether the unit is also started at boot or manually)", running.s);
+    reason.add("%.300s are running without a permit to run resources (check whether the unit is also started at boot or manually)", running.s);
     begin_stop(reason.s);
 }
 

@@ -62,14 +62,14 @@ void armed(Armed const& said) {
     if (said.seconds < 1) return refused(said.why.s);
     Line caveat;
     if (!said.stoppable)
-        caveat.add("%s cannot be disarmed (nowayout): stopping clusterd resets this machine after %d s. Load its driver with nowayout=0", g.dog.path.s, said.seconds);
+        caveat.add("%s cannot be disarmed (nowayout): stopping clusterd resets this machine after %d s. Load the watchdog driver with nowayout=0", g.dog.path.s, said.seconds);
     else if (said.stops_at_close)
-        caveat.add("%s has no magic close, so it stops when clusterd is killed. It resets this machine only if clusterd hangs", g.dog.path.s);
+        caveat.add("%s has no magic close feature, so the watchdog stops when clusterd is killed. The watchdog resets this machine only if clusterd hangs", g.dog.path.s);
     if (!caveat.empty()) log(Level::warning, "%s", caveat.s);
-    if (said.seconds > g.dog.wanted) log(Level::notice, "watchdog %s does not support %d s, so its shortest timeout of %d s is used", g.dog.path.s, g.dog.wanted, said.seconds);
+    if (said.seconds > g.dog.wanted) log(Level::notice, "watchdog %s does not support %d s, so the watchdog's shortest timeout of %d s is used", g.dog.path.s, g.dog.wanted, said.seconds);
     g.dog.stoppable = said.stoppable != 0;
     if (g.dog.seconds == 0)
-        log(Level::notice, "watchdog %s (%s) is armed: it resets this machine %d s after clusterd stops feeding it", g.dog.path.s, said.identity, said.seconds);
+        log(Level::notice, "watchdog %s (%s) is armed: the watchdog resets this machine %d s after clusterd stops feeding the watchdog", g.dog.path.s, said.identity, said.seconds);
     g.dog.seconds = said.seconds;
     g.dog.feed_at = 0;
     record();
@@ -88,7 +88,7 @@ void hear() {
             g.dog.late = false;
             g.dog.ordered_at = 0;
         } else if (g.dog.seconds == 0) {
-            refused("the process that feeds it has exited");
+            refused("the process that feeds the watchdog has exited");
         } else {
             let_go_of_feeder();  // somebody has killed it: the device ticks, and the next feeding is due to another one
         }
@@ -101,7 +101,7 @@ void order_feeding(std::int64_t now) {
         if (send(g.dog.feeder, &now, sizeof now, MSG_DONTWAIT | MSG_NOSIGNAL) == sizeof now) g.dog.ordered_at = now;
     } else if (!g.dog.late && now - g.dog.ordered_at > late) {
         g.dog.late = true;
-        log(Level::error, "watchdog %s could not be fed for %d s: its driver is blocked, possibly on the management controller (BMC). This machine may be reset", g.dog.path.s,
+        log(Level::error, "watchdog %s could not be fed for %d s: the watchdog driver is blocked, possibly on the management controller (BMC). This machine may be reset", g.dog.path.s,
             static_cast<int>((now - g.dog.ordered_at) / second));
     }
 }
@@ -119,7 +119,7 @@ void arm_watchdog(char const* path, int seconds) {
     g.dog.wanted = seconds;
     if (begin(ours)) return;
     Line why;
-    why.add("cannot start the process that feeds it: %s", strerror(errno));
+    why.add("cannot start the process that feeds the watchdog: %s", strerror(errno));
     refused(why.s);
 }
 
@@ -132,9 +132,9 @@ void disarm_watchdog(bool wait) {
         pollfd end{g.dog.feeder, POLLIN, 0};
         ssize_t n = wait ? 1 : 0;
         while (n > 0 && poll(&end, 1, 5000) > 0) n = recv(g.dog.feeder, last, sizeof last, MSG_DONTWAIT);
-        if (n > 0) log(Level::error, "watchdog %s can't be disarmed: its driver is blocked. This machine may be reset", g.dog.path.s);
-        else if (!g.dog.stoppable) log(Level::error, "watchdog %s cannot be disarmed (nowayout): it resets this machine in %d s unless it is fed again", g.dog.path.s, g.dog.seconds);
-        else if (g.dog.seconds > 0) log(Level::notice, wait ? "watchdog %s is disarmed" : "watchdog %s is no longer configured. It will be disarmed as soon as its driver responds", g.dog.path.s);
+        if (n > 0) log(Level::error, "watchdog %s can't be disarmed: the watchdog driver is blocked. This machine may be reset", g.dog.path.s);
+        else if (!g.dog.stoppable) log(Level::error, "watchdog %s cannot be disarmed (nowayout): the watchdog resets this machine in %d s unless the watchdog is fed again", g.dog.path.s, g.dog.seconds);
+        else if (g.dog.seconds > 0) log(Level::notice, wait ? "watchdog %s is disarmed" : "watchdog %s is no longer configured. The watchdog will be disarmed as soon as the driver responds", g.dog.path.s);
     }
     let_go_of_feeder();
     unlink(record_path().s);
@@ -153,7 +153,7 @@ void tend_watchdog(std::int64_t now) {
             g.dog.feed_at = now + pace();
             return;
         }
-        if (!g.dog.starved) log(Level::error, "watchdog %s is not fed until all resources have stopped. If they do not stop, it resets this machine within %d s", g.dog.path.s, g.dog.seconds);
+        if (!g.dog.starved) log(Level::error, "watchdog %s is not fed until all resources have stopped. If the resources do not stop, the watchdog resets this machine within %d s", g.dog.path.s, g.dog.seconds);
         g.dog.starved = true;
         return;
     }
@@ -172,7 +172,7 @@ void arm_recorded_watchdog() {
     if (std::sscanf(line, "%511s %d", path, &seconds) != 2 || seconds < 1) return;
     g.dog.path.set(path);
     g.dog.wanted = seconds;
-    if (!begin(true)) log(Level::error, "watchdog %s, which an earlier clusterd armed, can't be fed: %s. It will reset this machine", path, strerror(errno));
+    if (!begin(true)) log(Level::error, "watchdog %s, which an earlier clusterd armed, can't be fed: %s. The watchdog will reset this machine", path, strerror(errno));
 }
 
 }  // namespace clusterd::guard

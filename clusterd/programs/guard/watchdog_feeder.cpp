@@ -74,7 +74,7 @@ int arm(FeederStart const& start, Armed& armed) {
     char const* const path = start.path;
     int const device = open_device(start);
     if (device < 0) {
-        why.add("%s can't be opened: %s%s", path, strerror(errno), errno == EBUSY ? " (another program is using it, for example watchdogd, or systemd with RuntimeWatchdogSec=)" : errno == ENOENT ? " (if this machine has no hardware watchdog, run: modprobe softdog)" : "");
+        why.add("%s can't be opened: %s%s", path, strerror(errno), errno == EBUSY ? " (another program is using the watchdog, for example watchdogd, or systemd with RuntimeWatchdogSec=)" : errno == ENOENT ? " (if this machine has no hardware watchdog, run: modprobe softdog)" : "");
         return -1;
     }
     watchdog_info info{};
@@ -89,7 +89,7 @@ int arm(FeederStart const& start, Armed& armed) {
     constexpr int always_accepted = 5;
     if (timeout < 1 || (timeout > start.seconds && timeout > always_accepted && armed.stoppable)) {
         if (timeout < 1)
-            why.add("%s: its timeout can be neither set nor read", path);
+            why.add("%s: the watchdog's timeout can be neither set nor read", path);
         else
             why.add("%s can't be set to less than %d s, but %d s are configured. Set timeout=\"%ds\" or more", path, timeout, start.seconds, timeout);
         close_without_reset(device);

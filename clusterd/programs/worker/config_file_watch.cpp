@@ -27,7 +27,7 @@ void examine_config_text(std::string const& path, std::string const& bytes, Conf
         if (problem.warning) file.advice.push_back(format(problem, path));
         if (problem.warning || !file.error.empty()) continue;
         // The message is left out: it may quote a secret, and read-only users can see the status.
-        file.error = fmt::format("{0} has an error in line {1}, which 'clusterctl check {0}' describes", path, problem.line);
+        file.error = fmt::format("{0} has an error in line {1}. 'clusterctl check {0}' describes the error", path, problem.line);
     }
 }
 
@@ -49,7 +49,7 @@ std::optional<ConfigFileState> read_config_file_state(std::string const& path, s
     if (bytes)
         examine_config_text(path, *bytes, file);
     else
-        file.error = path + " is missing, or it is not a readable file";
+        file.error = path + " is missing or is not a readable file";
     return file;
 }
 
@@ -59,7 +59,7 @@ void warn_of_config_file(std::string const& path, ConfigFileState const& file, H
     if (!is_active && !file.error.empty()) {
         status.warn(Cause::config_file_invalid,
                     "The configuration file is ignored, and the active configuration stays in effect: " + file.error + ".",
-                    fmt::format("Correct it and run 'clusterctl apply {}', or restore it: {}", path, restore));
+                    fmt::format("Correct the file and run 'clusterctl apply {}', or restore the file: {}", path, restore));
         return;
     }
     if (!is_active && file.modified_wall_ms < status.origin.wall_ms) {
@@ -73,8 +73,8 @@ void warn_of_config_file(std::string const& path, ConfigFileState const& file, H
     if (!is_active) {
         status.warn(Cause::config_file_edited,
                     path +
-                        " differs from the committed configuration. Changes to the file have no effect until they are applied, "
-                        "not even after a restart.",
+                        " differs from the committed configuration. Changes to the file have no effect until you apply the file. "
+                        "A restart does not apply the file.",
                     fmt::format("Run 'clusterctl apply {}'. To discard the changes instead: {}", path, restore));
         return;
     }

@@ -60,8 +60,10 @@ Enforcement::AddressProtection Enforcement::install_gate(Duration permit) {
     auto const opened = gate_.open();
     if (opened) return AddressProtection::gate;
     if (permit < shortest_permit_without_gate) {
-        address_refusal_ = "ip-address resources need the address gate, because the permit is shorter than 3 s: " + opened.error() +
-                           ". Install nftables, or use <timing profile=\"wan\"/> or permit=\"3s\" or more, on both nodes";
+        address_refusal_ =
+            "ip-address resources need the address firewall (nftables), because the permit to run resources is shorter than 3 s: " +
+            opened.error() +
+            ". Install nftables on both nodes, or set a longer permit: <timing profile=\"wan\"/>, or permit=\"3s\" or more";
         return AddressProtection::impossible;
     }
     callbacks_.use_address_lifetimes();

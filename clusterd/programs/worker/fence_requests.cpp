@@ -22,11 +22,12 @@ Result<Done> check_fence_target(Status const& status, std::string const& target)
     if (status.permit == PermitSource::alone) return Done{};
     if (status.permit == PermitSource::joined)
         return Error{fmt::format(
-            "{0} is not lost: it is a member of the cluster, and its heartbeats arrive. To move its groups to this node: "
+            "{0} is not lost: {0} is a member of the cluster and sends heartbeats. To move the groups from {0} to this node: "
             "clusterctl pause {0} --drain",
             peer)};
     return Error{fmt::format(
-        "this node has no quorum, so it cannot take over from {0}, even if {0} is off. 'clusterctl status' shows the cause", peer)};
+        "this node has no quorum, so this node cannot take over from {0}, even if {0} is off. 'clusterctl status' shows the cause",
+        peer)};
 }
 
 Result<Done> check_has_fence_device(Spec const& spec, NodeIndex target) {
@@ -39,7 +40,7 @@ Result<Done> check_has_fence_device(Spec const& spec, NodeIndex target) {
 Result<Done> check_is_silent(Spec const& spec, NodeIndex target, std::vector<LinkInfo> const& links, Instant now) {
     for (LinkInfo const& link : links) {
         if (link.last_heard == long_ago || now - link.last_heard >= 2 * spec.timing.suspect) continue;
-        return Error{fmt::format("{} is not off: its last heartbeat arrived {} ms ago", spec.nodes[at(target)].name,
+        return Error{fmt::format("{} is not off: that node's last heartbeat arrived {} ms ago", spec.nodes[at(target)].name,
                                  to_ms(now - link.last_heard))};
     }
     return Done{};
@@ -49,7 +50,7 @@ Result<Done> check_is_silent(Spec const& spec, NodeIndex target, std::vector<Lin
 Result<Done> check_power_on_target(Spec const& spec, NodeIndex self, std::string const& target) {
     std::string const& peer = spec.nodes[at(other(self))].name;
     if (target == peer) return Done{};
-    if (target == spec.nodes[at(self)].name) return Error{target + " is this node, and it is already on"};
+    if (target == spec.nodes[at(self)].name) return Error{target + " is this node, and is already powered on"};
     return unknown_fence_target(target, peer);
 }
 

@@ -84,7 +84,7 @@ bool Fences::take(event::ResourceChanged const& e) {
     Device& d = it->second;
     if (e.action == switching_on) {
         bool const done = e.state == ResourceState::offline && e.message == "on";
-        std::string const why = e.state == ResourceState::offline ? "this node still uses the resource drivers of the previous version, which cannot do that" : e.message;
+        std::string const why = e.state == ResourceState::offline ? "this node still uses the resource drivers of the previous version, which cannot power on a node" : e.message;
         if (done) callbacks_.note(Severity::info, reasons::fence_powered_on(d.spec.device.name));
         else callbacks_.note(Severity::warning, reasons::fence_power_on_failed(d.spec.device.name, why));
         return true;

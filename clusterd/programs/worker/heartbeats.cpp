@@ -41,8 +41,8 @@ std::string Heartbeats::clock_rate_warning() const {
     int const allowed = spec.timing.rho_permille;
     if (!rate || std::abs(*rate) * 5 < allowed) return {};
     return fmt::format(
-        "the clock of {} runs {:.1f} % {} than this node's clock, and permits are safe only up to {} %. On both nodes, limit how "
-        "fast the time service corrects the clock to 0.1 % (chrony: maxslewrate 1000)",
+        "the clock of {} runs {:.1f} % {} than this node's clock. The permit to run resources is safe only up to a difference of "
+        "{} %. On both nodes, limit the time service's correction rate to 0.1 % (chrony: maxslewrate 1000)",
         spec.nodes[at(other(self_))].name, std::abs(*rate) / 10, *rate > 0 ? "faster" : "slower", allowed / 10.0);
 }
 

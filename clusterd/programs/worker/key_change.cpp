@@ -47,8 +47,8 @@ KeyChange::KeyChange(Loop& loop, NodeIndex self, std::string peer_name, std::str
 }
 
 Result<Done> KeyChange::begin() {
-    if (ring_.two() || storing_) return Error{"a key rotation is already in progress. 'clusterctl status' shows what it is waiting for"};
-    if (!peer_) return Error{peer_name_ + " is unreachable or runs an older clusterd, so a new key would lock it out. Reconnect or upgrade " + peer_name_ + " first"};
+    if (ring_.two() || storing_) return Error{"a key rotation is already in progress. 'clusterctl status' shows what the rotation is waiting for"};
+    if (!peer_) return Error{peer_name_ + " is unreachable or runs an older clusterd, so a new key would exclude that node from the cluster. Reconnect or upgrade " + peer_name_ + " first"};
     if (peer_->stage != KeyStage::one || peer_->key != name_of(ring_.key)) return Error{peer_name_ + " has not finished the previous key rotation yet. Try again in a moment"};
     problem_.clear();  // the last one's: another failure is told again
     store({ring_.key, KeyStage::prepared, random_key()});
@@ -142,11 +142,11 @@ void KeyChange::tell() { callbacks_.tell(key_news_line(news())); }
 std::string KeyChange::waits_for(Instant other_key_heard) const {
     Instant const now = loop_.now().mono;
     if (!problem_.empty()) return problem_;
-    if (peer_ && ring_.stage == KeyStage::changed && peer_->stage == KeyStage::changed && !peer_->disk_sealed) return peer_name_ + " has not yet rewritten its part of the quorum disk with the new key. Run 'clusterctl status' on " + peer_name_;
+    if (peer_ && ring_.stage == KeyStage::changed && peer_->stage == KeyStage::changed && !peer_->disk_sealed) return peer_name_ + " has not yet rewritten its record on the quorum disk with the new key. Run 'clusterctl status' on " + peer_name_;
     if (peer_ || now - silent_since_ < short_while) return {};
     bool const old_key = ring_.stage == KeyStage::changed && other_key_heard != long_ago && now - other_key_heard < short_while;
     if (old_key)
-        return peer_name_ + " uses the old key and rejects the new one, perhaps because its key file was restored from a backup. Copy " + path_ + " from this node to the same path on " + peer_name_ + " (scp -p), then restart clusterd there";
+        return peer_name_ + " uses the old key and rejects the new key, perhaps because that node's key file was restored from a backup. Copy " + path_ + " from this node to the same path on " + peer_name_ + " (scp -p), then restart clusterd on that node";
     return peer_name_ + " is unreachable. The rotation continues automatically when " + peer_name_ + " is back";
 }
 

@@ -45,7 +45,8 @@ void MixedVersions::add_warnings(Status& status) const {
         std::string const& name = status.nodes[node].name;
         status.warn(Cause::restart_needed,
                     name + " was upgraded in place, and still uses the resource drivers of the previous version.",
-                    "Run 'systemctl restart clusterd' on " + name + " before its next reboot. Its groups move to the other node.");
+                    "Run 'systemctl restart clusterd' on " + name +
+                        " before that node's next reboot. The restart moves the node's groups to the other node.");
     }
 }
 

@@ -31,8 +31,9 @@ PlanAnswer compute_plan(ForecastInput const& input, Command const& command, Meas
             unmeasured.insert("the start of " + step.resource);
     answer.unmeasured.assign(unmeasured.begin(), unmeasured.end());
     if (node_lost && !times.takeover && !answer.typical.steps.empty())
-        answer.typical.remarks.push_back("no takeover was measured yet, so this estimate uses the length of the permit, " +
-                                         std::to_string(to_ms(spec.timing.permit)) + " ms");
+        answer.typical.remarks.push_back(
+            "no takeover was measured yet, so this estimate uses the duration of the permit to run resources, " +
+            std::to_string(to_ms(spec.timing.permit)) + " ms");
     return answer;
 }
 

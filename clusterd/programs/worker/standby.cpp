@@ -24,10 +24,10 @@ constexpr std::uint64_t least_free_bytes = 256 << 10;
 std::optional<Lack> why_not_writable(std::string const& directory) {
     struct statvfs fs {};
     if (statvfs(directory.c_str(), &fs) != 0) return std::nullopt;
-    if ((fs.f_flag & ST_RDONLY) != 0) return Lack{fmt::format("{} is on a read-only filesystem, and a takeover has to write there", directory), "see dmesg, and repair the filesystem"};
+    if ((fs.f_flag & ST_RDONLY) != 0) return Lack{fmt::format("{} is on a read-only filesystem, and a takeover has to write to that directory", directory), "see dmesg, and repair the filesystem"};
     bool const full = (fs.f_blocks != 0 && fs.f_bfree * fs.f_frsize < least_free_bytes) || (fs.f_files != 0 && fs.f_ffree == 0);
     if (!full) return std::nullopt;
-    return Lack{fmt::format("the filesystem of {} is full, and a takeover has to write there", directory), fmt::format("free some space; see df -h {0} and df -i {0}", directory)};
+    return Lack{fmt::format("the filesystem of {} is full, and a takeover has to write to that directory", directory), fmt::format("free some space; see df -h {0} and df -i {0}", directory)};
 }
 
 }  // namespace
@@ -100,7 +100,7 @@ void Standby::finish() {
     patience_.reset();
     for (auto const& name : awaited_)
         if (!owned_.contains(name))
-            next_.lacks.push_back({name, {fmt::format("the readiness check did not finish within {} s, because something that it needs hangs", patience / std::chrono::seconds(1)), "check whether a disk or systemd has stopped responding: see dmesg and systemctl status"}});
+            next_.lacks.push_back({name, {fmt::format("the readiness check did not finish within {} s, because a device or service that the check needs hangs", patience / std::chrono::seconds(1)), "check whether a disk or systemd has stopped responding: see dmesg and systemctl status"}});
     awaited_.clear();
     auto const by_resource = [](auto const& a, auto const& b) { return a.resource < b.resource; };
     std::stable_sort(next_.lacks.begin(), next_.lacks.end(), by_resource);
@@ -163,8 +163,8 @@ std::vector<std::string> Standby::warnings(bool peer_up) const {
     if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)
         add(fmt::format("the nodes run different versions of clusterd: {} on {} and {} on {}. Install the same version on both nodes", both_.own->version, both_.own->node, both_.peer->version, both_.peer->node));
     if (peer_up && both_.peer && std::abs(clock_apart_ms_) > clocks_apart_ms)
-        add(fmt::format("the clocks of the nodes are {} s apart. Failback windows and the order of events depend on them. Run chrony or systemd-timesyncd on both nodes", std::abs(clock_apart_ms_) / 1000));
-    if (untold > 0) out.push_back(fmt::format("{} more problems would hinder a takeover. 'clusterctl check-standby' lists all of them", untold));
+        add(fmt::format("the clocks of the nodes are {} s apart. Failback windows and the order of events depend on the clocks. Run chrony or systemd-timesyncd on both nodes", std::abs(clock_apart_ms_) / 1000));
+    if (untold > 0) out.push_back(fmt::format("{} more problems would hinder a takeover. 'clusterctl check-standby' lists all problems", untold));
     return out;
 }
 

@@ -45,11 +45,12 @@ void warn_of_mtu(Status& status, LinkInfo const& link, int mtu) {
     int const headers = link.peer_address.find(':') == std::string::npos ? 28 : 48;  // The IP and ICMP headers.
     status.warn(
         Cause::mtu_mismatch,
-        fmt::format("The link to {} passes heartbeats, but the sync channel stalls whenever it sends more data. Full-size packets "
-                    "are probably dropped because of an MTU mismatch{}.",
+        fmt::format("The link to {} passes heartbeats, but the TCP connection between the nodes stalls whenever more data is sent. "
+                    "Full-size packets are probably dropped because of an MTU mismatch{}.",
                     link.peer_address, mtu > 0 ? fmt::format(" (this node uses MTU {})", mtu) : ""),
-        fmt::format("Set the same MTU on both nodes and on every switch or tunnel between them. To test it: ping -M do -s {} {}",
-                    (mtu > 0 ? mtu : 1500) - headers, link.peer_address));
+        fmt::format(
+            "Set the same MTU on both nodes and on every switch or tunnel between the nodes. To test the MTU: ping -M do -s {} {}",
+            (mtu > 0 ? mtu : 1500) - headers, link.peer_address));
 }
 
 }  // namespace
@@ -108,11 +109,12 @@ void StatusReport::add_sync_warnings(Now now, Status& status) const {
     withdraw_warning(status, Cause::peer_not_storing);
     if (sync.stall)
         return warn_of_mtu(status, from_.heartbeats.links().info().at(static_cast<std::size_t>(sync.stall->link)), sync.stall->mtu);
-    status.warn(Cause::sync_blocked,
-                fmt::format("The sync channel (TCP) is down, and only heartbeats (UDP) come from {}, so no group can move{}.",
-                            peer.name, sync.problem.empty() ? "" : " (" + sync.problem + ")"),
-                fmt::format("Allow TCP port {} between the nodes. {} connects to {}.", status.facts.port, status.nodes[1].name,
-                            status.nodes[0].name));
+    status.warn(
+        Cause::sync_blocked,
+        fmt::format("The TCP connection between the nodes is down, and only heartbeats (UDP) come from {}, so no group can move{}.",
+                    peer.name, sync.problem.empty() ? "" : " (" + sync.problem + ")"),
+        fmt::format("Allow TCP port {} between the nodes. {} connects to {}.", status.facts.port, status.nodes[1].name,
+                    status.nodes[0].name));
 }
 
 void StatusReport::add_quorum(Now now, Status& status) const {
@@ -171,10 +173,11 @@ void StatusReport::add_enforcement(Status& status) const {
     if (from_.addresses.empty()) return;
     Gate const& gate = from_.enforcement.gate();
     if (gate.state() == Gate::State::unavailable)
-        status.warn(Cause::address_gate,
-                    gate.reason() + ". If all clusterd processes freeze, only its lifetime (valid_lft) removes a floating address");
+        status.warn(Cause::address_gate, gate.reason() +
+                                             ". If all clusterd processes freeze, a floating address stays on this node until the "
+                                             "address's lifetime (valid_lft) expires");
     else if (gate.state() != Gate::State::active && !gate.reason().empty())
-        status.warn(Cause::address_gate, "the address gate is not installed: " + gate.reason());
+        status.warn(Cause::address_gate, "the address firewall (nftables) is not installed: " + gate.reason());
 }
 
 void StatusReport::add_node_warnings(Now now, Status& status) const {
@@ -187,10 +190,12 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
     add_enforcement(status);
     warn_of_each(status, Cause::address_conflict, from_.addresses.keeper().concerns());
     if (std::string const error = from_.store.last_error(); !error.empty())
-        status.warn(Cause::state_unwritable, "the state directory can't be written: " + error +
-                                                 ". Until that is fixed, this node cannot commit a decision or take over a group");
+        status.warn(Cause::state_unwritable,
+                    "the state directory can't be written: " + error +
+                        ". Until the directory is writable, this node cannot commit a cluster state update or take over a group");
     if (std::string const error = history.last_error(); !error.empty())
-        status.warn(Cause::history_unwritable, "events and failovers cannot be saved, so a restart will lose them: " + error);
+        status.warn(Cause::history_unwritable,
+                    "events and failovers cannot be saved, so a restart of clusterd will lose this history: " + error);
     warn_unless_empty(status, Cause::metrics_port, from_.metrics.problem());
     warn_of_each(status, Cause::alerts_failing, from_.recorder.alerts().warnings());
     for (Reason const& warning : start_warnings_) status.warn(Cause::start_warning, text_of(warning));
@@ -207,20 +212,21 @@ std::vector<Lack> StatusReport::takeover_problems() const {
     };
     Status const status = from_.node.status(from_.loop.now());
     if (status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
-        lacks.push_back({"the quorum disk can't be used: " + status.quorum.message,
-                         "restore access to it; without it, this node cannot take over from a failed peer"});
+        lacks.push_back(
+            {"the quorum disk can't be used: " + status.quorum.message,
+             "restore access to the quorum disk; without the disk, this node cannot take over if the other node fails"});
     add_unless_empty(from_.enforcement.address_refusal());
     if (from_.enforcement.has_leftovers())
-        lacks.push_back({"something that was killed is still present, so no resource can start",
-                         "'clusterctl events' shows what it is; remove it manually, or reboot"});
+        lacks.push_back({"a resource that was killed is still present, so no resource can start",
+                         "'clusterctl events' shows what is left of the resource; remove the leftovers manually, or reboot"});
     for (std::string& problem : from_.fences.problems())
-        lacks.push_back({std::move(problem), "fix the fence device; until then, this node may be unable to fence its peer"});
+        lacks.push_back({std::move(problem), "fix the fence device; until then, this node may be unable to fence the other node"});
     add_unless_empty(from_.heartbeats.clock_rate_warning());
     add_unless_empty(from_.enforcement.watchdog().problem());
     if (std::string const error = from_.store.last_error(); !error.empty())
         lacks.push_back({"the state directory can't be written: " + error, ""});
     for (std::string const& network : from_.networks.names_of_down())
-        lacks.push_back({"network " + network + " is down", "check its cable, its switch port and its ping target"});
+        lacks.push_back({"network " + network + " is down", "check the network's cable, switch port and ping target"});
     return lacks;
 }
 

@@ -44,18 +44,18 @@ Lack describe_account_difference(Setting const& here, std::string const& there, 
     if (here.value.empty())
         return {fmt::format("{} {} owns files of the resource group on {}, but does not exist on this node", here.kind, here.name,
                             owner),
-                fmt::format("create it with the same ID: {}add {}", here.kind, option)};
+                fmt::format("create the account with the same ID: {}add {}", here.kind, option)};
     return {fmt::format("{} {} has {} {} on this node, but {} on {}, so files that move with the group would change their {}",
                         here.kind, here.name, is_user ? "uid" : "gid", here.value, there, owner, is_user ? "owner" : "group"),
-            fmt::format("on this node, run '{}mod {}', and correct the ownership of its local files", here.kind, option)};
+            fmt::format("on this node, run '{}mod {}', and correct the ownership of the account's local files", here.kind, option)};
 }
 
 Lack describe_difference(Setting const& here, std::string const& there, std::string const& owner) {
     if (is_account_setting(here)) return describe_account_difference(here, there, owner);
     if (here.kind == Setting::filesystem)
-        return {fmt::format("{} is a different disk on this node: its UUID is {} here, but {} on {}", here.name, here.value, there,
-                            owner),
-                "use a name that means the same disk on both nodes, such as one in /dev/disk/by-id"};
+        return {fmt::format("{} is a different disk on this node: the UUID is {} on this node, but {} on {}", here.name, here.value,
+                            there, owner),
+                "use a name that means the same disk on both nodes, such as a name in /dev/disk/by-id"};
     return {fmt::format("the nodes differ in {}: \"{}\" on this node, \"{}\" on {}", here.name, here.value, there, owner),
             "use the same value on both nodes"};
 }
@@ -89,13 +89,15 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
         standby.lacks.push_back({"", {std::move(what), std::move(todo)}});
     };
     if (!spec.quorum_disk)
-        lack(fmt::format("the cluster has no third vote, so this node cannot take over if {} loses power or hangs",
+        lack(fmt::format("the cluster has no third vote (a quorum disk or a witness), so this node cannot take over if {} loses "
+                         "power or hangs",
                          name_of(spec, other(node))),
              "add a quorum disk or a witness: <quorum> in the configuration");
-    if (decision.paused[at(node)]) lack("this node is paused, so no group can move to it", "clusterctl resume " + standby.node);
+    if (decision.paused[at(node)])
+        lack("this node is paused, so no group can move to this node", "clusterctl resume " + standby.node);
     if (flaps(decision, node, wall_ms))
-        lack(fmt::format("this node was lost at least {} times within the last hour, so it may not stay up", flaps_at),
-             "find the cause with 'clusterctl events'; this clears when the losses are an hour old");
+        lack(fmt::format("this node was lost at least {} times within the last hour, so this node may fail again", flaps_at),
+             "find the cause with 'clusterctl events'; this problem clears when the node failures are an hour old");
 }
 
 void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group, Decision const& decision) {
@@ -104,21 +106,25 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
     };
     GroupDecision const& state = decision.groups.at(group.name);
     if (std::string const* const mirror = old_copy(group, decision, node))
-        add(standby.lacks, fmt::format("the copy of {} on this node is outdated, so group {} cannot run here", *mirror, group.name),
-            "wait for DRBD to synchronize it; see drbdadm status " + *mirror);
+        add(standby.lacks,
+            fmt::format("the copy of {} on this node is outdated, so group {} cannot run on this node", *mirror, group.name),
+            "wait for DRBD to synchronize the copy; see drbdadm status " + *mirror);
     if (state.draining_to)
-        add(standby.lacks, fmt::format("group {} is moving, so it was not checked", group.name), "repeat the check after the move");
+        add(standby.lacks, fmt::format("group {} is moving, so the group was not checked", group.name),
+            "repeat the check after the move");
     if (state.maintenance_until != 0)
-        add(standby.remarks, fmt::format("group {} is in maintenance, so it does not fail over when a resource fails", group.name),
+        add(standby.remarks,
+            fmt::format("group {} is in maintenance, so the group does not fail over when a resource fails", group.name),
             "clusterctl maintenance off " + group.name);
     if (group.failover_limit == 0 || static_cast<int>(state.failovers.size()) < group.failover_limit) return;
     if (group.failover_backoff)
-        add(standby.remarks, fmt::format("group {} has failed over repeatedly, so its next failover may be delayed", group.name),
+        add(standby.remarks,
+            fmt::format("group {} has failed over repeatedly, so the group's next failover may be delayed", group.name),
             "clusterctl reset " + group.name);
     else
         add(standby.lacks,
             fmt::format(
-                "group {} has reached its failover-limit of {}, so it will not fail over to this node when a resource fails",
+                "group {} has reached its failover-limit of {}, so the group will not fail over to this node when a resource fails",
                 group.name, group.failover_limit),
             "once the cause is fixed: clusterctl reset " + group.name);
 }

@@ -105,7 +105,9 @@ void Unfencing::routine_check() {
     if (!any(Use::active)) registered_ = false;
     advance();
     if (pending_.empty() && any(Use::unknown))
-        release_starts("this node cannot be unfenced, because the state of another disk or filesystem here is unknown");
+        release_starts(
+            "this node cannot be unfenced (regain access to shared storage), because the state of another disk or filesystem on "
+            "this node is unknown");
 }
 
 void Unfencing::retry() {
@@ -145,7 +147,7 @@ void Unfencing::advance(bool peer_is_registered) {
     Status const status = callbacks_.status();
     if (any(Use::active) && status.permit_remaining_ms <= 0) return callbacks_.retry_later();
     if (peer_is_registered || !may_lock_out_peer(status)) return begin(Step::unfence);
-    if (peer_devices_.empty()) return postpone("the peer has no such fence device");
+    if (peer_devices_.empty()) return postpone("the other node has no such fence device");
     begin(Step::check_peer);
 }
 
