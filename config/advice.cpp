@@ -35,10 +35,11 @@ void advise_on_unused_storage(GroupSpec const& group, std::vector<Problem>& advi
                    !needed.contains(other.name);
         });
         if (user == group.resources.end()) continue;
-        advice.push_back(advice_for(storage, "nothing depends on " + storage.name + ", so " + quoted(user->name) +
-                                                 " may start before it is online. The order of resources in a group has no effect; "
-                                                 "add depends=" +
-                                                 quoted(storage.name) + " to those that use it, or order=\"listed\" to the group"));
+        advice.push_back(advice_for(
+            storage, "nothing depends on " + storage.name + ", so " + quoted(user->name) +
+                         " may start before the storage is online. The order of resources in a group has no effect; "
+                         "add depends=" +
+                         quoted(storage.name) + " to each resource that uses the storage, or add order=\"listed\" to the group"));
     }
 }
 

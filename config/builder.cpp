@@ -53,7 +53,7 @@ Spec SpecBuilder::build(Element const& root) {
     if (!spec_.watchdog.device.empty() && spec_.watchdog.timeout.count() == 0)  // not before the guard's own enforcement has had its time
         spec_.watchdog.timeout = std::chrono::ceil<std::chrono::seconds>(spec_.timing.permit + std::chrono::seconds(1));
     if (!spec_.watchdog.device.empty() && spec_.watchdog.timeout < spec_.timing.permit)
-        problems_.newer_rule(watchdog_line_, "<watchdog>: attribute 'timeout': " + format_duration(spec_.watchdog.timeout) + " is shorter than the permit (" + format_duration(spec_.timing.permit) + "), so the watchdog could reset a node whose permit is still valid. Remove the attribute, or set it to at least the permit's length");
+        problems_.newer_rule(watchdog_line_, "<watchdog>: attribute 'timeout': " + format_duration(spec_.watchdog.timeout) + " is shorter than the permit (" + format_duration(spec_.timing.permit) + "), so the watchdog could reset a node whose permit is still valid. Remove the attribute 'timeout', or set the timeout to at least the permit's length");
     check_references();
     check_fences();
     check_depends();
@@ -96,7 +96,7 @@ void SpecBuilder::unknown_child(Element const& child, Element const& of, std::ve
     std::string message = describe(of) + ": unknown element " + describe(child);
     std::string const near = problems_.full() ? std::string() : did_you_mean(name, known);
     if (std::string_view(of.Name()) == "cluster" && contains(planned_elements(), name)) {
-        message = describe(of) + ": <" + std::string(name) + "> is not supported in this version; remove it";
+        message = describe(of) + ": <" + std::string(name) + "> is not supported in this version; remove the element";
     } else if (find_type(name) != nullptr || contains(planned_types(), name)) {
         message += "; resources belong in a <group>";
     } else if (auto const& all = elements(); near.empty() && std::any_of(all.begin(), all.end(), [&](auto const& e) {
@@ -124,7 +124,7 @@ void SpecBuilder::node(Element const& e) {
     claim(made.name, "node", given.line("name"), e.Name());
     children(e, {{"link", [&](Element const& l) { link(l, made); }}});
     if (e.FirstChildElement("link") == nullptr) {
-        problems_.error(e.GetLineNum(), given.what() + ": no <link address=\"...\"/>; a node needs at least one");
+        problems_.error(e.GetLineNum(), given.what() + ": no <link address=\"...\"/>; a node needs at least one link");
     } else if (made.links.size() > config_max_links) {
         problems_.error(e.GetLineNum(), given.what() + ": too many links; the limit is " + std::to_string(config_max_links) + " per node");
     }
@@ -148,20 +148,20 @@ void SpecBuilder::quorum(Element const& e) {
     if (!once(e, quorum_line_)) return;
     ElementAttributes const given(e, {&element("quorum").attributes}, problems_);
     children(e, {});
-    if (given.written("disk") == given.written("url")) return problems_.error(e.GetLineNum(), given.what() + ": set exactly one of disk= and url=");
+    if (given.written("disk") == given.written("url")) return problems_.error(e.GetLineNum(), given.what() + ": set exactly one of the attributes 'disk' and 'url'");
     if (given.given("disk")) spec_.quorum_disk = given.text("disk");
     if (given.given("url")) spec_.quorum_disk = given.text("url");
     spec_.witness = {given.text("header-file"), given.text("ca-file"), given.text("certificate-file"), given.text("certificate-key-file"), given.text("s3-key-file"), given.text("s3-region")};
-    if (given.written("disk") && spec_.witness != WitnessSpec{}) problems_.error(e.GetLineNum(), given.what() + ": the header, certificate and S3 attributes apply only to url=; remove them when you use disk=");
+    if (given.written("disk") && spec_.witness != WitnessSpec{}) problems_.error(e.GetLineNum(), given.what() + ": the header, certificate and S3 attributes apply only to an HTTP witness (url=); remove these attributes when you use a quorum disk (disk=)");
     if (given.written("certificate-file") != given.written("certificate-key-file"))
-        problems_.error(e.GetLineNum(), given.what() + ": certificate-file= and certificate-key-file= must be used together");
+        problems_.error(e.GetLineNum(), given.what() + ": the attributes 'certificate-file' and 'certificate-key-file' must be used together");
     if (given.written("s3-region") && !given.written("s3-key-file")) problems_.error(given.line("s3-region"), given.what() + ": attribute 's3-region' needs s3-key-file=");
     if (given.written("s3-key-file") && given.written("header-file"))
         problems_.error(given.line("header-file"), given.what() + ": use either s3-key-file= or header-file=, not both; signed requests cannot have additional headers");
     if (given.text("url").find_first_of("?#") != std::string::npos)
         problems_.error(given.line("url"), given.what() + ": attribute 'url': use the URL of a directory, without '?' or '#'");
     if (given.text("url").rfind("http://", 0) == 0 && spec_.witness.header_file != "")
-        problems_.warning(given.line("url"), given.what() + ": the contents of header-file are sent unencrypted; use https://");
+        problems_.warning(given.line("url"), given.what() + ": the headers from the file in the attribute 'header-file' are sent unencrypted; use https://");
 }
 
 void SpecBuilder::watchdog(Element const& e) {
@@ -193,7 +193,7 @@ void SpecBuilder::fence(Element const& e) {
     if (given.given("agent") && ((!named && !agent.starts_with('/')) || agent.find(' ') != std::string::npos))
         problems_.error(given.line("agent"), given.what() + ": attribute 'agent': use the name of a fence agent, such as fence_ipmilan, or an absolute path without spaces");
     if (given.text("cuts") == "power" && is_storage_fence_agent(agent))
-        problems_.error(given.line("cuts"), given.what() + ": attribute 'cuts': " + agent + " cuts only storage access; remove the attribute");
+        problems_.error(given.line("cuts"), given.what() + ": attribute 'cuts': " + agent + " cuts only storage access, not power; remove the attribute 'cuts'");
     if (given.text("cuts") == "storage" || is_storage_fence_agent(agent)) device.attributes["cuts"] = "storage", device.attributes["action"] = "off";
     made.timeout = given.given("timeout") ? given.duration("timeout") : default_fence_timeout(device, given.duration("timeout"));
     made.every = given.duration("every");
@@ -281,7 +281,7 @@ void SpecBuilder::unknown_resource(Element const& e, GroupSpec const& of) {
         message += describe(e) + ": the type " + std::string(type) +
                    " is not supported in this version; valid types: " + list_of(type_names());
     } else if (other) {
-        message += "<" + std::string(type) + "> is not allowed in a group; it belongs in " + std::string(element(type).parents);
+        message += "<" + std::string(type) + "> is not allowed in a group; the element belongs in " + std::string(element(type).parents);
     } else {
         std::vector<std::string_view> near = type_names();
         near.insert(near.end(), planned_types().begin(), planned_types().end());
@@ -383,11 +383,11 @@ void SpecBuilder::param(Element const& e, ResourceSpec& of) {
     if (!descriptor_of(of).takes_parameters && of.type != "fence-device") return problems_.error(e.GetLineNum(), what + ": only <ocf> and <fence> have parameters");
     bool const plain = !name.empty() && name.size() <= 100 && std::all_of(name.begin(), name.end(), [](char c) { return std::isalnum(static_cast<unsigned char>(c)) || c == '_' || c == '-'; });
     if (!plain && given.given("name")) return problems_.error(given.line("name"), what + ": attribute 'name': use only letters, digits, '_' and '-', at most 100 characters");
-    if (given.given("value") == given.given("value-file")) return problems_.error(e.GetLineNum(), what + ": set exactly one of 'value' and 'value-file'");
+    if (given.given("value") == given.given("value-file")) return problems_.error(e.GetLineNum(), what + ": set exactly one of the attributes 'value' and 'value-file'");
     bool const of_a_fence = of.type == "fence-device" && (name == "login" || name == "auth");  // a user's name, and a method: what fence agents mean by them
     bool const reservation_key = of.type == "fence-device" && name == "key" && is_storage_fence_agent(of.attributes.at("agent"));  // any node can read it from the disk
     if (given.given("value") && !of_a_fence && !reservation_key && names_a_secret(name))
-        return problems_.error(given.line("value"), what + ": secrets are not allowed in the configuration; put the value in a file on both nodes (owned by root, mode 0600) and name that file in value-file");
+        return problems_.error(given.line("value"), what + ": secrets are not allowed in the configuration; put the value in a file on both nodes (owned by root, mode 0600) and set the attribute 'value-file' to the file's path");
     bool const fresh = !of.attributes.contains("param:" + name) && !of.attributes.contains("param-file:" + name);
     if (!fresh) return problems_.error(e.GetLineNum(), what + " is given twice");
     of.attributes[(given.given("value") ? "param:" : "param-file:") + name] = given.given("value") ? given.text("value") : given.text("value-file");

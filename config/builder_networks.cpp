@@ -48,8 +48,9 @@ void SpecBuilder::check_link_local(ResourceSpec const& resource, std::map<std::s
     std::string const place = "<ip-address name=" + quoted(resource.name) + ">: " + address;
     std::string const interface = interface_attribute(resource.attributes);
     if (interface.empty())
-        return problems_.error(resource.line,
-                               place + " is link-local, so its subnet exists on every interface; add interface=\"...\"");
+        return problems_.error(resource.line, place +
+                                                  " is link-local, so the subnet exists on every interface and clusterd cannot "
+                                                  "choose the interface; add interface=\"...\"");
     for (NodeSpec const& node : spec_.nodes) {
         std::string const where = " on " + interface_on(interface, node.name) + " of " + node.name;
         auto const [other, fresh] = lines.emplace(address + where, resource.line);
@@ -66,10 +67,10 @@ void SpecBuilder::check_network_use(NetworkSpec const& network, int line) {
         return network.interface.empty() || !address.attributes.contains("interface");
     };
     if (any_floating_address(spec_, matched_by_subnet))
-        problems_.warning(line,
-                          what +
-                              ": no group fails over when this network is down, because no ping target is in the subnet of an "
-                              "<ip-address>. Give the network and its addresses the same attribute 'interface'");
+        problems_.warning(
+            line, what +
+                      ": no group fails over when this network is down, because no ping target is in the subnet of an "
+                      "<ip-address>. Set the attribute 'interface' to the same value on the <network> and on the <ip-address>");
 }
 
 void SpecBuilder::check_interfaces() {

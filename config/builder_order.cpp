@@ -26,9 +26,10 @@ void SpecBuilder::order_as_listed(GroupSpec& group) {
     for (auto resource = group.resources.rbegin(); resource != group.resources.rend(); ++resource) {
         for (std::string const& name : names_in(resource->depends)) {
             if (!later.contains(name)) continue;
-            problems_.error(resource->line,
-                            "<" + resource->type + " name=" + quoted(resource->name) + ">: it depends on " + quoted(name) +
-                                ", which is listed after it in a group with order=\"listed\"; move " + quoted(name) + " up");
+            problems_.error(resource->line, "<" + resource->type + " name=" + quoted(resource->name) +
+                                                ">: the resource depends on " + quoted(name) +
+                                                ", which is listed later in a group with order=\"listed\"; move " + quoted(name) +
+                                                " up");
             return;
         }
         later.insert(resource->name);

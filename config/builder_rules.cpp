@@ -76,8 +76,8 @@ void SpecBuilder::check_warm() {
         for (ResourceSpec const& r : g.resources) {
             if (!warm.contains(r.name)) check_above_warm(g, r, warm);
             else if (ResourceSpec const* const needed = keeps_from_being_warm(g, r))
-                problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: warm=\"yes\" lets it run on both nodes at once, but it depends on " + quoted(needed->name) + " (" + needed->type +
-                                            "), which is not warm. Remove the attribute, or make that resource warm too if it can run on both nodes");
+                problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: warm=\"yes\" lets the resource run on both nodes at once, but the resource depends on " + quoted(needed->name) + " (" + needed->type +
+                                            "), which is not warm. Remove the attribute 'warm'. If the dependency can also run on both nodes, you can instead set warm=\"yes\" on the dependency");
         }
     }
 }
@@ -90,7 +90,7 @@ void SpecBuilder::check_above_warm(GroupSpec const& g, ResourceSpec const& r, st
         if (!warm.contains(below)) continue;
         for (std::string const& needed : with_dependencies(g, below)) {
             if (warm.contains(needed) || direct.contains(needed)) continue;
-            return problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: it depends on " + quoted(below) + ", which is warm and may run without " + quoted(needed) + "; add " + quoted(needed) + " to its attribute 'depends'");
+            return problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: the resource depends on " + quoted(below) + ", which has warm=\"yes\" and so may run without " + quoted(needed) + "; add " + quoted(needed) + " to the attribute 'depends' of this resource");
         }
     }
 }
@@ -114,7 +114,7 @@ void SpecBuilder::check_fences() {
             if (protection == r.attributes.end() || protection->second != "fence") continue;
             for (auto n : {NodeIndex::a, NodeIndex::b})
                 if (!fenced[clusterd::at(n)] && r.possible[clusterd::at(n)])
-                    problems_.error(r.line, "resource " + quoted(r.name) + ": protection=\"fence\" needs a <fence node=" + quoted(spec_.nodes[clusterd::at(n)].name) + " .../>; without one, the resource cannot fail over when that node is lost");
+                    problems_.error(r.line, "resource " + quoted(r.name) + ": protection=\"fence\" needs a <fence node=" + quoted(spec_.nodes[clusterd::at(n)].name) + " .../>; without a fence device, the resource cannot fail over when that node is lost");
         }
 }
 
@@ -161,10 +161,10 @@ void SpecBuilder::check_timing() {
     if (t.suspect <= t.heartbeat) {
         problems_.error(timing_line_,
                         "<timing>: suspect (" + text(t.suspect) + ") must be more than heartbeat (" + text(t.heartbeat) +
-                            "), or the peer would be suspected between any two heartbeats; use at least three times the heartbeat");
+                            "). Otherwise the other node would appear to have failed between any two heartbeats; set the attribute 'suspect' to at least three times the heartbeat interval");
     } else if (t.suspect < 3 * t.heartbeat) {
         problems_.warning(timing_line_, "<timing>: suspect (" + text(t.suspect) + ") is less than three heartbeats (" +
-                                            text(t.heartbeat) + "); a single lost packet may make the peer appear to have failed");
+                                            text(t.heartbeat) + "); a single lost packet may make the other node appear to have failed");
     }
     Duration const required = t.suspect + t.heartbeat + t.kill;
     Duration const wanted = 2 * t.suspect + t.kill;
@@ -172,10 +172,10 @@ void SpecBuilder::check_timing() {
         problems_.error(timing_line_, "<timing>: suspect + heartbeat + kill = " + text(t.suspect) + " + " + text(t.heartbeat) +
                                           " + " + text(t.kill) + " = " + text(required) + " must be less than permit (" +
                                           text(t.permit) +
-                                          "), with enough time left for two quorum disk cycles; raise permit or lower the other values");
+                                          "), with enough time left for two quorum disk cycles (reads and writes); raise the attribute 'permit', or lower the attribute 'suspect', 'heartbeat' or 'kill'");
     } else if (wanted >= t.permit) {
         problems_.warning(timing_line_, "<timing>: 2 * suspect + kill = " + text(wanted) + " should be less than permit (" +
-                                            text(t.permit) + "); otherwise the permit may expire if heartbeats are interrupted twice in a row");
+                                            text(t.permit) + "); otherwise the permit to run resources may expire if heartbeats are interrupted twice in a row");
     }
 }
 
@@ -222,7 +222,7 @@ void SpecBuilder::check_group_references() {
             GroupSpec const& g = spec_.groups[r.group];
             auto const to = std::find_if(spec_.groups.begin(), spec_.groups.end(), [&](GroupSpec const& h) { return h.name == r.name; });
             if (g.preferred && to->preferred == g.preferred)
-                problems_.warning(r.line, place + "both groups prefer " + spec_.nodes[clusterd::at(*g.preferred)].name + "; the one that is placed second starts on the other node");
+                problems_.warning(r.line, place + "both groups prefer " + spec_.nodes[clusterd::at(*g.preferred)].name + "; the group that is placed second starts on the other node");
         }
     }
     auto const cycle = find_cycle(after);
@@ -257,7 +257,7 @@ void SpecBuilder::check_depends() {
                 else if (elsewhere->second.what != "resource")
                     why += " but a " + elsewhere->second.what;
                 else
-                    why += "; it is in another group, and a resource can depend only on resources of its own group";
+                    why += "; the named resource is in another group, and a resource can depend only on resources of its own group";
                 problems_.error(r.line, place + quoted(name) + why);
             }
         }
@@ -274,7 +274,7 @@ void SpecBuilder::check_cycle(std::string const& group, std::map<std::string, st
         if (g.name == group && g.resources[*r.resource].name == cycle.front()) line = r.line;
     }
     problems_.error(line, "<group name=" + quoted(group) +
-                              ">: attribute 'depends' of its resources forms a dependency cycle: " + joined(cycle, " -> "));
+                              ">: attribute 'depends' of the group's resources forms a dependency cycle: " + joined(cycle, " -> "));
 }
 
 void SpecBuilder::check_possible() {
@@ -287,12 +287,11 @@ void SpecBuilder::check_possible() {
             group.possible = {true, true};
         std::string const what = "<group name=" + quoted(group.name) + ">: ";
         if (!group.possible[0] && !group.possible[1]) {
-            problems_.error(group.line, what + "no node is allowed to run all of its resources. A group runs all of its resources on one node. Only addresses and routes "
-                                               "may differ per node, if another resource depends on them with 'or'. Change their attribute 'possible', or use one group per node");
+            problems_.error(group.line, what + "no node is allowed to run all of the group's resources, but a group must run on one node. Change the attribute 'possible' of the resources, or use one group per node. Only addresses and routes may differ per node, and only if another resource lists them with 'or' in the attribute 'depends'");
         } else if (group.preferred && !group.possible[clusterd::at(*group.preferred)]) {
             problems_.error(group.line, what + "attribute 'preferred': node " +
                                             quoted(nodes_[clusterd::at(*group.preferred)].name) +
-                                            " is not allowed to run all of the group's resources; see their attribute 'possible'");
+                                            " is not allowed to run all of the group's resources; check the attribute 'possible' of each resource");
         }
     }
 }

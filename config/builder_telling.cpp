@@ -24,7 +24,7 @@ void SpecBuilder::alert(Element const& e) {
     children(e, {});
     auto const count = [&](auto const&... names) { return (int{given.written(names)} + ...); };
     if (count("command", "webhook", "webhook-file") != 1)
-        problems_.error(e.GetLineNum(), given.what() + ": set exactly one of command=, webhook= and webhook-file=");
+        problems_.error(e.GetLineNum(), given.what() + ": set exactly one of the attributes 'command', 'webhook' and 'webhook-file'");
     if (given.written("header-file") && given.written("command"))
         problems_.error(given.line("header-file"), given.what() + ": attribute 'header-file' applies only to webhooks; a command can read secrets from its own files");
     if (telling_.alerts.size() == most_alerts) problems_.error(e.GetLineNum(), given.what() + ": too many alerts; the limit is " + std::to_string(most_alerts));

@@ -39,8 +39,8 @@ inline Attribute warm_attribute() {
     return {.name = "warm",
             .kind = AttributeKind::yes_no,
             .description =
-                "whether the resource may run on both nodes at once; if yes, a move starts the resource on the target node before "
-                "the IP address moves",
+                "whether the resource may run on both nodes at once; if yes, the resource is started on the target node before the "
+                "group's IP address moves to that node",
             .default_value = "no"};
 }
 

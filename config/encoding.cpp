@@ -103,7 +103,8 @@ DecodedText decoded_as_declared(std::string const& text, std::string_view declar
     // Real text in a single-byte encoding is practically never valid UTF-8. A few Chinese or Japanese characters can be.
     if (converted.problem || utf8_characters(converted.text) == text.size()) return {text, {}};
     return undecodable({}, "the file declares encoding=" + quoted(declared) +
-                               " but is also valid UTF-8, with a different meaning; save it as UTF-8 and declare "
+                               ", but the file's bytes are also valid UTF-8 and give different characters in UTF-8; save the file "
+                               "as UTF-8 and declare "
                                "encoding=\"UTF-8\"");
 }
 

@@ -40,9 +40,10 @@ void warn_about_action_parameters(ResourceSpec const& device, std::vector<std::s
         if (!key.starts_with("param")) continue;
         std::string const name = key.substr(key.find(':') + 1);
         if (boost::iequals(name, "action") || boost::iequals(name, "option") || boost::iequals(name, "operation"))
-            warnings.push_back("<param name=\"" + name +
-                               "\"> is ignored, because clusterd chooses the action of each call. Delete it; to keep a fenced node "
-                               "powered off, write action=\"off\" on <fence> itself");
+            warnings.push_back(
+                "<param name=\"" + name +
+                "\"> is ignored, because clusterd chooses the action of each call. Delete the parameter; to keep a fenced node "
+                "powered off, write action=\"off\" on <fence> itself");
     }
 }
 
@@ -50,22 +51,23 @@ void warn_about_storage_fence(ResourceSpec const& device, Spec const& spec, std:
     std::string const agent = fence_agent_name(device.attributes.at("agent"));
     if (agent == "fence_scsi" && !device.attributes.contains("param:key") && !device.attributes.contains("param-file:key"))
         warnings.emplace_back(
-            "without a key, fence_scsi needs Corosync to compute one. Add <param name=\"key\"> with a different "
-            "hexadecimal number for each node");
+            "fence_scsi has no reservation key, and cannot compute a key without Corosync. Add <param name=\"key\"> with a "
+            "different hexadecimal number for each node");
     std::string const disks = "," + fence_parameter(device, "devices") + ",";
     auto const is_fenced = [&](std::string const& disk) { return disks.find("," + disk + ",") != std::string::npos; };
     if (spec.quorum_disk && is_fenced(*spec.quorum_disk))
         warnings.emplace_back(
-            "the parameter \"devices\" includes the quorum disk. A fenced node could not write its vote there; "
-            "list only the data disks");
+            "the parameter \"devices\" includes the quorum disk. A fenced node could not write its vote to the quorum disk; list "
+            "only the data disks");
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             if (resource.type == "ocf" && waits_for_fence(resource))
-                warnings.push_back("this device cuts only storage access, so it does not stop " + resource.name +
-                                   " on a node that hangs. That resource may then run on both nodes, though only one can write");
+                warnings.push_back("this fence device cuts only storage access, so fencing does not stop " + resource.name +
+                                   " on a node that hangs. That resource may then run on both nodes, though only one node can "
+                                   "write to the storage");
             if (resource.type == "disk" && rests_on_reservation(group, resource) && is_fenced(resource.attributes.at("device")))
                 warnings.push_back("this device and protection=\"reservation\" of " + resource.name +
-                                   " would both reserve the same disk. Use only one of them");
+                                   " would both reserve the same disk. Use either the fence device or the reservation");
         }
 }
 
@@ -85,7 +87,8 @@ std::vector<std::string> fence_warnings(FenceSpec const& fence, Spec const& spec
     warn_about_action_parameters(fence.device, warnings);
     if (Duration const needed = fence_power_timeout(fence.device); fence.timeout < needed)
         warnings.push_back("timeout is " + format_duration(fence.timeout) + ", but the agent may wait " + format_duration(needed) +
-                           " (its power_timeout) for the node to power off. Remove the attribute, or allow more time");
+                           " (the agent's parameter 'power_timeout') for the node to power off. Remove the attribute 'timeout', or "
+                           "increase the timeout");
     if (cuts_only_storage(fence.device)) warn_about_storage_fence(fence.device, spec, warnings);
     return warnings;
 }

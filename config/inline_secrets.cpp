@@ -9,12 +9,12 @@ namespace clusterd {
 namespace {
 
 char const* safer_place(Attribute const& row) {
-    if (row.name == "webhook") return "put the URL in a file and name that in webhook-file=";
-    if (row.name == "value") return "put the value in a file and name that in value-file=";
-    if (row.kind == AttributeKind::url) return "send it in a header from a file instead";
+    if (row.name == "webhook") return "put the URL in a file and set the attribute 'webhook-file' to the file's path";
+    if (row.name == "value") return "put the value in a file and set the attribute 'value-file' to the file's path";
+    if (row.kind == AttributeKind::url) return "put the secret in a file of HTTP headers instead of in the URL";
     if (row.kind == AttributeKind::environment) return "use environment-file=";
     if (row.kind == AttributeKind::command) return "use environment-file= or the program's own configuration file";
-    return "keep it in a file on each node instead";
+    return "keep the secret in a file on each node instead";
 }
 
 }  // namespace
@@ -22,7 +22,8 @@ char const* safer_place(Attribute const& row) {
 std::optional<std::string> probable_secret_in(Attribute const& row, std::string const& value) {
     if (value.find(redaction_mark) != std::string::npos && row.name != "description")
         return "contains " + std::string(redaction_mark) +
-               ", which replaces secrets in reports and for read-only users; get the real text with 'sudo clusterctl show config'";
+               ", a placeholder that hides secrets in reports and from read-only users; get the real text with 'sudo clusterctl "
+               "show config'";
     bool const arguments = row.kind == AttributeKind::command || row.kind == AttributeKind::environment || row.name == "value";
     if (!arguments && row.kind != AttributeKind::url && row.kind != AttributeKind::text) return std::nullopt;
     auto const spans = find_secrets(value, {arguments, row.name});

@@ -14,21 +14,21 @@ struct OcfClass {
 };
 
 constexpr OcfClass ocf_classes[] = {
-    {" IPaddr IPaddr2 IPv6addr VIPArip ", "its address is not blocked, and both nodes may then respond on it", "<ip-address>",
-     false},
-    {" Filesystem ", "its filesystem stays mounted, and both nodes may then write to it", "<filesystem>", true},
+    {" IPaddr IPaddr2 IPv6addr VIPArip ", "the IP address is not blocked, and both nodes may then respond on the address",
+     "<ip-address>", false},
+    {" Filesystem ", "the filesystem stays mounted, and both nodes may then write to the filesystem", "<filesystem>", true},
     {" LVM LVM-activate ZFS Raid1 mdraid ManageRAID ServeRAID ICP EvmsSCC LinuxSCSI crypt vdo-vol iscsi rbd ",
-     "its storage stays active, and both nodes may then write to it", nullptr, true},
-    {" VirtualDomain Xen vmware ManageVE ", "its virtual machine keeps running, and may then run on both nodes", nullptr, false},
-    {" docker docker-compose podman lxc rkt ", "its container keeps running, and may then run on both nodes", nullptr, false},
+     "the storage stays active, and both nodes may then write to the storage", nullptr, true},
+    {" VirtualDomain Xen vmware ManageVE ", "the virtual machine keeps running, and may then run on both nodes", nullptr, false},
+    {" docker docker-compose podman lxc rkt ", "the container keeps running, and may then run on both nodes", nullptr, false},
     {" iSCSITarget iSCSILogicalUnit nvmet-subsystem nvmet-namespace nvmet-port ",
-     "its storage target stays available, and clients may then write through both nodes", nullptr, true},
-    {" exportfs nfsserver smb-share ", "its files stay exported, and clients may then write through both nodes", "<file-share>",
+     "the storage target stays available, and clients may then write through both nodes", nullptr, true},
+    {" exportfs nfsserver smb-share ", "the files stay exported, and clients may then write through both nodes", "<file-share>",
      true},
-    {" Route IPsrcaddr ", "its route stays in place, and may then be used on both nodes", nullptr, false},
-    {" iface-vlan iface-bridge iface-macvlan ipsec ", "its interface or tunnel stays up, and may then be up on both nodes", nullptr,
+    {" Route IPsrcaddr ", "the route stays in place, and may then be used on both nodes", nullptr, false},
+    {" iface-vlan iface-bridge iface-macvlan ipsec ", "the interface or tunnel stays up, and may then be up on both nodes", nullptr,
      false},
-    {" Xinetd ", "xinetd keeps offering its service, and may then offer it on both nodes", nullptr, false},
+    {" Xinetd ", "xinetd keeps offering the service, and both nodes may then offer the service", nullptr, false},
 };
 
 // Other providers ship copies and variants of these agents under the same names, so the provider is ignored.
@@ -54,8 +54,9 @@ std::optional<std::string> ocf_outlives_permit(GroupSpec const& group, ResourceS
     if (found->on_shared_disk && (rests_on_reservation(group, resource) || rests_on_mirror(group, resource))) return std::nullopt;
     std::string const instead =
         found->native_type != nullptr ? "Use " + std::string(found->native_type) + " instead, or add" : "Add";
-    return "only the agent can stop this resource. If its node hangs or loses its permit, " + std::string(found->risk) + ". " +
-           instead + " fence devices and protection=\"fence\", or accept the risk with protection=\"permit\"";
+    return "only the OCF agent can stop this resource. If the resource's node hangs or loses its permit to run resources, " +
+           std::string(found->risk) + ". " + instead +
+           " fence devices and protection=\"fence\", or accept the risk with protection=\"permit\"";
 }
 
 }  // namespace clusterd

@@ -56,8 +56,8 @@ bool of_type(std::string const& type, std::string const& value) {
 }  // namespace
 
 Result<OcfMetadata> parse_ocf_metadata(std::string_view xml) {
-    Error const none{"its meta-data can't be read: no <resource-agent> with <parameters>"};
-    if (xml.size() > max_ocf_metadata) return Error{"its meta-data is longer than 1 MiB"};
+    Error const none{"the agent's meta-data can't be read: the output has no <resource-agent> element with <parameters>"};
+    if (xml.size() > max_ocf_metadata) return Error{"the agent's meta-data is longer than 1 MiB"};
     if (too_deep(xml)) return none;
     tinyxml2::XMLDocument document;
     if (document.Parse(xml.data(), xml.size()) != tinyxml2::XML_SUCCESS) return none;
@@ -104,9 +104,9 @@ std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec
         if (p.required && !resource.attributes.contains("param:" + p.name) && !resource.attributes.contains("param-file:" + p.name))
             wrong.push_back(fmt::format("the agent's parameter \"{}\" is missing", p.name));
     if (metadata.start_timeout > resource.online_timeout)
-        wrong.push_back(fmt::format("online-timeout is {}; the agent recommends {} for its start", format_duration(resource.online_timeout), format_duration(metadata.start_timeout)));
+        wrong.push_back(fmt::format("the attribute 'online-timeout' is {}; the agent recommends {} for the start action", format_duration(resource.online_timeout), format_duration(metadata.start_timeout)));
     if (metadata.stop_timeout > resource.offline_timeout)
-        wrong.push_back(fmt::format("offline-timeout is {}; the agent recommends {} for its stop", format_duration(resource.offline_timeout), format_duration(metadata.stop_timeout)));
+        wrong.push_back(fmt::format("the attribute 'offline-timeout' is {}; the agent recommends {} for the stop action", format_duration(resource.offline_timeout), format_duration(metadata.stop_timeout)));
     return wrong;
 }
 
@@ -125,8 +125,8 @@ std::vector<std::string> check_fence_against(OcfMetadata const& metadata, FenceS
         char const* const instead = action == "off" ? "Use another agent" : offers("off") ? "Add action=\"off\", or cuts=\"storage\" if the agent cuts only storage access" : "Use another agent";
         wrong.push_back(fmt::format("the agent does not support the action {}, so fencing would fail. {}", action, instead));
     }
-    if (cuts_only_storage(fence.device) && !offers("on")) wrong.push_back("the agent does not support the action on, so the node could not be unfenced. Use another agent");
-    if (!offers("status") && !offers("monitor")) wrong.push_back("the agent supports neither status nor monitor, so its routine check will fail");
+    if (cuts_only_storage(fence.device) && !offers("on")) wrong.push_back("the agent does not support the action 'on', so the node could not be unfenced. Use another agent");
+    if (!offers("status") && !offers("monitor")) wrong.push_back("the agent supports neither the action 'status' nor the action 'monitor', so the periodic check of the fence device will fail");
     return wrong;
 }
 

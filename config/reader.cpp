@@ -252,7 +252,7 @@ void ElementAttributes::unknown(tinyxml2::XMLElement const& element, std::string
         std::string const form = row(own) != nullptr ? own + "=" : secret_forms;
         problems.error(line, what_ + ": attribute '" + name.substr(0, 64) +
                                  "' holds a secret, and secrets are not allowed in the configuration; " +
-                                 (form.empty() ? "they go in files (environment-file=, password-file=), but <" +
+                                 (form.empty() ? "secrets belong in files (environment-file=, password-file=), but <" +
                                                      std::string(element.Name()) + "> has no such attribute"
                                                : "use " + form));
         return;

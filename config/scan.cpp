@@ -149,7 +149,7 @@ private:
             fail("CDATA is not supported; put values in attributes");
         } else if (starts("<!")) {
             if (auto const odd = odd_character_in_tag(xml_.substr(at_ + 1, 8))) fail("the start of a comment " + *odd);
-            fail("DOCTYPE and entity declarations are not supported; remove them");
+            fail("DOCTYPE and entity declarations are not supported; remove the declarations");
         } else if (starts("<?")) {
             fail("processing instructions (<? ... ?>) are not supported; <?xml ...?> is allowed only at the very start of the file");
         } else if (starts("</")) {
@@ -250,7 +250,7 @@ private:
                 line_ = line;  // the line where the quote was opened is the one to look at
                 if (auto const odd = typographic_closing_quote(xml_.substr(begin, at_ - begin))) fail(what + " " + *odd);
                 fail(what +
-                     (at_ == xml_.size() ? " has a quote that isn't closed" : " contains < (write &lt;), or its quote isn't closed"));
+                     (at_ == xml_.size() ? " has a quote that isn't closed" : " contains < (write &lt;), or the value's quote isn't closed"));
             } else if (at_ - begin > config_max_attribute) {
                 fail(what + " has more than " + std::to_string(config_max_attribute) + " bytes");
             } else if (xml_[at_] == quote) {
@@ -269,7 +269,7 @@ private:
         if (!ended_by_inner_quote(value, xml_.substr(at_, config_max_attribute))) return;
         if (auto const odd = typographic_closing_quote(value)) fail(what + " " + *odd);
         if (fail_at_odd_character({})) return;
-        fail(what + (double_quote ? ": a \" inside the value ends it; write ' or &quot; there" : ": a ' inside the value ends it; write \" or &apos; there") +
+        fail(what + (double_quote ? ": a \" inside the value ends the value too early; inside the value, write ' or &quot; instead" : ": a ' inside the value ends the value too early; inside the value, write \" or &apos; instead") +
              (value.ends_with('\\') ? " (a backslash does not escape a quote in XML)" : value.ends_with('=') ? ", or add the missing closing quote" : ""));
     }
 
@@ -278,8 +278,7 @@ private:
         std::size_t const end = rest.find(';');
         if (end == std::string_view::npos || !reference_allowed(rest.substr(0, end))) {
             fail(
-                "& must start &lt; &gt; &amp; &quot; &apos; or a numeric character reference; write &amp; for the character "
-                "itself");
+                "the character & is allowed only in &lt; &gt; &amp; &quot; &apos; or a numeric character reference; write &amp; for the character itself");
             return;
         }
         skip(end + 2);

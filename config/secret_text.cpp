@@ -40,7 +40,7 @@ Result<std::string> secret_text(std::string_view bytes) {
 }
 
 Result<std::vector<std::string>> secret_lines(std::string_view text) {
-    if (text.find('\0') != std::string_view::npos) return Error{"contains a NUL byte; it must be text"};
+    if (text.find('\0') != std::string_view::npos) return Error{"contains a NUL byte; the file must be text"};
     std::vector<std::string> lines;
     while (!text.empty()) {
         std::size_t const end = std::min(text.find('\n'), text.size() - 1) + 1;

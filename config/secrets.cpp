@@ -48,7 +48,7 @@ std::optional<std::string> secret_in(Attribute const& row, std::string const& va
         std::size_t const from = start == std::string::npos ? 0 : start + 3;
         std::string const authority = value.substr(from, value.find_first_of("/?#", from) - from);
         if (authority.find('@') != std::string::npos) {
-            return "holds a login (user:password@), and secrets are not allowed in the configuration; use user= and password-file=";
+            return "holds a login (user:password@), and secrets are not allowed in the configuration; use the attributes 'user' and 'password-file'";
         }
     }
     if (row.kind == AttributeKind::header) {
@@ -77,7 +77,7 @@ std::optional<std::string> command_trap(std::string const& value) {
         for (std::string_view shell : {"|", "||", "&&", "&", ";", ">", ">>", "<", "2>&1"}) {
             if (word == shell) {
                 return "has the word " + quoted(word) +
-                       ", which only a shell understands, but no shell runs the command; use sh -c '...' if you need one";
+                       ", which only a shell understands, but no shell runs the command; use sh -c '...' if you need a shell";
             }
         }
     }

@@ -71,7 +71,7 @@ std::optional<std::string> why_no_smb_name(std::string const& name) {
     for (char c : name)
         if (std::string_view(R"(%<>*?|/\+=;:",[])").find(c) != std::string_view::npos) return std::string("the character ") + c + " is not allowed in a share name";
     for (char const* reserved : {"global", "homes", "printers", "print$", "ipc$"})
-        if (smb_folded(name) == reserved) return "that name is reserved in Samba; choose another";
+        if (smb_folded(name) == reserved) return "the share name is reserved in Samba; choose another name";
     return std::nullopt;
 }
 
@@ -102,7 +102,7 @@ std::optional<std::string> why_no_clients(std::string const& text) {
 Result<ShareOptions> parse_smb_options(std::string_view text) { return parse_options(text, smb_taken, true); }
 
 Result<ShareOptions> parse_ganesha_options(std::string_view text) {
-    if (text.find_first_of("{}#") != std::string_view::npos) return Error{"blocks { } and comments are not allowed here"};
+    if (text.find_first_of("{}#") != std::string_view::npos) return Error{"blocks { } and comments are not allowed in the options for nfs-ganesha"};
     return parse_options(text, ganesha_taken, false);
 }
 
@@ -118,9 +118,9 @@ std::optional<std::string> why_no_share(std::map<std::string, std::string> const
     if (!one_line_only(value)) return "control characters are not allowed here";
     if (smb && value.ends_with('\\')) return "the value must not end with a backslash, which Samba reads as a line continuation";
     if (attribute == "path") {
-        if (value == "/" || (value + "/").find("/../") != std::string::npos) return "use a directory other than /, without .. in its path";
+        if (value == "/" || (value + "/").find("/../") != std::string::npos) return "use a directory other than /, without .. in the path";
         if (value.find_first_of(smb ? "%" : kernel ? "\"\\ " : "\"\\#") != std::string::npos)
-            return smb ? "the path must not contain %, because Samba reads it as a variable" : kernel ? "the path must not contain quotes, backslashes or spaces" : "the path must not contain quotes, backslashes or #";
+            return smb ? "the path must not contain %, because Samba reads % as the start of a variable" : kernel ? "the path must not contain quotes, backslashes or spaces" : "the path must not contain quotes, backslashes or #";
     }
     if (attribute == "share") {
         if (!smb && value.find_first_of("\"\\#{};") != std::string::npos) return "the path must not contain quotes, backslashes, #, {, } or ;";
@@ -152,7 +152,7 @@ std::optional<std::string> why_not_of_share(std::map<std::string, std::string> c
         if (row.protocol != protocol) return "it applies only to protocol=\"" + std::string(row.protocol) + "\"";
         if (!row.server.empty() && row.server != server) return "it applies only to server=\"" + std::string(row.server) + "\"";
     }
-    if (attribute == "share" && protocol == "nfs" && server == "kernel") return "the kernel's NFS server exports a directory only under its own path; remove the attribute";
+    if (attribute == "share" && protocol == "nfs" && server == "kernel") return "the kernel's NFS server exports a directory only under the directory's own path, not under another name; remove the attribute";
     return std::nullopt;
 }
 

@@ -10,7 +10,7 @@ namespace clusterd {
 namespace {
 
 constexpr std::string_view variable_characters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_";
-constexpr char const* use_a_shell = ", because no shell runs the command; use sh -c '...' if you need one";
+constexpr char const* use_a_shell = ", because no shell runs the command; use sh -c '...' if you need a shell";
 
 // The line with `_` in place of each character that a shell would take literally. Double quotes do not protect $ and `.
 std::string unprotected_characters(std::string_view line) {
@@ -73,7 +73,7 @@ std::optional<std::string> habit_in_program(std::string const& program) {
          {"cd", "exec", "source", ".", "export", "ulimit", "umask", "eval", "if", "for", "while", "!"})
         if (program == builtin) return "starts with " + quoted(program) + ", which is not a program" + use_a_shell;
     if (program.size() > 1 && program[1] == '/' && std::string_view("-+@!").find(program[0]) != std::string_view::npos)
-        return "starts with " + quoted(program.substr(0, 1)) + ", a prefix that only systemd understands; delete it";
+        return "starts with " + quoted(program.substr(0, 1)) + ", a prefix that only systemd understands; delete the prefix";
     return std::nullopt;
 }
 
@@ -90,7 +90,8 @@ std::optional<std::string> habit_in_syntax(std::string const& visible) {
         return "contains ~, which is not expanded, because no shell runs the command; write the full path";
     if (has("/*") || has(" *.")) return std::string("contains the wildcard *, which is not expanded") + use_a_shell;
     if (has(" # "))
-        return "contains #, which does not start a comment here: the rest is passed to the program; use <!-- --> outside the tag";
+        return "contains #, which does not start a comment in a command: the text after # is passed to the program; use <!-- --> "
+               "outside the tag";
     return std::nullopt;
 }
 
@@ -120,14 +121,14 @@ std::optional<std::string> shell_habit_in_environment(std::string const& environ
     if (!variables) return std::nullopt;
     std::string const visible = unprotected_characters(environment);
     if (auto const expansion = first_expansion(environment, visible))
-        return "contains " + *expansion + ", which is not expanded, because no shell reads it; write the value itself";
+        return "contains " + *expansion + ", which is not expanded, because no shell reads the attribute; write the value itself";
     if (visible.find("=~/") != std::string::npos)
-        return "contains ~, which is not expanded, because no shell reads it; write the full path";
+        return "contains ~, which is not expanded, because no shell reads the attribute; write the full path";
     if (visible.find_first_of(",;") == std::string::npos) return std::nullopt;
     for (auto const& [name, value] : *variables) {
         if (value.ends_with(',') || value.ends_with(';') || runs_into_next_variable(name, value))
             return "has a comma or semicolon that becomes part of the value of " + name +
-                   ". Variables are separated by spaces; put the value in quotes if it is meant as written";
+                   ". Variables are separated by spaces; put the value in quotes if the comma or semicolon belongs to the value";
     }
     return std::nullopt;
 }

@@ -59,7 +59,7 @@ std::string resource_type(TypeInfo const& info) {
         if (child.parents == fmt::format("<{}>", info.name)) text += part(fmt::format("Child element <{}>: {}", child.name, child.description), child.attributes);
     }
     text += part("Attributes of every resource", element("resource").attributes);
-    text += "\nIt may contain <health> (clusterctl show agents) and <restart> (clusterctl show defaults).\n";
+    text += "\nThe resource's element may contain <health> (clusterctl show agents) and <restart> (clusterctl show defaults).\n";
     return text;
 }
 

@@ -24,7 +24,7 @@ KindRow kind_row(Kind kind) {
         case Kind::escaped_text:
             return {"escaped-text", R"(text, with the escapes \r \n \t \0 \\ \xHH)"};
         case Kind::command:
-            return {"command", "a command line, quoted as in a shell but run without one"};
+            return {"command", "a command line, quoted as in a shell but run without a shell"};
         case Kind::environment:
             return {"environment", "NAME=value pairs, separated by spaces and quoted as in a shell"};
         case Kind::duration:
@@ -50,7 +50,7 @@ KindRow kind_row(Kind kind) {
         case Kind::listen:
             return {"listen", "an IPv4 or IPv6 address, or 0.0.0.0 or :: for all local addresses"};
         case Kind::interface:
-            return {"interface", "a network interface's name, at most 15 characters, or one for each node, such as alpha=eth0 beta=ens18"};
+            return {"interface", "a network interface's name, at most 15 characters, or one name for each node, such as alpha=eth0 beta=ens18"};
         case Kind::unit:
             return {"unit", "the name of a systemd service, timer or socket, such as nginx.service"};
         case Kind::ocf_agent:
@@ -86,7 +86,7 @@ std::vector<std::string_view> agent_names() {
 }
 
 std::vector<ElementInfo> make_elements() {
-    Attribute const description{.name = "description", .kind = Kind::text, .description = "a comment in any language; it has no effect"};
+    Attribute const description{.name = "description", .kind = Kind::text, .description = "a comment in any language; the comment has no effect"};
     return {
         {"cluster",
          "the top level of the file",
@@ -100,7 +100,7 @@ std::vector<ElementInfo> make_elements() {
           description}},
         {"node",
          "<cluster>",
-         "one machine of the cluster; exactly two are required",
+         "one machine of the cluster; exactly two nodes are required",
          {{.name = "name", .kind = Kind::name, .description = "the node's name, which is passed to clusterd as --node", .required = true}, description}},
         {"link",
          "<node>",
@@ -108,13 +108,13 @@ std::vector<ElementInfo> make_elements() {
          {{.name = "address", .kind = Kind::address, .description = "this node's own address on the link", .required = true},
           {.name = "port",
            .kind = Kind::integer,
-           .description = "the port for heartbeats (UDP) and the sync channel (TCP)",
+           .description = "the port for heartbeats (UDP) and for the TCP connection between the nodes",
            .default_value = "7780",
            .min = "1",
            .max = "65535"}}},
         {"quorum",
          "<cluster>",
-         "the quorum disk or HTTP witness that provides the third vote; at most one is allowed",
+         "the quorum disk or HTTP witness that provides the third vote; this element may appear only once",
          {{.name = "disk",
            .kind = Kind::path,
            .description = "the quorum disk, a small shared block device with the same path on both nodes"},
@@ -131,12 +131,12 @@ std::vector<ElementInfo> make_elements() {
            .secret_file = true},
           {.name = "s3-key-file",
            .kind = Kind::path,
-           .description = "a file with the line ACCESS-KEY:SECRET-KEY, which is used to sign requests to a witness in an S3 bucket; the file must exist on both nodes and be owned by root with mode 0600",
+           .description = "a file with the line ACCESS-KEY:SECRET-KEY. The keys sign requests to a witness in an S3 bucket. The file must exist on both nodes and be owned by root with mode 0600",
            .secret_file = true},
           {.name = "s3-region", .kind = Kind::name, .description = "the S3 bucket's region; by default us-east-1"}}},
         {"timing",
          "<cluster>",
-         "how quickly the failure of a node is detected and handled; at most one is allowed",
+         "how quickly the failure of a node is detected and handled; this element may appear only once",
          {{.name = "profile",
            .kind = Kind::choice,
            .description = "selects the default values for the other attributes of this element",
@@ -149,27 +149,27 @@ std::vector<ElementInfo> make_elements() {
            .max = "1min"},
           {.name = "suspect",
            .kind = Kind::duration,
-           .description = "how long a node waits for the peer to renew the node's permit before the node suspects that the peer has failed; by default, the profile's value",
+           .description = "how long a node waits for the other node to renew the permit to run resources. After this time, the node suspects that the other node has failed; by default, the profile's value",
            .min = "2ms",
            .max = "10min"},
           {.name = "permit", .kind = Kind::duration, .description = "how long a permit (the lease to run resources) is valid; by default, the profile's value", .min = "10ms", .max = "1h"},
           {.name = "kill",
            .kind = Kind::duration,
-           .description = "how long before the permit expires the node begins to kill all its resources (emergency stop); by default, the profile's value",
+           .description = "the time reserved for an emergency stop. The node begins to kill all resources this long before the permit to run resources expires; by default, the profile's value",
            .min = "1ms",
            .max = "10min"}}},
         {"watchdog",
          "<cluster>",
-         "a watchdog device that resets the node if clusterd cannot stop the node's resources; at most one is allowed",
+         "a watchdog device that resets the node if clusterd cannot stop the node's resources; this element may appear only once",
          {{.name = "device", .kind = Kind::path, .description = "the watchdog device; the path must be the same on both nodes, and no other program may use the device", .required = true},
           {.name = "timeout",
            .kind = Kind::duration,
-           .description = "the time, in whole seconds, after which the watchdog resets the node if clusterd sends no keepalive; by default, the permit's length plus 1s",
+           .description = "the time, in whole seconds, after which the watchdog resets the node if clusterd sends no keepalive; by default, the attribute 'permit' of <timing> plus 1s",
            .min = "1s",
            .max = "10min"}}},
         {"fence",
          "<cluster>",
-         "a fence device (STONITH) that powers off a node or blocks the node's access to storage; if a node has several devices, they are tried in the order of the configuration file",
+         "a fence device (STONITH) that powers off a node or blocks the node's access to storage; if a node has several devices, the devices are tried in the order of the configuration file",
          {{.name = "name", .kind = Kind::name, .description = "the device's name", .required = true},
           {.name = "node", .kind = Kind::name, .description = "the node that this device fences", .required = true},
           {.name = "agent", .kind = Kind::text, .description = "the name of a fence agent from the package fence-agents, such as fence_ipmilan, or the path of a fence agent", .required = true},
@@ -180,11 +180,11 @@ std::vector<ElementInfo> make_elements() {
            .description = "whether to fence a lost node even if no group is waiting for fencing",
            .default_value = "no"},
           {.name = "timeout", .kind = Kind::duration, .description = "the time limit for one fencing attempt; the default is longer if you use a cloud agent or set the agent's parameter 'power_timeout'", .default_value = "30s", .min = "1s", .max = "1h"},
-          {.name = "every", .kind = Kind::duration, .description = "the interval at which the other node checks that the device responds", .default_value = "1min", .min = "1s", .max = "1d"},
+          {.name = "every", .kind = Kind::duration, .description = "the interval at which the other node checks that the fence device responds", .default_value = "1min", .min = "1s", .max = "1d"},
           description}},
         {"metrics",
          "<cluster>",
-         "serves Prometheus metrics on a TCP port of each node, in addition to the API socket; at most one is allowed",
+         "serves Prometheus metrics on a TCP port of each node, in addition to the API socket; this element may appear only once",
          {{.name = "address",
            .kind = Kind::listen,
            .description = "the address on which each node listens",
@@ -234,7 +234,7 @@ std::vector<ElementInfo> make_elements() {
            .default_value = "never"},
           {.name = "failover-limit",
            .kind = Kind::integer,
-           .description = "how often the group may fail over because of a failed resource within 'failover-period'; 0 means never. If this attribute is not set, failovers beyond the default limit are delayed instead of forbidden",
+           .description = "how many failovers a failed resource may cause within the time set by the attribute 'failover-period'; 0 means none. If this attribute is not set, failovers beyond the default limit are still allowed, but are delayed",
            .default_value = "2",
            .min = "0",
            .max = "1000"},
@@ -245,7 +245,7 @@ std::vector<ElementInfo> make_elements() {
            .min = "1s"},
           {.name = "ride-out",
            .kind = Kind::duration,
-           .description = "the delay before a failover if the group's node loses something that a resource needs, such as the network carrier. The group fails over only if the other node does not have the same problem",
+           .description = "the delay before a failover if a precondition of a resource, such as the network carrier, is lost on the group's node. The group fails over only if the other node does not have the same problem",
            .default_value = "500ms",
            .max = "1h"},
           {.name = "start",
@@ -273,7 +273,7 @@ std::vector<ElementInfo> make_elements() {
          {{.name = "name", .kind = Kind::name, .description = "the resource's name, which must differ from the names of all nodes, groups and other resources", .required = true},
           {.name = "depends",
            .kind = Kind::depends,
-           .description = "the resources that must be online before this resource starts; a space means 'and', and 'and' has higher precedence than 'or'"},
+           .description = "the resources that must be online before this resource starts; combine the names with 'and' (or a space) and 'or'. The operator 'and' has higher precedence than 'or'"},
           {.name = "possible", .kind = Kind::names, .description = "the nodes on which the resource may run; by default, both nodes"},
           {.name = "affects-group",
            .kind = Kind::yes_no,
@@ -304,7 +304,7 @@ std::vector<ElementInfo> make_elements() {
           description}},
         {"param",
          "<ocf>, <fence>",
-         "a parameter of the agent, with the name that the agent's meta-data uses; several are allowed",
+         "a parameter of the agent, with the name that the agent's meta-data uses; several parameters are allowed",
          {{.name = "name", .kind = Kind::text, .description = "the parameter's name", .required = true},
           {.name = "value", .kind = Kind::text, .description = "the parameter's value; for a secret value, use the attribute 'value-file' instead"},
           {.name = "value-file",
@@ -313,7 +313,7 @@ std::vector<ElementInfo> make_elements() {
            .secret_file = true}}},
         {"health",
          "any resource",
-         "a health check that runs while the resource is online; several are allowed",
+         "a health check that runs while the resource is online; several health checks are allowed",
          {{.name = "type",
            .kind = Kind::choice,
            .description = "the type of health check",
@@ -340,11 +340,11 @@ std::vector<ElementInfo> make_elements() {
            .max = "1000"},
           {.name = "start-period",
            .kind = Kind::duration,
-           .description = "how long failed checks are ignored after the resource starts; this period ends early when the check passes. The default is the resource's 'online-timeout', or 0s for the check types disk, load and pressure",
+           .description = "how long failed checks are ignored after the resource starts; this period ends early when the check passes. The default is the resource's attribute 'online-timeout', or 0s for the check types disk, load and pressure",
            .max = "1d"}}},
         {"restart",
          "any resource",
-         "how a failed resource is restarted before its group fails over; at most one is allowed",
+         "how a failed resource is restarted before its group fails over; this element may appear only once per resource",
          {{.name = "limit",
            .kind = Kind::integer,
            .description = "the maximum number of restarts on the same node within the time set by the attribute 'period'; if the resource then fails again, the group fails over",
@@ -401,7 +401,7 @@ ElementInfo const& element(std::string_view name) {
     for (ElementInfo const& info : elements()) {
         if (info.name == name) return info;
     }
-    assert(false && "an element that isn't in the table");
+    assert(false && "the element isn't in the table of configuration elements");
     return elements().front();
 }
 

@@ -19,10 +19,12 @@ std::optional<std::string> reason_for_filesystem(Attribute const& row, std::stri
     bool const remote_device = row.name == "device" && (value.find(":/") != std::string::npos || value.starts_with("\\\\"));
     bool const remote_type = row.name == "type" && is_word_of(" nfs nfs3 nfs4 cifs smb smb3 smbfs glusterfs ceph cephfs ", value);
     if (remote_device || remote_type)
-        return "is a network mount, and <filesystem> does not support network mounts. Mount it on both nodes in /etc/fstab, or use "
+        return "is a network mount, and <filesystem> does not support network mounts. Mount the network filesystem on both nodes "
+               "in /etc/fstab, or use "
                "<ocf agent=\"heartbeat:Filesystem\">";
     if (row.name == "type" && is_word_of(" ext2 ext3 btrfs zfs jfs f2fs gfs gfs2 ocfs2 vfat exfat ntfs tmpfs ", value))
-        return "is not supported: only ext4 and xfs can be shut down at once when the permit expires. For other types, use "
+        return "is not supported: only ext4 and xfs can be shut down immediately when the permit to run resources expires. For "
+               "other types, use "
                "<ocf agent=\"heartbeat:Filesystem\" protection=\"fence\">";
     return std::nullopt;
 }
@@ -42,14 +44,14 @@ std::optional<std::string> reason_for_address(std::string const& value) {
     if (!parse_dns_zone(host) || host.find_first_not_of("0123456789.") == std::string::npos) return std::nullopt;
     return "isn't an IPv4 or IPv6 address. Host names are not looked up, on purpose: the cluster must work while DNS is down. "
            "Write the address ('getent ahosts " +
-           host + "' prints it)";
+           host + "' prints the address)";
 }
 
 std::optional<std::string> reason_for_prefix(std::string const& value) {
     std::size_t const slash = std::min(value.find('/'), value.size());
     std::string const address = value.substr(0, std::min(slash, value.find('%')));
     if (parse_gateway(address) && value.find('%') != std::string::npos)
-        return "has a zone (%); leave it out, and name the interface in the attribute 'interface'";
+        return "has an IPv6 zone (%); remove the zone, and name the interface in the attribute 'interface'";
     if (parse_address(address) && value.find('.', slash) != std::string::npos)
         return "does not end in a valid netmask for this address; write the prefix length, such as /24";
     return std::nullopt;
@@ -91,7 +93,8 @@ std::optional<Character> suspect_character(Attribute const& row, std::string con
 std::optional<std::string> stray_space(Attribute const& row, std::string const& value) {
     bool const exact = row.kind == AttributeKind::path || is_word_of(" user database share queue value ", row.name);
     if (!exact || (!value.starts_with(' ') && !value.ends_with(' '))) return std::nullopt;
-    return std::string(value.ends_with(' ') ? "ends" : "starts") + " with a space, which is used as part of the value; delete it";
+    return std::string(value.ends_with(' ') ? "ends" : "starts") +
+           " with a space, which is used as part of the value; delete the space";
 }
 
 }  // namespace
@@ -100,13 +103,13 @@ std::string exact_reason(std::string_view element_name, Attribute const& row, st
     if (auto const odd = first_character(value, CharacterClass::fullwidth)) return "contains " + character_advice(*odd);
     auto const foreign = first_character(value, CharacterClass::other);
     if (foreign && row.kind == AttributeKind::name)
-        return "isn't a name: only a-z and A-Z count as letters, and it contains " + code_point(*foreign) +
+        return "isn't a name: only a-z and A-Z count as letters, and the value contains " + code_point(*foreign) +
                ". Other text can go in the attribute 'description'";
     auto known = element_name == "filesystem" ? reason_for_filesystem(row, value) : std::nullopt;
     if (!known) known = reason_by_kind(row, value);
     if (known) return *known;
     bool const ascii_only = row.kind != AttributeKind::path && row.kind != AttributeKind::command;
-    return foreign && ascii_only ? general + "; it contains " + character_advice(*foreign) : std::move(general);
+    return foreign && ascii_only ? general + "; the value contains " + character_advice(*foreign) : std::move(general);
 }
 
 std::vector<std::string> value_warnings(Attribute const& row, std::string const& value) {
@@ -117,7 +120,8 @@ std::vector<std::string> value_warnings(Attribute const& row, std::string const&
     if (auto const odd = suspect_character(row, value)) add("contains " + character_advice(*odd));
     add(stray_space(row, value));
     if (row.kind == AttributeKind::interface && value.find('@') != std::string::npos)
-        add("contains @, after which 'ip link' prints the parent interface; write only " + value.substr(0, value.find('@')));
+        add("contains @. In the output of 'ip link', the text after @ is the parent interface, not part of the name; write only " +
+            value.substr(0, value.find('@')));
     if (row.kind == AttributeKind::environment) add(shell_habit_in_environment(value));
     if (row.kind == AttributeKind::command) {
         auto trap = command_trap(value);

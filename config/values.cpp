@@ -59,7 +59,7 @@ std::string unusable(IpAddress const& a) {
         return "is link-local, which is not supported here; use a global or unique local address";
     bool const mapped =
         std::all_of(b.begin(), b.begin() + 10, [](std::uint8_t x) { return x == 0; }) && b[10] == 0xff && b[11] == 0xff;
-    if (mapped) return "is an IPv4-mapped address; write it as IPv4";
+    if (mapped) return "is an IPv4-mapped address; write the plain IPv4 address";
     return {};
 }
 
@@ -128,7 +128,7 @@ Result<IpAddress> parse_address(std::string_view text) {
     IpAddress address;
     address.v6 = copy.find(':') != std::string::npos;
     if (copy.find('/') != std::string::npos) return Error{"has a prefix length; write only the address here"};
-    if (copy.find('%') != std::string::npos) return Error{"has a zone (%); link-local addresses can't be used"};
+    if (copy.find('%') != std::string::npos) return Error{"has an IPv6 zone (%); link-local addresses can't be used"};
     if (inet_pton(address.v6 ? AF_INET6 : AF_INET, copy.c_str(), address.bytes.data()) != 1) return Error{allowed};
     if (std::string why = unusable(address); !why.empty()) return Error{why};
     return address;
@@ -142,7 +142,7 @@ std::string format_address(IpAddress const& address) {
 
 Result<IpPrefix> parse_address_prefix(std::string_view text) {
     std::size_t const slash = text.find('/');
-    if (slash == std::string_view::npos) return Error{"has no prefix length; write it as 10.0.0.100/24 or fd00::100/64"};
+    if (slash == std::string_view::npos) return Error{"has no prefix length; write the address in the form 10.0.0.100/24 or fd00::100/64"};
     auto address = parse_gateway(text.substr(0, slash));
     if (!address) return Error{address.error()};
     std::string_view const length_text = text.substr(slash + 1);
@@ -172,7 +172,7 @@ Result<IpPrefix> parse_network(std::string_view text) {
     network.length = -1;
     if (digits(length_text) && length_text.size() <= 3) std::from_chars(length_text.data(), length_text.data() + length_text.size(), network.length);
     if (network.length < 0 || network.length > most) return Error{"has a prefix length outside 0.." + std::to_string(most)};
-    if (!host_bits_are(network.address, network.length, false)) return Error{"has bits set beyond its prefix length: write the network address, not a host address"};
+    if (!host_bits_are(network.address, network.length, false)) return Error{"has bits set beyond the prefix length: write the network address, not a host address"};
     return network;
 }
 
@@ -245,7 +245,7 @@ Result<std::string> parse_uuid(std::string_view text) {
         if (uuid[i] >= 'A' && uuid[i] <= 'F') uuid[i] = static_cast<char>(uuid[i] - 'A' + 'a');
         well = (uuid[i] >= '0' && uuid[i] <= '9') || (uuid[i] >= 'a' && uuid[i] <= 'f');
     }
-    if (!well) return Error{"isn't a UUID such as 0fc63daf-8483-4772-8e79-3d69d8477de4; `blkid DEVICE` prints it"};
+    if (!well) return Error{"isn't a UUID such as 0fc63daf-8483-4772-8e79-3d69d8477de4; `blkid DEVICE` prints the UUID"};
     return uuid;
 }
 
@@ -258,7 +258,7 @@ Result<StatusRange> parse_status_range(std::string_view text) {
     range.from = code(text.substr(0, dash));
     range.to = dash == std::string_view::npos ? range.from : code(text.substr(dash + 1));
     if (range.from == 0 || range.to < range.from)
-        return Error{"isn't a status (100..599) or a range of them, such as 200 or 200-399"};
+        return Error{"isn't a status (100..599) or a range of statuses, such as 200 or 200-399"};
     return range;
 }
 
@@ -294,7 +294,7 @@ Result<Url> parse_url(std::string_view text) {
     Url url;
     for (char c : text) {
         if (static_cast<unsigned char>(c) <= ' ' || c == '"' || c == '<' || c == '>' || c == '\\' || c == 0x7f) {
-            return Error{"has a character that a URL can't have (write it as %XX)"};
+            return Error{"has a character that a URL can't have (write the character as %XX)"};
         }
     }
     for (char const* scheme : {"http", "https"}) {

@@ -102,7 +102,7 @@ Result<Environment> parse_environment(std::string_view line) {
         std::string const nth = "word " + std::to_string(environment.size() + 1) + " ";
         if (equals == std::string::npos) return Error{nth + "isn't NAME=value; quote values that contain spaces: NAME='two words'"};
         std::string name = word.substr(0, equals);
-        if (!environment_name(name)) return Error{nth + "has a name that isn't letters, digits and _ (not starting with a digit)"};
+        if (!environment_name(name)) return Error{nth + "has an invalid variable name; use only letters, digits and _, and do not start with a digit"};
         auto const same = [&](auto const& pair) { return pair.first == name; };
         if (std::any_of(environment.begin(), environment.end(), same)) return Error{"gives " + name + " twice"};
         environment.emplace_back(std::move(name), word.substr(equals + 1));

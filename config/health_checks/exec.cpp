@@ -23,9 +23,9 @@ bool looks_like_a_plugin(std::string const& command) {
 
 std::optional<std::string> advise_on_exec_check(HealthSpec const& check) {
     if (looks_like_a_plugin(check.attributes.at("command"))) return std::nullopt;
-    return "the command of <health type=\"exec\"> does not look like a monitoring plugin. Its exit status 1 only means degraded, "
-           "which restarts and moves nothing; only 2 means failed. Use <health type=\"command\"> if every status other than 0 is a "
-           "failure";
+    return "the command of <health type=\"exec\"> does not look like a monitoring plugin. With this check type, exit status 1 only "
+           "means degraded, so the resource is not restarted or moved; only 2 means failed. Use <health type=\"command\"> if every "
+           "status other than 0 is a failure";
 }
 
 }  // namespace

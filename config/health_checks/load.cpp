@@ -6,8 +6,11 @@ namespace clusterd {
 
 TypeInfo load_check() {
     std::vector<Attribute> attributes{
-        percent_attribute("degraded", "the result is 'degraded' if the load reaches this percentage", "400", "100000"),
-        percent_attribute("failed", "the check fails if the load reaches this percentage; 0 means never", "0", "100000"),
+        percent_attribute("degraded", "the result is 'degraded' if the load average reaches this percentage of the number of CPUs",
+                          "400", "100000"),
+        percent_attribute("failed",
+                          "the check fails if the load average reaches this percentage of the number of CPUs; 0 means never", "0",
+                          "100000"),
     };
     return {
         .name = "load",

@@ -12,10 +12,12 @@ TypeInfo pressure_check() {
          .required = true,
          .choices = {"cpu", "memory", "io"}},
         percent_attribute("degraded",
-                          "the result is 'degraded' if processes waited for at least this percentage of the last 10 seconds", "60",
-                          "100000"),
+                          "the result is 'degraded' if processes waited for CPU, memory or I/O during at least this percentage of "
+                          "the last 10 seconds",
+                          "60", "100000"),
         percent_attribute("failed",
-                          "the check fails if processes waited for at least this percentage of the last 10 seconds; 0 means never",
+                          "the check fails if processes waited for CPU, memory or I/O during at least this percentage of the last "
+                          "10 seconds; 0 means never",
                           "0", "100000"),
     };
     return {

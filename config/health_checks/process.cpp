@@ -8,7 +8,7 @@ namespace {
 void validate_process_check(ElementValidation const& element) {
     ElementAttributes const& given = element.given;
     if (element.resource.type != "process")
-        element.error("the check type process works only in a <process>; for <" + element.resource.type +
+        element.error("the check type 'process' works only in a <process>; for <" + element.resource.type +
                       "> use tcp, http or exec");
     if (given.given("max") && given.integer("max") < given.integer("min"))
         element.file.problems().error(given.line("max"),
@@ -21,13 +21,13 @@ TypeInfo process_check() {
     std::vector<Attribute> attributes{
         {.name = "min",
          .kind = AttributeKind::integer,
-         .description = "the minimum number of processes; the check fails if the resource has fewer",
+         .description = "the minimum number of processes; the check fails if the resource has fewer processes",
          .default_value = "1",
          .min = "1",
          .max = "1000000"},
         {.name = "max",
          .kind = AttributeKind::integer,
-         .description = "the maximum number of processes; the result is 'degraded' if the resource has more",
+         .description = "the maximum number of processes; the result is 'degraded' if the resource has more processes",
          .min = "1",
          .max = "1000000"},
     };

@@ -14,7 +14,7 @@ void validate_smb_check(ElementValidation const& element) {
     if (given.text("user").find('%') != std::string::npos)
         element.attribute_error("user",
                                 "passwords are not allowed in the configuration; put the password in a file on both nodes (owned "
-                                "by root, mode 0600) and name that file in password-file");
+                                "by root, mode 0600) and set the attribute 'password-file' to the file's path");
     if (!given.given("share")) return;
     if (auto const problem = why_no_share({{"protocol", "smb"}, {"share", given.text("share")}}, "share"))
         element.attribute_error("share", *problem);

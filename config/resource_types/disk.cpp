@@ -21,10 +21,10 @@ struct DiskInGroup {
 void validate_user_of_disk(GroupSpec const& group, ResourceSpec const& user, DiskInGroup const& used, Validation& file) {
     std::string const disk = quoted(used.disk.name);
     if (group.name != used.group.name)
-        file.error(user, "its disk " + disk + " at " + file.place(used.disk.line) +
+        file.error(user, "the filesystem's disk " + disk + " at " + file.place(used.disk.line) +
                              " is in another group; put a disk and its filesystem in the same group");
     else if (!with_dependencies(group, user.name).contains(used.disk.name))
-        file.warning(user, "the filesystem is on the disk " + disk + " but does not depend on it; add depends=" + disk);
+        file.warning(user, "the filesystem is on the disk " + disk + " but does not depend on the disk; add depends=" + disk);
 }
 
 void validate_disks(Spec& spec, Validation& file) {
@@ -79,7 +79,8 @@ TypeInfo disk_type() {
         {.name = "protection",
          .kind = AttributeKind::choice,
          .description = "how a failed node is prevented from writing to the disk. reservation: the disk rejects the node's writes; "
-                        "fence: the node is fenced before the takeover; permit: the node stops writing when its permit expires",
+                        "fence: the node is fenced before the takeover; permit: the node stops writing when the node's permit to "
+                        "run resources expires",
          .default_value = "permit",
          .choices = {"reservation", "fence", "permit"},
          .planned = {"watchdog"}},

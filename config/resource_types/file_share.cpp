@@ -62,12 +62,12 @@ void validate_share_dependencies(Spec& spec, Validation& file) {
             if (share.type != "file-share" || !share.attributes.contains("path")) continue;
             if (!share_depends_on_its_storage(group, share))
                 file.warning(share, "the share does not depend on a filesystem that contains " + share.attributes.at("path") +
-                                        ". If a node hangs, clusterd can stop a share only by shutting down its filesystem and "
-                                        "blocking its IP address. Add the filesystem to 'depends'");
+                                        ". If a node hangs, clusterd can stop a share only by shutting down the share's filesystem "
+                                        "and blocking the share's IP address. Add the filesystem to the attribute 'depends'");
             if (!has_address)
                 file.warning(share,
-                             "its group has no ip-address. Clients that use a node's own address lose the share when it moves, and "
-                             "a hung node keeps responding to them. Add an <ip-address> to the group");
+                             "the share's group has no ip-address. Clients that use a node's own address lose the share when the "
+                             "group moves, and a hung node keeps responding to the clients. Add an <ip-address> to the group");
         }
     }
 }
@@ -134,7 +134,7 @@ TypeInfo file_share_type() {
     return {
         .name = "file-share",
         .description =
-            "an SMB share or NFS export; a server that is already running offers the share, but only on the node that owns the "
+            "an SMB share or NFS export; clusterd adds the share to a running Samba or NFS server, only on the node that owns the "
             "group",
         .needs_root = true,
         .attributes = file_share_attributes(),

@@ -47,7 +47,8 @@ void validate_filesystems(Spec& spec, Validation& file) {
             refuse_quorum_disk(spec, filesystem, file);
             if (has_write_protection(group, filesystem, file)) continue;
             file.error(filesystem,
-                       "only the permit would stop a hung node from writing to this filesystem. Make it depend on a <disk> with "
+                       "only the expiry of the permit to run resources would stop a hung node from writing to this filesystem. "
+                       "Make the filesystem depend on a <disk> with "
                        "protection=\"reservation\" or \"fence\", or accept the risk with protection=\"permit\"");
         }
     }
@@ -67,8 +68,8 @@ TypeInfo filesystem_type() {
          .required = true},
         {.name = "type",
          .kind = AttributeKind::choice,
-         .description = "the filesystem type; other types are not supported, because they cannot be shut down immediately when the "
-                        "permit expires",
+         .description = "the filesystem type; other types are not supported, because clusterd cannot shut down other types "
+                        "immediately when the permit to run resources expires",
          .required = true,
          .choices = {"ext4", "xfs"}},
         {.name = "options", .kind = AttributeKind::text, .description = "mount options, as for mount -o, such as noatime"},

@@ -40,9 +40,9 @@ void validate_network_names(Spec& spec, Validation& file) {
             if (resource.attributes.contains("address")) continue;
             std::string const addresses = addresses_below_name(group, resource);
             if (addresses.empty())
-                file.error(
-                    resource,
-                    "the name has no address to point to; make it depend on an <ip-address> of its group, or add address=\"...\"");
+                file.error(resource,
+                           "the DNS name has no address to point to; make the resource depend on an <ip-address> in the same "
+                           "group, or add address=\"...\"");
             else
                 resource.attributes["address"] = addresses;
         }

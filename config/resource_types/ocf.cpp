@@ -31,7 +31,7 @@ TypeInfo ocf_type() {
          .max = "100"},
         {.name = "check-every",
          .kind = AttributeKind::duration,
-         .description = "the interval between the additional monitor actions that the attribute 'check-level' enables",
+         .description = "the interval between the more thorough monitor actions; used only with the attribute 'check-level'",
          .default_value = "1min",
          .min = "1s",
          .max = "1d"},

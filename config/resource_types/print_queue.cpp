@@ -19,7 +19,8 @@ void validate_print_queue(ElementValidation const& element) {
         element.attribute_error("device", quoted(given.text("device")) +
                                               " is not a printer URI such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100; "
                                               "'lpinfo -v' lists the reachable printers");
-    if (given.given("ppd") && given.given("model")) element.attribute_error("ppd", "use either 'model' or 'ppd', not both");
+    if (given.given("ppd") && given.given("model"))
+        element.attribute_error("ppd", "use either the attribute 'model' or the attribute 'ppd', not both");
 }
 
 }  // namespace

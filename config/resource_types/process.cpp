@@ -12,7 +12,7 @@ TypeInfo process_type() {
          .required = true},
         {.name = "stop-command",
          .kind = AttributeKind::command,
-         .description = "a command that stops the process; if this attribute is set, 'stop-signal' is not used"},
+         .description = "a command that stops the process; if this attribute is set, the attribute 'stop-signal' is not used"},
         {.name = "stop-signal",
          .kind = AttributeKind::choice,
          .description = "the signal that stops the process",

@@ -24,7 +24,7 @@ void validate_route(ElementValidation const& element) {
     if (!gateway && !source && !given.given("interface"))
         element.error("the route has no next hop; add the attribute 'gateway', 'interface' or both");
     if (gateway && is_link_local(*gateway) && !given.given("interface"))
-        element.attribute_error("gateway", "a link-local address needs attribute 'interface', too");
+        element.attribute_error("gateway", "a route with a link-local address also needs the attribute 'interface'");
     for (auto const& [name, address] : {std::pair{"gateway", &gateway}, {"source", &source}}) {
         if (*address && (*address)->v6 != destination.address.v6)
             element.attribute_error(name,
