@@ -89,7 +89,7 @@ private:
         if (statvfs(path_.c_str(), &st) != 0) return error(errno, "cannot determine the free space");
         if (st.f_blocks == 0) return {Health::ok, fmt::format("{}: written and read in {} ms", path_, ms_since(begun))};
         double const free = 100.0 * static_cast<double>(st.f_bavail) / static_cast<double>(st.f_blocks);
-        if (free < min_free_) return {Health::degraded, fmt::format("{}: only {:.1f} % of the space is free; min-free is {} %", path_, free, min_free_)};
+        if (free < min_free_) return {Health::degraded, fmt::format("{}: only {:.1f} % of the space is free; the attribute 'min-free' requires {} %", path_, free, min_free_)};
         return {Health::ok, fmt::format("{}: written and read in {} ms, {:.0f} % free", path_, ms_since(begun), free)};
     }
 

@@ -33,7 +33,7 @@ public:
         if (run.end == ProgramResult::End::not_run) return {Health::unknown, fmt::format("{} can't be run: {}", argv_[0], run.error)};
         if (run.end == ProgramResult::End::too_late) return {Health::failed, fmt::format("{} did not finish in time and was killed", argv_[0])};
         CheckOutcome outcome = outcome_of_(run.wait_status, run.output);
-        if (run.flooded) outcome.message += " (it wrote more than 1 MiB; the rest was cut off)";
+        if (run.flooded) outcome.message += " (the command wrote more than 1 MiB; further output was discarded)";
         return outcome;
     }
 

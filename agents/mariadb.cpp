@@ -168,7 +168,7 @@ private:
             }
             if (packets == 0 && session.packet.is_ok()) break;
             if (boot_now() > session.deadline && value)
-                return login_.outcome(Health::failed, "the query result was not complete in time");
+                return login_.outcome(Health::failed, "the server did not send the complete query result in time");
             if (session.packet.is_end_of_rows())
                 ++lists;
             else if (lists == 1 && !value)

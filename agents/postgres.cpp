@@ -64,7 +64,7 @@ private:
     // An error concerns either all clients of the server, or only this login.
     CheckOutcome judge_login(PostgresProblem const& problem) const {
         if (problem.kind == Kind::needs_password)
-            return login_.outcome(Health::unknown, fmt::format("the server requires a password for {}; set password-file", login_.user));
+            return login_.outcome(Health::unknown, fmt::format("the server requires a password for {}; set the attribute 'password-file'", login_.user));
         if (problem.kind != Kind::server_error) return judge_other(problem);
         std::string const& state = problem.sqlstate;
         std::string const category = state.substr(0, 2);

@@ -43,7 +43,7 @@ Result<PostgresLibrary> open_libpq() {
     find(library.is_null, "PQgetisnull");
     find(library.get_value, "PQgetvalue");
     find(library.clear, "PQclear");
-    if (!missing.empty()) return Error{"the installed libpq is too old: it has no function " + missing};
+    if (!missing.empty()) return Error{"the installed libpq is too old: libpq has no function " + missing};
     return library;
 }
 

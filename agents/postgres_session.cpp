@@ -179,7 +179,7 @@ std::optional<PostgresProblem> PostgresSession::run(std::string const& statement
         if (!result) return error;
         ExecStatusType const status = pq_.result_status(result.get());
         if (status == PGRES_COPY_IN || status == PGRES_COPY_OUT || status == PGRES_COPY_BOTH)
-            return PostgresProblem{ProblemKind::cannot_check, "the check does not support COPY as its query"};
+            return PostgresProblem{ProblemKind::cannot_check, "the check does not support COPY as a query"};
         if (status == PGRES_SINGLE_TUPLE && !first_value_) first_value_ = first_value_of(*result);
         if (status == PGRES_FATAL_ERROR && !error) error = error_of(*result);
     }

@@ -96,7 +96,7 @@ ProgramResult Program::run(std::vector<std::string> argv, std::vector<std::strin
     ProgramResult result;
     // Those that nothing can end would be more with each run, until this node could start no process any more.
     if (left_ && !left_->wait(deadline)) {
-        result.error = fmt::format("the previous run (pid {}) did not exit after SIGKILL, probably because it is waiting for a device or a network filesystem. The check resumes when that process has exited",
+        result.error = fmt::format("the previous run (pid {}) did not exit after SIGKILL, probably because the process is waiting for a device or a network filesystem. The check resumes when the process has exited",
                                    left_->pid);
         return result;
     }

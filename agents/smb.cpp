@@ -77,7 +77,7 @@ private:
         std::string const status = smb_status_in(run.output);
         if (WIFEXITED(run.wait_status) && WEXITSTATUS(run.wait_status) == 0) return {Health::ok, fmt::format("{} and serves share {}", spoken, share_)};
         if (status == "NT_STATUS_BAD_NETWORK_NAME")
-            return {Health::failed, fmt::format("{}, but has no share {} (or its directory is missing)", spoken, share_)};
+            return {Health::failed, fmt::format("{}, but has no share {} (or the share's directory is missing)", spoken, share_)};
         if (status == "NT_STATUS_ACCESS_DENIED" && user_.empty()) return {Health::ok, fmt::format("{} and has share {} (no guest access)", spoken, share_)};
         bool const login = status == "NT_STATUS_LOGON_FAILURE" || status == "NT_STATUS_ACCESS_DENIED" || status.starts_with("NT_STATUS_ACCOUNT_") ||
                            status.starts_with("NT_STATUS_PASSWORD_") || status == "NT_STATUS_NO_SUCH_USER";

@@ -22,7 +22,7 @@ public:
         if (state->load == "not-found") return {Health::failed, fmt::format("unit {}: there is no such unit on this node", unit_)};
         if (state->active == "active") return {Health::ok, seen};
         // Between two starts of one that ends at once, over and over.
-        if (state->sub == "auto-restart") return {Health::failed, fmt::format("{}: the unit exited ({}), and systemd is about to restart it", seen, state->result)};
+        if (state->sub == "auto-restart") return {Health::failed, fmt::format("{}: the unit exited ({}), and systemd is about to restart the unit", seen, state->result)};
         if (state->active == "failed") return {Health::failed, fmt::format("{}: {}; see journalctl -u {}", seen, state->result, unit_)};
         if (state->active == "inactive" || state->active == "deactivating") return {Health::failed, seen};
         return {Health::degraded, seen};  // activating, reloading, maintenance

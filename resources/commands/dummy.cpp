@@ -45,7 +45,7 @@ public:
         }
         end_watch();  // of a run that crashed
         if (!wait(attributes_.duration("start-delay", {}), deadline)) return too_slow("start-delay");
-        if (fails(failed_starts_, "fail-start")) return {ResourceState::failed, say("failed to start, as configured by fail-start"), true};
+        if (fails(failed_starts_, "fail-start")) return {ResourceState::failed, say("failed to start, as configured by the attribute 'fail-start'"), true};
         if (std::string const error = write_state("online"); !error.empty()) return {ResourceState::failed, error, true};
         watch();
         return {ResourceState::online, {}, true};
@@ -55,7 +55,7 @@ public:
         end_watch();
         if (read_state() == "offline") return {ResourceState::offline, {}, true};
         if (!wait(attributes_.duration("stop-delay", {}), deadline)) return too_slow("stop-delay");
-        if (fails(failed_stops_, "fail-stop")) return {ResourceState::failed, say("failed to stop, as configured by fail-stop"), true};
+        if (fails(failed_stops_, "fail-stop")) return {ResourceState::failed, say("failed to stop, as configured by the attribute 'fail-stop'"), true};
         return end();
     }
 
@@ -67,9 +67,9 @@ public:
 
 private:
     std::string say(std::string const& what) const { return fmt::format("dummy {} {}", name_, what); }
-    std::string crash_message() const { return say("crashed, as configured by crash-after"); }
+    std::string crash_message() const { return say("crashed, as configured by the attribute 'crash-after'"); }
     DriverOutcome too_slow(char const* attribute) const {
-        return {ResourceState::unknown, say(fmt::format("timed out during its {}; increase the timeout or shorten the delay", attribute)),
+        return {ResourceState::unknown, say(fmt::format("timed out during the delay that the attribute '{}' sets; increase the timeout or shorten the delay", attribute)),
                 true};
     }
 

@@ -32,7 +32,7 @@ char const* code_in_words(int code) {
         case err_args: return "invalid parameters (2)";
         case err_unimplemented: return "that the action is not implemented (3)";
         case err_perm: return "insufficient permissions (4)";
-        case err_installed: return "that required software is not installed on this node (5)";
+        case err_installed: return "an error: required software is not installed on this node (5)";
         case err_configured: return "a configuration error (6)";
         case not_running: return "that the service is not running (7)";
         case failed_promoted: return "a failure in the promoted role (9)";
@@ -100,7 +100,7 @@ public:
         OneShot shot(context_.guard, context_.events);
         if (run(shot, "stop", 0, before_deadline(deadline)).succeeded()) return stopped();
         DriverOutcome now = monitor(shot, 0, before_deadline(deadline));
-        if (now.state == ResourceState::online) return {ResourceState::failed, say("its processes were killed, but the monitor action still reports that it is running. Stop the rest manually"), true};
+        if (now.state == ResourceState::online) return {ResourceState::failed, say("the resource's processes were killed, but the monitor action still reports that the resource is running. Stop the resource manually"), true};
         if (now.state == ResourceState::failed) now.state = ResourceState::unknown;
         return now;
     }

@@ -133,8 +133,8 @@ public:
             else if (p.running && p.role.starts_with("check") && left > 0)
                 --left;
         for (ProcessInfo const& p : *known)  // the guard forgets one that was stopped: this one ended by itself
-            if (p.role == "main") return left > 0 && went_into_background(p) ? follow_daemon() : failed("its process " + exit_in_words(p.wait_status));
-        if (left > 0) return failed(fmt::format("its main process has exited, but {} of its other processes are still running", left));
+            if (p.role == "main") return left > 0 && went_into_background(p) ? follow_daemon() : failed("the process " + exit_in_words(p.wait_status));
+        if (left > 0) return failed(fmt::format("the main process has exited, but {} of the resource's other processes are still running", left));
         return {ResourceState::offline, {}, true};
     }
 
@@ -197,7 +197,7 @@ private:
             if (tell && process.wait_status == 0 && boot_now() < may_daemonise_until_) return watch_daemon();
             if (tell) has_failed_ = true;
         }
-        if (tell) context_.changed(failed("its process " + exit_in_words(process.wait_status)));
+        if (tell) context_.changed(failed("the process " + exit_in_words(process.wait_status)));
     }
 
     bool has_exited(pid_t pid) const { return last_exit_ && last_exit_->pid == pid; }  // with mutex_
@@ -226,7 +226,7 @@ private:
         std::lock_guard lock(mutex_);
         return last_exit_->wait_status;
     }
-    DriverOutcome ended() { return exit_status() == 0 ? follow_daemon() : failed("its process " + exit_in_words(exit_status())); }
+    DriverOutcome ended() { return exit_status() == 0 ? follow_daemon() : failed("the process " + exit_in_words(exit_status())); }
 
     bool went_into_background(ProcessInfo const& p) const { return p.role == "main" && !p.running && p.wait_status == 0 && !has_failed_; }
 
@@ -244,7 +244,7 @@ private:
     void watch_daemon() {
         daemon_.begin([this](bool found) {
             has_failed_ = true;
-            context_.changed(found ? failed("its background process exited; see its own log") : without_daemon(""));
+            context_.changed(found ? failed("the background process exited; see the program's own log") : without_daemon(""));
         });
     }
 
@@ -254,8 +254,8 @@ private:
         auto const alive = context_.guard.count(resource_.name);
         bool const left_some = known && alive && *alive > 0 && std::none_of(known->begin(), known->end(), [](ProcessInfo const& p) { return p.running; });
         if (left_some && !BackgroundProcess::can_be_found())
-            return {ResourceState::failed, say("its command went into the background, where it cannot be followed without cgroup v2. It must stay in the foreground, as with nginx -g 'daemon off;'"), false};
-        return failed("its process exited with status 0" + when + " and left nothing running. If the command only starts something else, use <script> or <service>, or make it stay in the foreground");
+            return {ResourceState::failed, say("the command went into the background, and clusterd cannot monitor a background process without cgroup v2. The command must stay in the foreground, as with nginx -g 'daemon off;'"), false};
+        return failed("the process exited with status 0" + when + " and left nothing running. If the command only starts another program, use <script> or <service>, or make the command stay in the foreground");
     }
 
     // Leaves out the addresses at which another program already answers. False if that program is in this one's way.
@@ -303,18 +303,18 @@ private:
         for (auto pause = look_soon;; pause = std::min(2 * pause, look_again)) {
             if (is_ready(before)) return watch(pid) ? online() : ended();
             if (daemon ? daemon->wait_for_exit(boot_now() + pause) : exits_within(pid, pause)) {
-                if (exit_status() != 0) return failed(fmt::format("its process {} before it was ready", exit_in_words(exit_status())));
+                if (exit_status() != 0) return failed(fmt::format("the process {} before it was ready", exit_in_words(exit_status())));
                 bool const followed = daemon != nullptr;
                 daemon = BackgroundProcess::find(context_.guard, resource_.name);
                 if (!daemon) {
                     has_failed_ = true;
-                    return followed ? failed("its background process exited before it was ready; see its own log") : without_daemon(" before it was ready");
+                    return followed ? failed("the background process exited before it was ready; see the program's own log") : without_daemon(" before it was ready");
                 }
             }
             if (ms_left(deadline) > 0) continue;
             end_all();
             return failed(
-                fmt::format("it started, but did not become ready ({}) in time; increase online-timeout, or check its log",
+                fmt::format("the process started, but did not become ready ({}) in time; increase the attribute 'online-timeout', or check the program's log",
                             attributes_.text("ready")));
         }
     }

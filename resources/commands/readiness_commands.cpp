@@ -26,19 +26,21 @@ void check_unit_can_start(SystemdManager& manager, std::string const& unit, Read
     if (!state)
         return check.fail(fmt::format("the state of unit {} cannot be read: {}", unit, state.error()), "systemctl status " + unit);
     if (state->load == "not-found")
-        return check.fail(fmt::format("unit {} isn't installed", unit), "install its package as on the other node");
+        return check.fail(fmt::format("unit {} isn't installed", unit), "install the unit's package as on the other node");
     if (state->load == "masked") return check.fail(fmt::format("unit {} is masked", unit), "systemctl unmask " + unit);
     if (state->load != "loaded")
         return check.fail(fmt::format("unit {} can't be loaded ({})", unit, state->load), "systemctl status " + unit);
     if (unit_is_enabled(*state))
-        check.fail(fmt::format("unit {} is enabled: it starts at boot, without the cluster", unit), how_to_disable_unit(*state));
+        check.fail(fmt::format("unit {} is enabled: systemd starts the unit at boot, outside the cluster's control", unit),
+                   how_to_disable_unit(*state));
     for (Lack& problem : unit_problems(manager, *state)) check.found.lacks.push_back(std::move(problem));
     for (std::string const& account : collect_unit_accounts(manager, unit, check.found))
         check.fail(fmt::format("unit {} runs as {}, which does not exist", unit, account),
-                   "create it with the same number as on the other node");
+                   "create the account with the same UID or GID as on the other node");
     for (std::string const& program : manager.relations(unit).programs) {
         if (!comes_with_group(program, check.request) && find_program(program).empty())
-            check.fail(fmt::format("unit {} runs {}, which is not installed", unit, program), "install it as on the other node");
+            check.fail(fmt::format("unit {} runs {}, which is not installed", unit, program),
+                       "install the program as on the other node");
     }
 }
 

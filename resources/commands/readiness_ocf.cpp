@@ -15,13 +15,13 @@ namespace {
 std::string_view ocf_probe_problem(int exit_code) {
     switch (exit_code) {
         case 2:
-            return "its parameters are invalid for this node (2)";
+            return "the resource's parameters are invalid for this node (2)";
         case 4:
-            return "it lacks permissions (4)";
+            return "permissions are insufficient (4)";
         case 5:
-            return "something that it needs is not installed (5)";
+            return "required software is not installed (5)";
         case 6:
-            return "its configuration is invalid (6)";
+            return "the resource's configuration is invalid (6)";
         default:
             return {};
     }
@@ -86,9 +86,11 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
     std::string const what =
         fmt::format("the agent {} reports that {}{}{}", agent, problem, probe.output.empty() ? "" : ": ", probe.last_line());
     if (ocf_needs_group_files(resource, request, probe.output))
-        found.remarks.push_back({what, "this may be only because the other node has the filesystem; 'clusterctl drill' tests it"});
+        found.remarks.push_back({what,
+                                 "the only cause may be that the group's filesystem is mounted on the other node. Run 'clusterctl "
+                                 "drill' to test a start on this node"});
     else
-        found.lacks.push_back({what, "install and configure its software as on the other node"});
+        found.lacks.push_back({what, "install and configure the resource's software as on the other node"});
 }
 
 }  // namespace clusterd

@@ -70,7 +70,7 @@ public:
         OneShot shot(context_.guard, context_.events);
         DriverOutcome now = status(shot, before_deadline(deadline));
         if (now.state == ResourceState::online)
-            return {ResourceState::failed, say("its processes were killed, but its status command still reports it as online. Stop the rest manually"), true};
+            return {ResourceState::failed, say("the resource's processes were killed, but the status command still reports the resource as online. Stop the resource manually"), true};
         if (now.state == ResourceState::failed) now.state = ResourceState::unknown;
         return now;
     }
@@ -103,17 +103,17 @@ private:
         std::string text;
         switch (result.end) {
             case OneShotResult::End::exited:
-                text = fmt::format("its {} command {}", which, exit_in_words(result.wait_status));
+                text = fmt::format("the {} command {}", which, exit_in_words(result.wait_status));
                 break;
             case OneShotResult::End::too_late:
-                text = fmt::format("its {} command timed out and was killed; increase {}-timeout", which,
+                text = fmt::format("the {} command timed out and was killed; increase the attribute '{}-timeout'", which,
                                    std::string_view(which) == "stop" ? "offline" : "online");
                 break;
             case OneShotResult::End::cancelled:
-                text = fmt::format("its {} command was cancelled", which);
+                text = fmt::format("the {} command was cancelled", which);
                 break;
             case OneShotResult::End::not_run:
-                return say(fmt::format("its {} command can't be run: {}", which, result.error));
+                return say(fmt::format("the {} command can't be run: {}", which, result.error));
         }
         return say(result.output.empty() ? text : text + ": " + result.output);
     }
@@ -149,7 +149,7 @@ private:
         watch_.begin({{every_, [this](OneShot& shot) {
                            DriverOutcome const outcome = status(shot, boot_now() + std::max(every_, status_at_least));
                            if (outcome.state != ResourceState::offline) return outcome;
-                           return DriverOutcome{ResourceState::failed, say("its status command reports that it is offline"), true};
+                           return DriverOutcome{ResourceState::failed, say("the status command reports that the resource is offline"), true};
                        }}});
     }
 

@@ -84,12 +84,12 @@ public:
         }
         if (!state->ended() || state->job) {
             if (condition_.in_maintenance()) watch_for_start();
-            return failed("systemd is about to start or stop it");
+            return failed("systemd is about to start or stop the unit");
         }
         condition_.forbid_start();
         if (auto const triggered = triggered_by_it(**bus, *state); triggered && triggered->runs) {
             if (auto const named = name_to_guard(**bus, *state); !named) return unknown(named.error());
-            return failed(fmt::format("it is stopped, but {} is still running", triggered->id));
+            return failed(fmt::format("the unit is stopped, but {} is still running", triggered->id));
         }
         watch_for_start();
         if (state->active == "failed") return failed(how_it_ended(*state));
@@ -102,13 +102,13 @@ public:
         if (!bus) return failed(bus.error());
         auto const before = take_control(**bus);
         if (!before) return failed_with(before.error());
-        if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install it, or exclude this node with possible=\"...\""), false};
-        if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("its load state on this node is '{}'; see systemctl status {}", before->load, unit_)), false};
+        if (before->load == "not-found") return {ResourceState::failed, say("there is no such unit on this node; install the unit, or exclude this node with possible=\"...\""), false};
+        if (before->load != "loaded") return {ResourceState::failed, say(fmt::format("the unit's load state on this node is '{}'; see systemctl status {}", before->load, unit_)), false};
         bool const trigger = is_trigger_unit(unit_);
         if (trigger)
             if (auto const found = find_triggered_unit(**bus, before->id); !found) return {ResourceState::failed, say(found.error()), false};
         std::string const group = cgroup_to_guard(**bus, *before);
-        if (group.empty() && !trigger) return {ResourceState::failed, say("it runs in the root slice (Slice=-.slice), where the guard cannot kill it; set Slice=system.slice"), false};
+        if (group.empty() && !trigger) return {ResourceState::failed, say("the unit runs in the root slice (Slice=-.slice), where clusterd cannot kill the unit's processes; set Slice=system.slice"), false};
         if (!group.empty())
             if (auto const owned = context_.guard.own_cgroup(resource_.name, group, true); !owned) return failed(owned.error());
         if (auto const cleared = stop_stray(*bus, *before, deadline); !cleared) return failed(cleared.error());
@@ -118,9 +118,9 @@ public:
         auto const after = (*bus)->state(unit_);
         if (!after) return failed_with(after.error());
         if (!started || !after->runs()) {
-            std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("its state is " + after->active + " after the start") : started.error();
+            std::string const how = after->ended() ? say(how_it_ended(*after)) : started ? say("the unit's state is " + after->active + " after the start") : started.error();
             std::string const logged = os::last_messages_of_unit(after->id, began);
-            return failed_with(fmt::format("{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (it logged: " + logged + ")", unit_));
+            return failed_with(fmt::format("{}{}; see journalctl -u {}", how, logged.empty() ? "" : " (the unit logged: " + logged + ")", unit_));
         }
         if (!after->cgroup.empty() && after->cgroup != group) {  // a slice of its own making
             if (auto const owned = context_.guard.own_cgroup(resource_.name, after->cgroup, true); !owned) return failed(owned.error());
@@ -139,7 +139,7 @@ public:
         (*bus)->deadline(deadline);
         DriverOutcome outcome = settle(**bus, stopped ? std::string() : stopped.error());
         if (outcome.state != ResourceState::offline) return outcome;
-        if (stray_.exchange(false)) outcome.message = say("it was started outside the cluster on this node, and has been stopped");
+        if (stray_.exchange(false)) outcome.message = say("the unit was started outside the cluster on this node, and has been stopped");
         watch_for_start();
         return outcome;
     }
@@ -153,7 +153,7 @@ public:
         unwatch();
         condition_.forbid_start();
         auto const left = context_.guard.kill_all(resource_.name);
-        if (left && *left > 0) return failed(fmt::format("{} of its processes did not exit after SIGKILL, probably because they are waiting for a device", *left));
+        if (left && *left > 0) return failed(fmt::format("{} of the unit's processes did not exit after SIGKILL, probably because the processes are waiting for a device", *left));
         return stop(deadline);  // it is dead; systemd takes note, and a start that still waits is called off
     }
 
@@ -206,7 +206,7 @@ private:
         std::string warnings;
         auto const add = [&warnings](std::string const& text) { warnings += (warnings.empty() ? "" : ". Also, ") + text; };
         for (Lack const& problem : unit_problems(bus, state)) add(problem.what + "; " + problem.todo);
-        if (unit_is_enabled(state)) add(say("it is enabled, so systemd tries to start it at boot; run on both nodes: " + how_to_disable_unit(state)));
+        if (unit_is_enabled(state)) add(say("the unit is enabled, so systemd tries to start the unit at boot; run on both nodes: " + how_to_disable_unit(state)));
         return {ResourceState::online, warnings, true};
     }
 
@@ -230,7 +230,7 @@ private:
         if (!stopped && context_.guard.kill_all(resource_.name)) stopped = order(bus, deadline, &Service::stop_units);
         bus->deadline(deadline);
         if (stopped) return stopped;
-        return Error{"it was started outside the cluster, and could not be stopped for a clean start: " + stopped.error()};
+        return Error{"the unit was started outside the cluster, and could not be stopped for a clean start: " + stopped.error()};
     }
     DriverOutcome disowned() const {
         if (auto const given_back = context_.guard.disown_cgroup(resource_.name, {}); !given_back) return unknown(given_back.error());
@@ -246,13 +246,13 @@ private:
         if (!state->ended() || *left > 0) {
             left = context_.guard.kill_all(resource_.name);
             if (!left) return unknown(left.error());
-            if (*left > 0) return failed(fmt::format("{} of its processes did not exit after SIGKILL, probably because they are waiting for a device", *left));
+            if (*left > 0) return failed(fmt::format("{} of the unit's processes did not exit after SIGKILL, probably because the processes are waiting for a device", *left));
             [[maybe_unused]] auto const noted = bus.stop(unit_);
             state = bus.state(unit_);
             if (!state) return unknown_with(state.error());
         }
         if (state->load == "not-found") return disowned();
-        if (!state->ended()) return failed(fmt::format("systemd still reports it as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
+        if (!state->ended()) return failed(fmt::format("systemd still reports the unit as {} ({}){}", state->active, state->sub, why.empty() ? "" : "; " + why));
         if (state->active == "failed") [[maybe_unused]] auto const forgotten = bus.reset_failed(unit_);
         return disowned();
     }
@@ -263,12 +263,12 @@ private:
         // after it an exit code. A signal that a stop may send is an order.
         bool const by_force = killed && s.main_status != SIGTERM && s.main_status != SIGINT && s.main_status != SIGHUP && s.main_status != SIGPIPE;
         if (s.result == "signal" || s.result == "core-dump" || (by_force && (s.result == "success" || s.result == "exit-code")))
-            return fmt::format("its main process was killed by signal {} ({})", s.main_status, strsignal(s.main_status));
-        if (s.result == "exit-code" && (s.main_status == 0 || killed)) return "one of its commands (such as ExecStartPre=) failed";
-        if (s.result == "exit-code") return fmt::format("its main process exited with status {}", s.main_status);
-        if (s.result == "timeout") return "it did not start within its TimeoutStartSec=, or did not stop in time";
-        if (s.result == "success" || s.result.empty()) return "it exited, or was stopped outside the cluster";
-        return "it failed: " + s.result;
+            return fmt::format("the unit's main process was killed by signal {} ({})", s.main_status, strsignal(s.main_status));
+        if (s.result == "exit-code" && (s.main_status == 0 || killed)) return "one of the unit's commands (such as ExecStartPre=) failed";
+        if (s.result == "exit-code") return fmt::format("the unit's main process exited with status {}", s.main_status);
+        if (s.result == "timeout") return "the unit did not start within the time set by TimeoutStartSec=, or did not stop in time";
+        if (s.result == "success" || s.result.empty()) return "the unit exited, or was stopped outside the cluster";
+        return "the unit failed: " + s.result;
     }
 
     // ---- drop-ins
@@ -364,7 +364,7 @@ private:
         [[maybe_unused]] auto const named = name_to_guard(bus, state);
         // The core ignores the failure of an offline resource. It stops an online one that is not wanted here, and the failure that follows makes
         // it stop one that has just become wanted, too.
-        DriverOutcome const failure = failed("it was started outside the cluster on this node");
+        DriverOutcome const failure = failed("the unit was started outside the cluster on this node");
         context_.changed({ResourceState::online, failure.message, true});
         context_.changed(failure);
     }

@@ -11,7 +11,7 @@ namespace {
 Result<UnitState> loaded_triggered_service(SystemdManager& systemd, std::string const& service, std::string const& shown_as) {
     auto state = systemd.state(service);
     if (!state || state->load == "loaded") return state;
-    return Error{fmt::format("it starts {}, which is {} on this node", shown_as,
+    return Error{fmt::format("the unit starts {}, which is {} on this node", shown_as,
                              state->load == "not-found" ? "not installed" : state->load)};
 }
 
@@ -25,8 +25,9 @@ Result<TriggeredUnit> instances_of_socket(SystemdManager& systemd, std::string c
     for (char const c : prefix) slice += c == '-' ? "\\x2d" : std::string(1, c);
     slice += ".slice";
     if (instance->slice != slice)
-        return Error{fmt::format("it starts {}, which sets Slice={}. The guard can kill its instances only in their default slice",
-                                 id, instance->slice)};
+        return Error{fmt::format(
+            "the unit starts {}, which sets Slice={}. clusterd can kill instances of this service only in the default slice", id,
+            instance->slice)};
     return TriggeredUnit{id, slice, "/system.slice/" + slice, {}, false};
 }
 
@@ -36,12 +37,13 @@ Result<TriggeredUnit> find_triggered_unit(SystemdManager& systemd, std::string c
     UnitRelations const relations = systemd.relations(trigger);
     if (relations.accepts) return instances_of_socket(systemd, trigger);
     if (relations.triggers.size() != 1 || !relations.triggers.front().ends_with(".service"))
-        return Error{"it does not start a service, so the guard could not kill what it starts"};
+        return Error{"the unit does not start a service, so clusterd would be unable to kill the processes that the unit starts"};
     auto const service = loaded_triggered_service(systemd, relations.triggers.front(), relations.triggers.front());
     if (!service) return Error{service.error()};
     std::string const cgroup = service->cgroup.empty() ? cgroup_of_unit(service->slice, service->id) : service->cgroup;
     if (cgroup.empty())
-        return Error{fmt::format("it starts {}, which sets Slice=-.slice. The guard cannot kill it there", service->id)};
+        return Error{fmt::format("the unit starts {}, which sets Slice=-.slice. clusterd cannot kill a service in the root slice",
+                                 service->id)};
     return TriggeredUnit{service->id, service->id, cgroup, unit_is_enabled(*service) ? how_to_disable_unit(*service) : "",
                          !service->ended()};
 }

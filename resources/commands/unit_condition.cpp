@@ -82,7 +82,7 @@ Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
         if (written) return true;
         last_error = written.error();
     }
-    return Error{last_error + ". Without this drop-in, the unit could start on the standby"};
+    return Error{last_error + ". Without this drop-in, the unit could start on the standby node"};
 }
 
 bool UnitCondition::uninstall(std::string const& id) const {

@@ -33,7 +33,7 @@ std::vector<Lack> problems_of_trigger(SystemdManager& systemd, std::string const
     if (!triggered && !systemd.state(trigger)) return {};  // systemd is not responding, which says nothing about the unit
     if (!triggered) return {{fmt::format("unit {}: {}", trigger, triggered.error()), "systemctl cat " + trigger}};
     if (triggered->enabled.empty()) return {};
-    return {{fmt::format("{} is enabled, so systemd tries to start it at boot without {}", triggered->id, trigger),
+    return {{fmt::format("{} is enabled, so systemd tries to start the service at boot without {}", triggered->id, trigger),
              "run on both nodes: " + triggered->enabled}};
 }
 
@@ -56,10 +56,10 @@ std::vector<Lack> unit_problems(SystemdManager& systemd, UnitState const& state)
     std::vector<Lack> problems;
     UnitRelations const relations = systemd.relations(state.id);
     if (auto const services = services_under_umbrella(relations); !services.empty())
-        problems.push_back(
-            {fmt::format("unit {} only starts other units, so clusterd can neither detect a crash of the service nor kill it",
-                         state.id),
-             fmt::format("use unit=\"{}\" instead", fmt::join(services, "\" or unit=\""))});
+        problems.push_back({fmt::format("unit {} only starts other units, so clusterd cannot detect a crash of the service "
+                                        "and cannot kill the service",
+                                        state.id),
+                            fmt::format("use unit=\"{}\" instead", fmt::join(services, "\" or unit=\""))});
     for (std::string const& name : relations.triggered_by) {
         auto const trigger = systemd.state(name);
         if (!trigger || !unit_is_enabled(*trigger)) continue;

@@ -62,7 +62,7 @@ private:
                 if (auto const read = read_secret_file(value); !read) lack(where + read.error(), "the file must exist on both nodes, owned by root with mode 0600");
             }
             if (a.name == "working-directory") check_.require_directory(value, where + "the working directory");
-            if (a.name == "ca-file" && access(value.c_str(), R_OK) != 0) lack(fmt::format("{}{} can't be read: {}", where, value, std::strerror(errno)), "copy it from the other node");
+            if (a.name == "ca-file" && access(value.c_str(), R_OK) != 0) lack(fmt::format("{}{} can't be read: {}", where, value, std::strerror(errno)), "copy the file from the other node");
             if (a.name == "user" && a.needs_root && !add_user_setting(value, found_)) lack(fmt::format("{}there is no user {}", where, value), "create the user as on the other node");
         }
     }
@@ -74,7 +74,7 @@ private:
         if (comes_with_it(program)) return;
         if (std::string const path = find_program(program); !path.empty()) return script(path, *words, where);
         bool const there = access(program.c_str(), F_OK) == 0;
-        lack(fmt::format("{}{} {}", where, program, there ? "isn't executable" : "does not exist"), there ? "chmod +x " + program : "install it as on the other node");
+        lack(fmt::format("{}{} {}", where, program, there ? "isn't executable" : "does not exist"), there ? "chmod +x " + program : "install the program as on the other node");
     }
 
     // A script needs its interpreter, and an interpreter needs its script.
@@ -84,9 +84,9 @@ private:
         if (head.starts_with("#!")) std::istringstream(head.substr(2, head.find_first_of(std::string_view("\n\0", 2)) - 2)) >> interpreter >> argument;
         if (interpreter.ends_with("/env") && !argument.empty() && !argument.starts_with('-')) interpreter = argument;
         if (!interpreter.empty() && !comes_with_it(interpreter) && find_program(interpreter).empty())
-            lack(fmt::format("{}{} needs the interpreter {}, which is not installed", where, path, interpreter), "install it as on the other node");
+            lack(fmt::format("{}{} needs the interpreter {}, which is not installed", where, path, interpreter), "install the interpreter as on the other node");
         if (std::string const file = interpreted_script(words); !file.empty() && !comes_with_it(file) && access(file.c_str(), F_OK) != 0)
-            lack(fmt::format("{}{} does not exist", where, file), "copy it from the other node");
+            lack(fmt::format("{}{} does not exist", where, file), "copy the file from the other node");
     }
 
     void interface(std::string const& name) {
@@ -97,7 +97,7 @@ private:
         auto const flags = static_cast<unsigned>(request.ifr_flags);
         if (!there) lack("there is no interface " + name, "interfaces need the same names on both nodes (systemd.link(5))");
         else if ((flags & IFF_UP) == 0) lack("interface " + name + " is down", "ip link set " + name + " up");
-        else if ((flags & IFF_RUNNING) == 0) lack("interface " + name + " has no carrier", "check its cable and switch port");
+        else if ((flags & IFF_RUNNING) == 0) lack("interface " + name + " has no carrier", "check the cable and switch port");
     }
 
     ResourceSpec const& r_;

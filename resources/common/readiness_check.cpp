@@ -27,7 +27,7 @@ void ReadinessCheck::require_directory(std::string const& path, std::string cons
     if (stat(path.c_str(), &status) != 0)
         fail(role + " " + path + " does not exist", "mkdir -p " + path);
     else if (!S_ISDIR(status.st_mode))
-        fail(role + " " + path + " isn't a directory", "replace it with a directory, as on the other node");
+        fail(role + " " + path + " isn't a directory", "replace the file with a directory, as on the other node");
 }
 
 void ReadinessCheck::require_no_obstacle() {

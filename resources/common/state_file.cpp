@@ -51,15 +51,15 @@ std::string StateFile::write(std::string const& state) const {
     {
         std::ofstream out(fresh, std::ios::trunc);
         out << state << ' ' << guard_identity() << '\n';
-        if (!out.flush()) return fmt::format("can't write its state file {}: {}", fresh, std::strerror(errno));
+        if (!out.flush()) return fmt::format("can't write the resource's state file {}: {}", fresh, std::strerror(errno));
     }
-    if (rename(fresh.c_str(), path_.c_str()) != 0) return fmt::format("can't write its state file {}: {}", path_, std::strerror(errno));
+    if (rename(fresh.c_str(), path_.c_str()) != 0) return fmt::format("can't write the resource's state file {}: {}", path_, std::strerror(errno));
     return {};
 }
 
 std::string StateFile::remove() const {
     if (unlink(path_.c_str()) == 0 || errno == ENOENT) return {};
-    return fmt::format("can't remove its state file {}: {}", path_, std::strerror(errno));
+    return fmt::format("can't remove the resource's state file {}: {}", path_, std::strerror(errno));
 }
 
 }  // namespace clusterd

@@ -22,7 +22,7 @@ DriverOutcome end_processes(GuardClient& guard, std::string const& resource, Say
     auto const left = guard.kill_all(resource);
     if (!left) return {ResourceState::unknown, say(left.error()), true};
     if (*left == 0) return {ResourceState::offline, {}, true};
-    return {ResourceState::failed, say(fmt::format("{} of its processes did not exit after SIGKILL, probably because they are waiting for a device", *left)), true};
+    return {ResourceState::failed, say(fmt::format("{} of the resource's processes did not exit after SIGKILL, probably because the processes are waiting for a device", *left)), true};
 }
 
 void drop_empty_cgroup(GuardClient& guard, std::string const& resource) {

@@ -364,7 +364,7 @@ void AddressWatch::verify(Entry& entry) {
     else
         lose(entry,
              fmt::format("{} was removed from {} outside the cluster{}", format_address(entry.watched.address), link.name,
-                         entry.renewal != forever ? ", or its lifetime expired because the permit wasn't renewed in time" : ""),
+                         entry.renewal != forever ? ", or the address's lifetime expired because the permit to run resources wasn't renewed in time" : ""),
              true);
 }
 

@@ -53,9 +53,9 @@ NsupdateAnswer read_nsupdate(bool succeeded, std::string_view output, DnsUpdate 
         return {What::refused, fmt::format("{} doesn't know the key {}, or expects a different algorithm; compare the key file with the server's key statement", server, key)};
     if (says("BADSIG"))
         return {What::refused, fmt::format("{} has a different secret for the key {}; copy the server's key file to this node", server, key)};
-    if (says("BADTIME")) return {What::refused, fmt::format("{} rejected the update because its clock differs from this node's; synchronize the clocks", server)};
+    if (says("BADTIME")) return {What::refused, fmt::format("{} rejected the update because the server's clock differs from this node's clock; synchronize the clocks", server)};
     if (says("update failed: REFUSED"))
-        return {What::refused, fmt::format("{} refused the update: the key {} may not change {} and {}. Allow this on the server (allow-update, or update-policy with subdomain)", server,
+        return {What::refused, fmt::format("{} refused the update: the key {} may not change {} and {}. Allow these changes on the server (allow-update, or update-policy with subdomain)", server,
                                            key, u.name, owner_name(u.name))};
     if (says("update failed: NOTAUTH") || says("update failed: NOTZONE") || says("failed: REFUSED") || says("failed: NOTAUTH") || says("enclosing zone"))
         return {What::refused, fmt::format("{} isn't the primary server of {}; check the attributes 'server' and 'zone'", server,

@@ -111,19 +111,19 @@ public:
                 auto const other = net::who_else_has(wanted_.address, **link, patience(start_patience, deadline));
                 if (!other) return failed(other.error());
                 if (*other)
-                    return failed(fmt::format("address conflict: the host with MAC address {} already uses this address on {}; remove it from that host",
+                    return failed(fmt::format("address conflict: the host with MAC address {} already uses this address on {}; remove the address from that host",
                                               net::format_mac(**other), (*link)->name));
             }
         }
         ahead_.reset();
         // Named to the guard also where it stands already: an earlier host may have died in between.
         if (auto const owned = own(**link); !owned)
-            return failed("cannot register the address with the guard: " + owned.error());
+            return failed("cannot register the address with the main clusterd process: " + owned.error());
         bool const deprecated = stands->empty() ? has_other_source(**link) : stands->front().deprecated;
         if (stands->empty()) {
             if (!wanted_.address.v6) net::keep_secondaries((*link)->index);  // for the guard, which may have to remove it
             std::uint32_t const lifetime = first_lifetime(deadline);
-            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("cannot add the address, because this node's permit expires too soon; see 'clusterctl show timing'");
+            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("cannot add the address, because this node's permit to run resources expires too soon; see 'clusterctl show timing'");
             if (auto const added = net::add_address(wanted_.address, wanted_.length, (*link)->index, lifetime, deprecated); !added)
                 return failed(added.error());
         }
@@ -146,7 +146,7 @@ public:
         if (!left) return unknown(left.error());
         if (!left->empty())
             return failed(fmt::format("the address could not be removed from {} ({})", net::link_name(left->front().link),
-                                      errors.empty() ? "another program keeps adding it" : errors));
+                                      errors.empty() ? "another program keeps adding the address" : errors));
         // A record too many costs nothing: the sweep finds nothing to remove.
         if (owned_on_.empty()) owned_on_ = interface_.empty() && !stands->empty() ? net::link_name(stands->front().link) : interface_;
         disown();
@@ -220,7 +220,7 @@ private:
     // Why the interface can't carry it; empty: it can.
     std::string unfit(std::optional<net::Link> const& link) const {
         if (!link && interface_.empty())
-            return fmt::format("{}: no interface of this node has an address in its subnet; configure one, or set the attribute 'interface'", text_);
+            return fmt::format("{}: no interface of this node has an address in the same subnet; add such an address to an interface, or set the attribute 'interface'", text_);
         std::string const why = net::link_obstacle(link ? link->name : interface_, link.has_value(), link && link->up, link && link->carrier);
         return why.empty() ? why : fmt::format("{}: {}", text_, why);
     }
@@ -230,8 +230,8 @@ private:
         for (net::AddressOnLink const& a : stands) {
             if (link && a.link == link->index && a.prefix == wanted_.length) continue;
             return fmt::format(
-                "{}: the address is on {} as /{}, but should be on {} as /{}; remove it manually, or take this resource offline to remove it", text_,
-                net::link_name(a.link), a.prefix, link ? link->name : interface_.empty() ? "the interface of its subnet" : interface_, wanted_.length);
+                "{}: the address is on {} as /{}, but should be on {} as /{}; remove the address manually, or take this resource offline to remove the address", text_,
+                net::link_name(a.link), a.prefix, link ? link->name : interface_.empty() ? "the subnet's interface" : interface_, wanted_.length);
         }
         return {};
     }

@@ -130,7 +130,7 @@ private:
         if (stand->empty()) return {ResourceState::offline, {}, true};
         net::Route const& route = stand->front();
         if (route.gateway != wanted_.gateway || route.source != wanted_.source || !is_on_named_interface(route))
-            return {ResourceState::failed, say(fmt::format("the route was changed to {}; take this resource offline to remove it", net::format_route(route))), true};
+            return {ResourceState::failed, say(fmt::format("the route was changed to {}; take this resource offline to remove the route", net::format_route(route))), true};
         return {ResourceState::online, {}, true};
     }
 
@@ -139,9 +139,9 @@ private:
         if (!blocked_by.empty()) return {ResourceState::failed, blocked_by, false, blocked_by};
         if (wanted_.source) {
             auto const stands = net::find_address(*wanted_.source);
-            if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("the route disappeared because its source address {} was removed", format_address(*wanted_.source))), true};
+            if (stands && stands->empty()) return {ResourceState::failed, say(fmt::format("the route disappeared because the source address {} was removed", format_address(*wanted_.source))), true};
         }
-        return {ResourceState::failed, say("the route was removed outside the cluster, or disappeared with its interface or its gateway's subnet"), true};
+        return {ResourceState::failed, say("the route was removed outside the cluster, or disappeared because the route's interface or the gateway's subnet is no longer available"), true};
     }
 
     // Listens first and looks then: what is removed in between is seen by one of the two.

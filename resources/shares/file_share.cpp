@@ -118,8 +118,8 @@ private:
 std::string why_no_directory(std::string const& path) {
     struct stat st {};
     if (stat(path.c_str(), &st) != 0)
-        return errno == ENOENT ? "its directory " + path + " does not exist; check that its filesystem is mounted and contains this directory"
-                               : "its directory " + path + ": " + std::strerror(errno);
+        return errno == ENOENT ? "the directory " + path + " does not exist; check that the share's filesystem is mounted and contains this directory"
+                               : "the directory " + path + ": " + std::strerror(errno);
     return S_ISDIR(st.st_mode) ? std::string() : path + " is not a directory";
 }
 

@@ -59,7 +59,7 @@ Result<std::unique_ptr<GaneshaBus>> GaneshaBus::connect(Instant deadline) {
     } else {
         r = sd_bus_open_system(&bus);
     }
-    if (r < 0) return Error{fmt::format("cannot connect to the system D-Bus: {}. clusterd needs it to manage nfs-ganesha; run: systemctl start dbus", std::strerror(-r))};
+    if (r < 0) return Error{fmt::format("cannot connect to the system D-Bus: {}. clusterd needs D-Bus to manage nfs-ganesha; run: systemctl start dbus", std::strerror(-r))};
     std::unique_ptr<GaneshaBus> made(new GaneshaBus(bus));
     made->deadline(deadline);
     made->limit();

@@ -81,7 +81,7 @@ public:
         if (auto const added = (*bus)->add(file(), id_); !added) return failed(added.error() + "; see the log of nfs-ganesha, and the export definition in " + file());
         auto const now = find(**bus);
         if (!now) return failed(now.error());
-        if (*now != Found::ours) return failed("nfs-ganesha accepted the export, but does not list it");
+        if (*now != Found::ours) return failed("nfs-ganesha accepted the export, but does not list the export");
         return online();
     }
 
@@ -99,7 +99,7 @@ public:
                 auto const held = still_held(**bus);
                 if (!held) return unknown(held.error());
                 if (!*held) return gone();
-                why = "nfs-ganesha removed the export, but still has files open in its directory";
+                why = "nfs-ganesha removed the export, but still has files open in the exported directory";
             } else if (auto const removed = (*bus)->remove(id_); !removed) {
                 why = removed.error();
             } else {
@@ -134,7 +134,7 @@ public:
         }
         watched_->deadline(until);
         DriverOutcome outcome = look_with(*watched_);
-        if (outcome.state == ResourceState::offline) outcome = failed(runs_ ? fmt::format("export {} has disappeared from nfs-ganesha: it was removed outside the cluster, or nfs-ganesha was restarted", id_) : not_running);
+        if (outcome.state == ResourceState::offline) outcome = failed(runs_ ? fmt::format("export {} has disappeared from nfs-ganesha: the export was removed outside the cluster, or nfs-ganesha was restarted", id_) : not_running);
         if (outcome.state == ResourceState::unknown) watched_.reset();
         return outcome;
     }
@@ -175,7 +175,7 @@ private:
         if (!path) return Error{path.error()};
         std::error_code error;
         if (*path == path_ || std::filesystem::exists(file(), error)) return Found::ours;  // the latter: as it was before the configuration changed
-        taken_ = fmt::format("nfs-ganesha already has a different export with ID {} on this node ({}); remove it from ganesha.conf, or choose another ID with "
+        taken_ = fmt::format("nfs-ganesha already has a different export with ID {} on this node ({}); remove that export from ganesha.conf, or choose another ID with "
                              "export-id=\"...\"",
                              id_, *path);
         return Found::other;

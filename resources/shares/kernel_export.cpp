@@ -43,7 +43,7 @@ public:
         if (threads() == 0) return failed(not_running);
         if (auto const why = why_no_directory(path_); !why.empty()) return failed(why);
         std::size_t const wanted = exportfs_commands(attributes_, name_).size();
-        if (exported.size() < wanted) return failed(fmt::format("the directory is exported to only {} of its {} clients; see exportfs -v", exported.size(), wanted));
+        if (exported.size() < wanted) return failed(fmt::format("the directory is exported to only {} of the {} configured clients; see exportfs -v", exported.size(), wanted));
         return online();
     }
 
@@ -80,7 +80,7 @@ public:
     }
     DriverOutcome glance() override {
         DriverOutcome const seen = look(forever);
-        return seen.state == ResourceState::offline ? failed("the export has disappeared: it was removed with exportfs outside the cluster, or the NFS server was stopped") : seen;
+        return seen.state == ResourceState::offline ? failed("the export has disappeared: the export was removed with exportfs outside the cluster, or the NFS server was stopped") : seen;
     }
 
 private:

@@ -62,7 +62,7 @@ public:
             // lpadmin says that all is well, also where it could not ask the printer what it can do.
             OneShotResult const can = shot.run(name_, "start", {"lpoptions", "-p", queue_, "-l"}, settings_, before_deadline(deadline));
             if (!can.succeeded() || can.output.find("Unable to get PPD") != std::string::npos)
-                return {ResourceState::failed, say(fmt::format("CUPS could not create the queue with model {}. Check that the printer at {} is powered on and supports IPP Everywhere, or set 'ppd' or model=\"raw\"", model_, attributes_.text("device"))), true};
+                return {ResourceState::failed, say(fmt::format("CUPS could not create the queue with model {}. Check that the printer at {} is powered on and supports IPP Everywhere, or set the attribute 'ppd' or model=\"raw\"", model_, attributes_.text("device"))), true};
         }
         DriverOutcome const outcome = judged(look(shot, deadline));
         if (outcome.state == ResourceState::online) watch();
@@ -156,7 +156,7 @@ private:
         if (!seen) return not_ended(seen.error());
         if (seen->there && (seen->enabled || seen->accepting)) return not_ended("the queue still " + std::string(seen->enabled ? "prints" : "accepts jobs"));
         auto const jobs = left_in_it(shot, deadline);
-        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue on this node and {} printed when the group returns to it; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "is" : "are", queue_) : "");
+        return gone(jobs.value_or(0) > 0 ? fmt::format("{} job{} stay{} in the queue on this node and {} printed when the group returns to this node; see lpstat -o {}", *jobs, *jobs == 1 ? "" : "s", *jobs == 1 ? "s" : "", *jobs == 1 ? "is" : "are", queue_) : "");
     }
 
     DriverOutcome not_ended(std::string const& why) const { return {ResourceState::failed, say(why), true}; }

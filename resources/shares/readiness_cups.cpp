@@ -28,9 +28,9 @@ void check_cups_names(CupsSettings const& settings, std::string const& file, Ins
     }
     if (request.dns_names.empty() && settings.names.empty())
         found.remarks.push_back(
-            {"CUPS has no ServerAlias, so it responds \"400 Bad Request\" to clients that use a DNS name for the "
+            {"CUPS has no ServerAlias, so CUPS responds \"400 Bad Request\" to clients that use a DNS name for the "
              "group's address",
-             fmt::format("if they do, add \"ServerAlias NAME\" to {} on both nodes", file)});
+             fmt::format("if clients use a DNS name, add \"ServerAlias NAME\" to {} on both nodes", file)});
 }
 
 void check_cups_access(std::string const& file, InspectionRequest const& request, Inspection& found) {
@@ -43,7 +43,7 @@ void check_cups_access(std::string const& file, InspectionRequest const& request
                 {"CUPS would not listen on " + address,
                  fmt::format("replace \"Listen localhost:631\" with \"Port 631\" in {}, then restart cups", file)});
     if (settings.denies_remote_clients)
-        found.lacks.push_back({"CUPS allows no client on another machine",
+        found.lacks.push_back({"CUPS does not allow access from other machines",
                                fmt::format("add \"Allow @LOCAL\" to <Location /> in {}, then restart cups", file)});
     check_cups_names(settings, file, request, found);
 }
@@ -60,7 +60,7 @@ void inspect_print_server(ResourceSpec const& resource, InspectionRequest const&
         found.lacks.push_back({"CUPS is not running: nothing listens on " + socket, "systemctl enable --now cups"});
     if (std::string const ppd = attributes.text("ppd");
         !ppd.empty() && !comes_with_group(ppd, request) && access(ppd.c_str(), R_OK) != 0)
-        found.lacks.push_back({ppd + " cannot be read", "copy it from the other node"});
+        found.lacks.push_back({ppd + " cannot be read", "copy the file from the other node"});
     // A cupsd with another socket has its configuration in an unknown place.
     std::string const file = path_for_tests_or("CLUSTERD_CUPSD_CONF", socket == usual_cups_socket ? "/etc/cups/cupsd.conf" : "");
     if (attributes.yes("shared", true) && !(request.addresses.empty() && request.dns_names.empty()))

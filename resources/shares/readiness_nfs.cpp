@@ -54,7 +54,7 @@ void check_running_ganesha(ResourceSpec const& resource, InspectionRequest const
     if (std::none_of(exports->begin(), exports->end(), [id](GaneshaExport const& e) { return e.id == id; })) return;
     if (auto const path = (*bus)->path_of(id); path && *path != Attributes(resource.attributes).text("path"))
         found.lacks.push_back({fmt::format("nfs-ganesha already has a different export with ID {} on this node ({})", id, *path),
-                               "remove it from ganesha.conf, or choose another export-id"});
+                               "remove that export from ganesha.conf, or change the attribute 'export-id'"});
 }
 
 }  // namespace

@@ -105,8 +105,8 @@ void check_samba_idmap(SambaFacts const& facts, Inspection& found) {
     if (backend.empty()) backend = facts.parameter("idmapconfig*:backend");
     if (!backend.empty() && backend != "tdb" && backend != "autorid") return;
     auto& list = backend == "autorid" ? found.remarks : found.lacks;
-    list.push_back({fmt::format("Samba maps domain accounts with the idmap backend {}, which numbers them separately on each node, "
-                                "so files can change their owner at a move",
+    list.push_back({fmt::format("Samba maps domain accounts with the idmap backend {}, which assigns IDs separately on each node. "
+                                "The owner of a file can therefore change when the group moves",
                                 backend.empty() ? "tdb" : backend),
                     fmt::format("on both nodes, set \"idmap config {} : backend\" to rid or ad, with the same range; existing "
                                 "files must then be changed to the new IDs",
@@ -119,7 +119,7 @@ void check_samba_interfaces(SambaFacts const& facts, InspectionRequest const& re
         if (facts.parameter("interfaces").find(address) == std::string::npos)
             return found.lacks.push_back(
                 {fmt::format("smbd would not listen on {}, because \"bind interfaces only\" is set", address),
-                 "remove that line from " + facts.configuration + ", then run: systemctl restart smbd"});
+                 "remove the line \"bind interfaces only\" from " + facts.configuration + ", then run: systemctl restart smbd"});
 }
 
 }  // namespace
@@ -139,10 +139,11 @@ void inspect_samba(ResourceSpec const& resource, InspectionRequest const& reques
     if (!comes_with_group(std::filesystem::weakly_canonical(facts.configuration), request) &&
         !samba_includes(facts.configuration, include))
         lack(facts.configuration + " does not include the cluster's shares",
-             fmt::format("add the line \"include = {}\" to its section [global], then run: systemctl reload smbd", include));
+             fmt::format("add the line \"include = {}\" to the section [global], then run: systemctl reload smbd", include));
     std::string const share = share_name(resource.attributes, resource.name);
     if (testparm_section(facts.testparm.output, share) && !testparm_section(read_inspected_file(include).value_or(""), share))
-        lack(fmt::format("Samba already defines a share [{}] on this node", share), "remove it from " + facts.configuration);
+        lack(fmt::format("Samba already defines a share [{}] on this node", share),
+             "remove that share from " + facts.configuration);
     check_samba_idmap(facts, found);
     check_samba_interfaces(facts, request, found);
 }

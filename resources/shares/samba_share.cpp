@@ -84,7 +84,7 @@ public:
         if (!before) return failed(before.error());
         if (*before && !ours)
             return {ResourceState::failed,
-                    say(fmt::format("Samba's configuration already defines a share [{}] on this node; remove it from {}, or choose another name with share=\"...\"", share_, configuration())),
+                    say(fmt::format("Samba's configuration already defines a share [{}] on this node; remove that share from {}, or choose another name with share=\"...\"", share_, configuration())),
                     false};
         if (auto const written = write(section_); !written) return failed(written.error());
         if (auto const read = reload(shot, "start", deadline); !read) return failed(read.error());
@@ -115,7 +115,7 @@ public:
                     if (is_smbd(pid)) ::kill(pid, by_force || boot_now() >= force_from + sessions_have ? SIGKILL : SIGTERM);
             if (boot_now() >= deadline && !left) return unknown(left.error());
             if (boot_now() >= deadline)
-                return failed(fmt::format("{} of its client sessions could not be closed (smbd {}{})", left->size(), left->front(), left->size() > 1 ? ", ..." : ""));
+                return failed(fmt::format("{} of the share's client sessions could not be closed (smbd {}{})", left->size(), left->front(), left->size() > 1 ? ", ..." : ""));
             std::this_thread::sleep_for(look_again);
         }
     }
@@ -164,7 +164,7 @@ private:
     static DriverOutcome online() { return {ResourceState::online, {}, true}; }
     static DriverOutcome offline() { return {ResourceState::offline, {}, true}; }
     std::string not_included() const {
-        return fmt::format("{} doesn't include the cluster's shares; on both nodes add the line \"include = {}\" to its section [global], then run: systemctl reload smbd",
+        return fmt::format("{} doesn't include the cluster's shares; on both nodes add the line \"include = {}\" to the section [global], then run: systemctl reload smbd",
                            configuration(), include_file());
     }
 

@@ -123,14 +123,14 @@ private:
         return {seen.device ? what_is_wrong(*seen.device) : seen.device.error()};
     }
     Seen silent(char const* what, Duration patience) const {
-        return {fmt::format("{} does not respond: {} did not complete within {}; check its cable or network path, and see `dmesg`", path_, what, format_duration(patience)), true};
+        return {fmt::format("{} does not respond: {} did not complete within {}; check the disk's cable or network path, and see `dmesg`", path_, what, format_duration(patience)), true};
     }
     std::string what_is_wrong(BlockDevice const& device) const {
-        if (size_ != 0 && device.size != size_) return fmt::format("{} has {} bytes, not {}: it is a different disk, or it was resized", path_, device.size, size_);
+        if (size_ != 0 && device.size != size_) return fmt::format("{} has {} bytes, not {}: the device is a different disk, or the disk was resized", path_, device.size, size_);
         if (uuid_.empty()) return {};
         DiskIdentity const is = identify_disk(device.first_bytes);
-        if (is.kind.empty()) return fmt::format("{} has no ext2/3/4 or xfs filesystem and no GPT, so it is not the disk with the UUID {}", path_, uuid_);
-        if (is.uuid != uuid_) return fmt::format("the UUID of the {} on {} is {}, not {}: it is a different disk, or it was reformatted", is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
+        if (is.kind.empty()) return fmt::format("{} has no ext2/3/4 or xfs filesystem and no GPT, so the device is not the disk with the UUID {}", path_, uuid_);
+        if (is.uuid != uuid_) return fmt::format("the UUID of the {} on {} is {}, not {}: the device is a different disk, or the disk was reformatted", is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
         return {};
     }
 

@@ -132,7 +132,7 @@ private:
         if (!device) return failed(device.error());
         auto const seen = look(*device);
         if (!seen) return failed(seen.error());
-        if (*seen == Seen::elsewhere) return failed("the device is mounted at another mount point: " + where(*device) + "; unmount it there");
+        if (*seen == Seen::elsewhere) return failed("the device is mounted at another mount point: " + where(*device) + "; unmount the device from that mount point");
         if (auto const known = own(*device, true); !known) return failed(known.error());
         if (*seen == Seen::here) return online(*device);
         if (auto const other = other_on_point(); !other.empty()) return failed(other);
@@ -219,7 +219,7 @@ private:
     }
     std::string in_use() const {
         return fmt::format(
-            "the device is in use on this node, although no mount is visible. It may be lazily unmounted, mounted in "
+            "the device is in use on this node, although no mount is visible. The device may be lazily unmounted, mounted in "
             "another namespace, or part of a RAID, LVM or swap; see `lsblk {}`",
             path_);
     }
@@ -365,7 +365,7 @@ private:
         }
         mounted_.reset();
         [[maybe_unused]] auto const disowned = context_.guard.disown_mount(resource_.name);
-        return end_commands(ended.empty() ? std::string() : say("the filesystem was in use by " + ended + "; these processes were killed so that it could be unmounted"));
+        return end_commands(ended.empty() ? std::string() : say("the filesystem was in use by " + ended + "; these processes were killed so that the filesystem could be unmounted"));
     }
     // What is left of them would mount or check the device after the stop.
     DriverOutcome end_commands(std::string offline) {

@@ -60,8 +60,8 @@ public:
         auto const dump = run(shot, "status", {"drbdadm", "-d", "dump", drbd_}, until);
         if (!dump) return {ResourceState::failed, say(dump.error()), false};
         if (auto const lacks = what_mirror_lacks(*dump); !lacks.empty()) return {ResourceState::failed, say(lacks.front().what + ": " + lacks.front().todo), false};
-        if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so it is missing data that the other node has", state->disk)), false};
-        if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked it as outdated; see clusterctl status"), true};
+        if (state->disk != "UpToDate" && state->disk != "Consistent") return {ResourceState::failed, say(fmt::format("this node's copy is {}, so the copy is missing data that the other node has", state->disk)), false};
+        if (!state->mirrored() && !peer_counts_as_old(shot, until)) return {ResourceState::failed, say("the other node's copy isn't up to date, and the cluster has not yet marked that copy as outdated; see clusterctl status"), true};
         if (auto const done = run(shot, "start", {"drbdadm", "primary", drbd_}, until); !done) return {ResourceState::failed, say(done.error()), false};
         return watched();
     }
@@ -124,7 +124,7 @@ private:
     DriverOutcome look_again(OneShot& shot) {
         auto const state = look(shot, boot_now() + look_takes);
         if (!state) return {ResourceState::unknown, say(state.error()), true};
-        if (!state->primary) return {ResourceState::failed, say("this node is no longer the DRBD primary; its role was changed outside the cluster"), true};
+        if (!state->primary) return {ResourceState::failed, say("this node is no longer the DRBD primary; the DRBD role was changed outside the cluster"), true};
         Instant const now = boot_now();
         double const seconds = std::chrono::duration<double>(now - behind_.at).count();
         double const speed = behind_.kib > state->behind_kib ? static_cast<double>(behind_.kib - state->behind_kib) / seconds : 0;

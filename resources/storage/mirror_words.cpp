@@ -84,10 +84,10 @@ MirrorState read_mirror_state(std::string_view events) {
 std::vector<Lack> what_mirror_lacks(std::string_view dump) {
     std::vector<Lack> lacks;
     auto const lack = [&](std::string what, std::string todo) { lacks.push_back({std::move(what), std::move(todo) + " in the DRBD resource's file in /etc/drbd.d on both nodes, then run: drbdadm adjust all"}); };
-    if (option(dump, "fencing", {"resource-and-stonith"}) != "resource-and-stonith") lack("DRBD would keep writing without its peer before the cluster has marked the peer's copy as outdated", "set disk { fencing resource-and-stonith; } (in DRBD 9: net { fencing resource-and-stonith; })");
-    if (option(dump, "fence-peer").find("clusterctl mirror fence-peer") == std::string::npos) lack("DRBD would not notify the cluster when it loses its peer", "set handlers { fence-peer \"/usr/bin/clusterctl mirror fence-peer\"; }");
+    if (option(dump, "fencing", {"resource-and-stonith"}) != "resource-and-stonith") lack("DRBD would keep writing without the other node before the cluster has marked the other node's copy as outdated", "set disk { fencing resource-and-stonith; } (in DRBD 9: net { fencing resource-and-stonith; })");
+    if (option(dump, "fence-peer").find("clusterctl mirror fence-peer") == std::string::npos) lack("DRBD would not notify the cluster when DRBD loses the connection to the other node", "set handlers { fence-peer \"/usr/bin/clusterctl mirror fence-peer\"; }");
     if (std::string const two = option(dump, "allow-two-primaries", {"no"}); !two.empty() && two != "no") lack("DRBD allows two primaries", "remove allow-two-primaries");
-    if (std::string const protocol = option(dump, "protocol", {"C"}); !protocol.empty() && protocol != "C") lack("protocol " + protocol + " acknowledges writes before the peer has stored them, so a power cut can lose data", "set protocol C;");
+    if (std::string const protocol = option(dump, "protocol", {"C"}); !protocol.empty() && protocol != "C") lack("protocol " + protocol + " acknowledges writes before the other node has stored the data, so a power cut can lose data", "set protocol C;");
     for (char const* const policy : {"after-sb-0pri", "after-sb-1pri", "after-sb-2pri"})
         if (std::string const value = option(dump, policy, {"disconnect", "discard-zero-changes"}); !value.empty() && value != "disconnect" && value != "discard-zero-changes") lack(fmt::format("{} {} discards data automatically after a split brain", policy, value), fmt::format("set {} disconnect;", policy));
     return lacks;
@@ -96,13 +96,13 @@ std::vector<Lack> what_mirror_lacks(std::string_view dump) {
 std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
     if (!s.there) return fmt::format("DRBD resource {0} is not up on this node; run: systemctl enable --now drbd, or drbdadm up {0}", name);
     if (s.primary || s.disk == "UpToDate" || s.disk == "Consistent") return {};
-    return fmt::format("this node's copy of {0} is {1}, and DRBD has to attach or synchronize it first; see drbdadm status {0}", name, s.disk.empty() ? "not attached" : s.disk);
+    return fmt::format("this node's copy of {0} is {1}, and DRBD has to attach or synchronize the copy first; see drbdadm status {0}", name, s.disk.empty() ? "not attached" : s.disk);
 }
 
 std::string mirror_trouble(MirrorState const& s, std::string const& name, double kib_per_second) {
-    if (s.frozen) return "writes are suspended: DRBD has lost its peer and is waiting for the cluster's permission to continue alone";
+    if (s.frozen) return "writes are suspended: DRBD has lost the connection to the other node and is waiting for the cluster's permission to continue alone";
     if (s.connection == "StandAlone")
-        return fmt::format("not mirrored: DRBD has stopped connecting to its peer, usually because of a split brain (see dmesg). This is not repaired automatically. On the node whose changes you want to discard, run: "
+        return fmt::format("not mirrored: DRBD has stopped connecting to the other node, usually because of a split brain (see dmesg). A split brain is not repaired automatically. On the node whose changes you want to discard, run: "
                            "drbdadm disconnect {0}; drbdadm connect --discard-my-data {0}. Then run on this node: drbdadm connect {0}", name);
     if (s.connection != "Connected") return fmt::format("not mirrored: DRBD cannot reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);
     if (s.disk != "UpToDate") return fmt::format("this node's own disk is {}, so DRBD is using the other node's disk. See dmesg, or move the group", s.disk.empty() ? "not attached" : s.disk);

@@ -11,7 +11,8 @@ namespace clusterd {
 inline std::string missing_device_obstacle(std::string const& path) {
     struct stat ignored{};
     if (stat(path.c_str(), &ignored) == 0 || errno != ENOENT) return {};
-    return "device " + path + " does not exist on this node; check its cable, iSCSI session, multipath map or volume group";
+    return "device " + path +
+           " does not exist on this node; check the device's cable, iSCSI session, multipath map or volume group";
 }
 
 // Whether open(2) failed because the device serves no data on this node. DRBD 8.4 refuses a secondary with EMEDIUMTYPE. DRBD 9

@@ -114,13 +114,15 @@ private:
             std::filesystem::canonical(fmt::format("/sys/dev/block/{}:{}", number.major, number.minor), error);
         if (auto const points = mount_points_of(number); !points.empty())
             lack(fmt::format("{} is mounted at {} on this node", device_, fmt::join(points, ", ")),
-                 "unmount it; if it is a local disk, name the shared one by its link in /dev/disk/by-id");
+                 "unmount the device. If the device is a local disk, specify the shared disk instead, "
+                 "with a link in /dev/disk/by-id");
         else if (!error && is_held(sysfs))
             lack(device_ + " is in use on this node: mounted in another namespace, or part of a multipath map, RAID or LVM",
                  "see lsblk " + device_);
         if (number.major == drbd_major) return;  // A reader on the secondary would keep DRBD 9 from promoting the peer.
         if (!error && read_inspected_file(sysfs / "ro") == "1\n" && !is_read_only())
-            lack(device_ + " is read-only on this node", "check how the storage exports it; see blockdev --getro " + device_);
+            lack(device_ + " is read-only on this node",
+                 "check how the storage exports the device; see blockdev --getro " + device_);
         auto const identity = read_identity();
         if (identity && identity->kind != (type_ == "xfs" ? "xfs" : "ext"))
             lack(fmt::format("{} holds no {} filesystem", device_, type_),
@@ -143,11 +145,11 @@ private:
             return lack(fmt::format("the mount point {} does not exist", point_), "mkdir -p " + point_);
         if (!S_ISDIR(point.st_mode))
             return lack(fmt::format("the mount point {} isn't a directory", point_),
-                        "replace it with a directory, as on the other node");
+                        "replace the file with a directory, as on the other node");
         std::error_code error;
         if (std::string const real = std::filesystem::canonical(point_, error); !error && real != point_)
             return lack(fmt::format("the mount point {} is reached through a symbolic link on this node", point_),
-                        "make it a directory, or use its real path: " + real);
+                        "replace the symbolic link with a directory, or use the real path: " + real);
         bool const is_mount = stat((point_ + "/..").c_str(), &parent) == 0 && parent.st_dev != point.st_dev;
         if (is_mount && !(is_block_device_ && point.st_dev == node_.st_rdev))
             lack("another filesystem is mounted at " + point_, "see findmnt " + point_);
@@ -157,7 +159,7 @@ private:
     void check_kernel() {
         if (read_inspected_file("/proc/filesystems").value_or("").find("\t" + type_ + "\n") != std::string::npos) return;
         if (run_for_inspection({"modprobe", "--dry-run", "fs-" + type_}).exit_code != 0)
-            lack(fmt::format("the running kernel does not support {}, and has no module for it", type_),
+            lack(fmt::format("the running kernel does not support {}, and has no module for this filesystem type", type_),
                  "install the kernel's modules, or reboot if the kernel was upgraded");
     }
 
@@ -167,7 +169,7 @@ private:
                                                              S_ISBLK(other.st_mode) && other.st_rdev == node_.st_rdev);
         if (entry.at_boot && (same_device || entry.point == point_))
             lack(fmt::format("/etc/fstab mounts {} at {} at boot, outside the cluster", entry.device, entry.point),
-                 "on both nodes, remove that line or add the option noauto");
+                 "on both nodes, remove the filesystem's line from /etc/fstab, or add the option noauto");
     }
 
     Attributes attributes_;

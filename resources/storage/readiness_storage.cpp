@@ -33,7 +33,7 @@ void check_open_device(int descriptor, std::string const& path, ReadinessCheck& 
     if (pread(descriptor, head.data(), head.size(), 0) < 0)
         return check.fail(fmt::format("{} can't be read: {}", path, std::strerror(errno)),
                           "check the connection to the disk with dmesg and multipath -ll");
-    char const* const wrong_disk = "this is a different disk; correct the attribute 'device'";
+    char const* const wrong_disk = "the device is a different disk; correct the attribute 'device'";
     std::string const size = check.attribute("size");
     std::uint64_t bytes = 0;
     if (!size.empty() && ioctl(descriptor, BLKGETSIZE64, &bytes) == 0 && std::to_string(bytes) != size)
@@ -55,11 +55,12 @@ void check_block_device(ReadinessCheck& check) {
     if (device) {
         check_open_device(device.get(), path, check);
     } else if (error == ENOENT && check.request.provided) {
-        check.found.remarks.push_back({path + " does not exist now; a resource that this one depends on is expected to provide it",
-                                       "'clusterctl drill' tests that"});
+        check.found.remarks.push_back({path + " does not exist now; a dependency of this resource is expected to "
+                                              "provide the device",
+                                       "'clusterctl drill' tests whether the device appears"});
     } else if (!device_is_inactive(error)) {
         check.fail(fmt::format("{} can't be opened: {}", path, std::strerror(error)),
-                   "check that the disk is connected to this node and has this name here");
+                   "check that the disk is connected to this node and has the same device name on this node");
     }
 }
 
@@ -72,12 +73,13 @@ void check_mirror_is_synchronized(std::string const& name, ReadinessCheck& check
         return;
     }
     if (state.connection == "Connected" && state.disk == "UpToDate") return;
-    check.fail(fmt::format("the copy of {} on this node is {}, and its connection is {}", name, state.disk, state.connection),
-               state.connection == "StandAlone"
-                   ? fmt::format("this may be a DRBD split brain. To discard this node's changes, run: drbdadm disconnect {0}; "
-                                 "drbdadm connect --discard-my-data {0}",
-                                 name)
-                   : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
+    check.fail(
+        fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
+        state.connection == "StandAlone"
+            ? fmt::format("the cause may be a DRBD split brain. To discard this node's changes, run: drbdadm disconnect {0}; "
+                          "drbdadm connect --discard-my-data {0}",
+                          name)
+            : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
 }
 
 }  // namespace
@@ -106,8 +108,8 @@ void check_mirror_readiness(ReadinessCheck& check) {
     if (dump.exit_code != 0) {
         std::string const first_line = dump.output.substr(0, std::min<std::size_t>(dump.output.find('\n'), 300));
         return check.fail(fmt::format("DRBD cannot load resource {} here: {}", name, first_line),
-                          "copy its file in /etc/drbd.d from the other node. 'fencing' belongs in the section disk with DRBD 8.4, "
-                          "and in net with DRBD 9");
+                          "copy the DRBD resource's file in /etc/drbd.d from the other node. The option 'fencing' belongs "
+                          "in the section 'disk' with DRBD 8.4, and in the section 'net' with DRBD 9");
     }
     for (Lack& problem : what_mirror_lacks(dump.output)) check.found.lacks.push_back(std::move(problem));
     check_mirror_is_synchronized(name, check);

@@ -27,7 +27,7 @@ std::string stranger(std::string const& path, Reservations const& r, Reservation
     for (ReservationKey const key : keys)
         if (!same_cluster(mine, key))
             return fmt::format(
-                "{0} has a foreign reservation (key {1:#018x}), made by another cluster or manually. Check who uses the disk. If you are certain that it is unused, run "
+                "{0} has a foreign reservation (key {1:#018x}), made by another cluster or manually. Check who uses the disk. If you are certain that the disk is unused, run "
                 "`sg_persist --out --register-ignore --param-sark=1 {0}`, then `sg_persist --out --clear --param-rk=1 {0}`",
                 path, key);
     return {};
@@ -59,7 +59,7 @@ Result<Answer> one_round(ReservationDevice const& device, Reservations const& se
 Result<Done> claim_disk(std::string const& path, ClaimOf const& mine, std::function<bool()> const& wanted) {
     auto const device = ReservationDevice::open(path);
     if (!device) return Error{device.error()};
-    Error why{fmt::format("cannot reserve {}: {} is claiming it at the same time", path, mine.peer)};
+    Error why{fmt::format("cannot reserve {}: {} is claiming the disk at the same time", path, mine.peer)};
     for (int round = 0; round <= rounds; ++round) {
         auto const seen = device->read();
         if (!seen) {
@@ -99,7 +99,7 @@ ReservationStanding look_at_claim(std::string const& path, ClaimOf const& mine, 
     if (seen->holder == 0 || same_node(mine.key, seen->holder))
         return {ReservationStanding::Kind::forgotten, fmt::format("the reservation of {} is gone: the disk lost power, or the reservation was cleared outside the cluster. The disk will be reserved again", path)};
     if (same_cluster(mine.key, seen->holder))
-        return {ReservationStanding::Kind::taken, fmt::format("{0} has taken over {1} (key {2:#018x}). The disk now rejects this node's writes, so the resources that use it are stopped on this node. "
+        return {ReservationStanding::Kind::taken, fmt::format("{0} has taken over {1} (key {2:#018x}). The disk now rejects this node's writes, so the resources that use the disk are stopped on this node. "
                                                    "If this takeover was not expected, see `clusterctl why {0}`, then move the group back",
                                                    mine.peer, path, seen->holder)};
     return {ReservationStanding::Kind::taken, stranger(path, *seen, mine.key)};

@@ -159,7 +159,7 @@ Result<Reservations> ReservationDevice::read() const {
     }
     if (returned < 0 && errno != ENOTTY && errno != EOPNOTSUPP && errno != EINVAL) return refused("cannot read the disk's reservations", returned);
     if (auto by_scsi = scsi::read_reservations(fd_)) return std::move(*by_scsi);
-    return Error{path_ + " does not report persistent reservations. They require a SCSI disk (SAS, FC, iSCSI) that supports them, or Linux 7.0 for other disks; see `sg_persist --read-keys " + path_ + "`"};
+    return Error{path_ + " does not report persistent reservations. A SCSI disk (SAS, FC, iSCSI) must support persistent reservations, and other disks also need Linux 7.0; see `sg_persist --read-keys " + path_ + "`"};
 }
 
 // Path by path, since the kernel's own request to a multipath device registers nothing at all where one is down. What hangs there and is done late finds an

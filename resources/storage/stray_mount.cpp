@@ -115,12 +115,15 @@ StrayMount::Outcome StrayMount::clear_once(MountPolicy const& policy, Instant de
     peer_may_have_written_ = peer_may_have_written_ || policy.action == MountPolicy::Action::shut_down;
     Identity const identity = identify(points, policy.uuid);
     if (identity == Identity::ours) return remove(*device, points, peer_may_have_written_, deadline);
-    return reported({Outcome::Kind::harmless,
-                     where + (identity == Identity::foreign
-                                  ? ". It is not the cluster's filesystem, so it was left alone. Use a device name that means the "
-                                    "same disk on both nodes, such as one in /dev/disk/by-id"
-                                  : ". It was left alone, because it is mounted elsewhere and the other node has not confirmed "
-                                    "that it is the cluster's filesystem. If it is, unmount it there")});
+    return reported(
+        {Outcome::Kind::harmless,
+         where + (identity == Identity::foreign
+                      ? ". The mounted filesystem is not the cluster's filesystem, so clusterd did not unmount "
+                        "the device. Use a device name that means the same disk on both nodes, "
+                        "such as a link in /dev/disk/by-id"
+                      : ". clusterd did not unmount the device, because the device is not at the configured mount point, and "
+                        "the other node has not confirmed that the device holds the cluster's filesystem. "
+                        "If the device holds that filesystem, unmount the device manually")});
 }
 
 // A name such as /dev/sdb1 can mean a local disk on this node, so the name alone proves nothing.
@@ -138,15 +141,20 @@ StrayMount::Outcome StrayMount::remove(guard::DeviceNumber device, std::vector<s
         is_shut_down_ = is_shut_down_ || (shut_down && guard::shut_down_filesystem(point.c_str(), device));
     DriverOutcome const unmounted = subject_.unmount(deadline);
     bool const gone = unmounted.state == ResourceState::offline;
-    std::string text = fmt::format("{} was mounted at {} outside the cluster. It was ", subject_.device, fmt::join(points, ", "));
+    std::string text =
+        fmt::format("{} was mounted at {} outside the cluster. The filesystem was ", subject_.device, fmt::join(points, ", "));
     if (gone)
         text += is_shut_down_ ? "shut down and unmounted" : "unmounted";
     else
         text += is_shut_down_ ? "shut down, but could not be unmounted" : "impossible to unmount";
     if (!unmounted.message.empty()) text += " (" + unmounted.message + ")";
-    if (shut_down) text += ". If the other node had it mounted too, it may be damaged: take the group offline and run fsck on it";
-    text += fstab_lists_any(points) ? ". Remove it from /etc/fstab, or add the option noauto"
-                                    : ". To mount it by hand, first run 'clusterctl maintenance on', and use the group's owner";
+    if (shut_down)
+        text +=
+            ". If the other node had the filesystem mounted too, the filesystem may be damaged: "
+            "take the group offline and run fsck";
+    text += fstab_lists_any(points) ? ". Remove the filesystem from /etc/fstab, or add the option noauto"
+                                    : ". To mount the filesystem manually, first run 'clusterctl maintenance on', "
+                                      "and then mount the filesystem on the node that owns the group";
     if (!gone) return reported({is_shut_down_ ? Outcome::Kind::harmless : Outcome::Kind::writable, text});
     reported({Outcome::Kind::none, text});
     peer_may_have_written_ = is_shut_down_ = false;
