@@ -1,5 +1,6 @@
 #include "resources/storage/namespace_mounts.hpp"
 
+#include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 
 #include <fmt/format.h>
@@ -7,31 +8,19 @@
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/mount.h>
-#include <fstream>
 #include <set>
-#include <sstream>
 #include <thread>
 
 namespace clusterd {
 namespace {
 
-// The kernel writes a space in a path as \040, and likewise for a tab, a newline and a backslash.
-std::string unescaped_mount_point(std::string text) {
-    for (std::size_t at = text.find('\\'); at != std::string::npos && at + 3 < text.size(); at = text.find('\\', at + 1))
-        text.replace(at, 4, 1, static_cast<char>((text[at + 1] - '0') * 64 + (text[at + 2] - '0') * 8 + (text[at + 3] - '0')));
-    return text;
-}
-
-// The newest mount comes first, because it may lie on an older one.
+// The newest mount comes first, because it may lie on an older one. A process that has exited has no mounts.
 std::vector<std::string> mount_points_seen_by(int pid, guard::DeviceNumber device) {
-    std::string const wanted = fmt::format("{}:{}", device.major, device.minor);
     std::vector<std::string> points;
-    std::ifstream table(fmt::format("/proc/{}/mountinfo", pid));
-    for (std::string line; std::getline(table, line);) {
-        std::string id, parent, number, root, point;
-        if (std::istringstream(line) >> id >> parent >> number >> root >> point && number == wanted)
-            points.insert(points.begin(), unescaped_mount_point(point));
-    }
+    auto const mounts = os::read_mount_table_of(pid);
+    if (!mounts) return points;
+    for (os::MountEntry const& mount : *mounts)
+        if (mount.device == makedev(device.major, device.minor)) points.insert(points.begin(), mount.mount_point);
     return points;
 }
 

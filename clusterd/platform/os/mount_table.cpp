@@ -36,13 +36,21 @@ MountEntry mount_entry_of(libmnt_fs* mount) {
             text(mnt_fs_get_vfs_options(mount)), text(mnt_fs_get_fs_options(mount))};
 }
 
+Result<std::vector<MountEntry>> read_mountinfo_file(std::string const& path) {
+    constexpr std::size_t largest_table = 256U << 20;
+    auto const text = read_file(path, largest_table);
+    if (!text) return text.failure();
+    return parse_mount_table(*text);
+}
+
 }  // namespace
 
 Result<std::vector<MountEntry>> read_mount_table() {
-    constexpr std::size_t largest_table = 256U << 20;
-    auto const text = read_file("/proc/self/mountinfo", largest_table);
-    if (!text) return text.failure();
-    return parse_mount_table(*text);
+    return read_mountinfo_file("/proc/self/mountinfo");
+}
+
+Result<std::vector<MountEntry>> read_mount_table_of(pid_t pid) {
+    return read_mountinfo_file("/proc/" + std::to_string(pid) + "/mountinfo");
 }
 
 Result<std::vector<MountEntry>> parse_mount_table(std::string_view mountinfo) {

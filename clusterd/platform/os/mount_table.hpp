@@ -1,6 +1,6 @@
-// The mounts of the caller's mount namespace, parsed by libmount.
+// The mounts of a mount namespace, parsed by libmount.
 //
-// Only /proc/self/mountinfo is read. No mount point or device is examined or resolved, so a dead device or server cannot block
+// Only /proc/PID/mountinfo is read. No mount point or device is examined or resolved, so a dead device or server cannot block
 // the caller. The guard cannot link libmount and uses mounts.hpp instead.
 #pragma once
 
@@ -23,6 +23,9 @@ struct MountEntry {
 
 // The entries are in the kernel's order, with the newest last.
 Result<std::vector<MountEntry>> read_mount_table();
+
+// The same for the mounts that another process sees. The mount points are relative to the root directory of that process.
+Result<std::vector<MountEntry>> read_mount_table_of(pid_t pid);
 
 // Parses text in the format of /proc/self/mountinfo. Malformed lines are skipped.
 Result<std::vector<MountEntry>> parse_mount_table(std::string_view mountinfo);
