@@ -91,7 +91,7 @@ TEST(GuardProgram, PassesItsOptionsToTheWorkerAndLogsJson) {
     EXPECT_FALSE(worker->resumed);
     kill(worker->pid, SIGKILL);
     auto const next = world.worker();
-    EXPECT_THAT(world.log(), HasSubstr("\"component\":\"guard\",\"message\":\"the worker was killed by signal 9"));
+    EXPECT_THAT(world.log(), HasSubstr("\"component\":\"guard\",\"message\":\"the clusterd-worker process was killed by signal 9"));
 }
 
 class Spawning : public testing::TestWithParam<bool> {

@@ -135,7 +135,7 @@ TEST_F(UnitCgroup, FoundRunningWithoutAPermitIsEnded) {
     ASSERT_TRUE(agent->guard->own_cgroup("web", unit_, false));
     EXPECT_TRUE(ended(pid));
     EXPECT_TRUE(until([&] { return world.log().find("processes of web in " + unit_ + " are running without a permit") != std::string::npos; }));
-    EXPECT_THAT(world.log(), Not(HasSubstr("the permit's expiry"))) << "there never was one";
+    EXPECT_THAT(world.log(), Not(HasSubstr("the expiry of the permit"))) << "there never was one";
     EXPECT_EQ(*worker->guard->count("web"), 0);
 }
 

@@ -237,7 +237,7 @@ TEST_F(WatchdogDevice, WithNoWayOutIsFedWhateverItsTimeoutAndWarnedAbout) {
 TEST_F(WatchdogDevice, WithoutMagicCloseIsWarnedToStopWithClusterd) {
     start(1, "no-magic-close");
     worker->guard->watchdog(device_, 5);
-    EXPECT_THAT(worker->wait_event(GuardEvent::Kind::watchdog_armed).message, HasSubstr("it stops when clusterd is killed"));
+    EXPECT_THAT(worker->wait_event(GuardEvent::Kind::watchdog_armed).message, HasSubstr("the watchdog stops when clusterd is killed"));
 }
 
 // What can't be stopped: a cgroup into which something is put again and again, faster than it can be killed.

@@ -205,7 +205,7 @@ def start(world):
         expect(unit["ActiveState"] == "active" and unit["SubState"] == "running" and unit["Type"] == "notify", "active (running), Type=notify", unit)
         expect(node.status() is not None, "the socket answers when systemctl start returns", "no answer")
     settled(world, "alpha")
-    grants = ("not locked", "can't be locked", "cannot lock", "real-time", "no cgroups", "subreaper", "address gate")
+    grants = ("not locked", "can't be locked", "cannot lock", "real-time", "no cgroups", "subreaper", "address firewall", "rules that block cluster addresses", "address gate")
     lacking = [each["MESSAGE"] for each in world["alpha"].journal_objects() if any(word in each["MESSAGE"] for word in grants)]
     expect(not lacking, "no warning: root under systemd lacks nothing", lacking)
     probe = Probe(world, ADDRESS)

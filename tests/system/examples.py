@@ -486,7 +486,7 @@ def kill(world):
     online(world, world.example.group, node.name)
     world.blackouts["kill -9"] = client.stop()
     said = [str(each["MESSAGE"]) for each in node.journal_objects() if each.get("CLUSTER_RESOURCE") == resource and "failed:" in str(each["MESSAGE"])]
-    expect("killed by signal 9 (Killed); restarting it on this node" in said[-1], "what ended it, and what is done", said)
+    expect("killed by signal 9 (Killed); restarting the resource on this node" in said[-1], "what ended it, and what is done", said)
     say(said[-1])
     world["alpha"].run(["clusterctl", "reset", world.example.group])
 

@@ -125,7 +125,7 @@ def strange_packets(run):
         stranger = subprocess.Popen(run.client.command(["python3", "-B", HOSTILE, "replay", recorded, f"{config.SERVICE_NET}.{config.CLIENT_HOST}",
                                                         f"{config.SERVICE_NET}.1"]), stdin=subprocess.PIPE, stdout=subprocess.DEVNULL)
         try:
-            complains(run, run.alpha, "accepts only its peer")
+            complains(run, run.alpha, "accepts packets only from the other node")
         finally:
             stranger.stdin.close()
             stranger.wait(timeout=30)
@@ -141,7 +141,7 @@ def strange_connections(run):
     with run.watching() as probe:
         with Attack(run.beta, "connections", f"{config.HEARTBEAT_NET}.2", f"{config.HEARTBEAT_NET}.1") as attack:
             wait_for("two hundred connections", lambda: "200 connections" in attack.said(), limit=60)
-            told(run, run.alpha, "sync channel", "does not use version 1 of clusterd's sync protocol")
+            told(run, run.alpha, "TCP connection with", "does not use version 1 of clusterd's TCP protocol")
             paused = run.alpha.ctl("pause", "beta")
             run.expect(paused.returncode == 0, f"pause: exit {paused.returncode}: {paused.stderr}")
             # A session that ends meanwhile finds its way back between them.
@@ -266,7 +266,7 @@ def no_files_left(run):
         run.expect(run.alpha.ctl("status", timeout=60).returncode != 0, "the API answered without a file for the connection")
         allow(limits[0])
         run.settled("alpha")
-        run.expect("cannot accept the peer's connection: Too many open files" in run.alpha.ctl("events").stdout, "alpha doesn't say that it had no file left")
+        run.expect("cannot accept the other node's TCP connection: Too many open files" in run.alpha.ctl("events").stdout, "alpha doesn't say that it had no file left")
         moved = run.alpha.ctl("pause", "beta"), run.alpha.ctl("resume", "beta")
         run.expect(all(each.returncode == 0 for each in moved), f"pause, resume: {[each.stderr for each in moved]}")
         run.judge(probe, lost=0, only_by="alpha")

@@ -79,7 +79,7 @@ def device_hangs(run):
         run.notes["disk"] = until(run, "shaky-disk", "to be told that it doesn't answer", state="failed", message="does not respond")["message"]
         run.notes["check"] = until(run, "shaky-check", "its program to be told of", health="unknown", message="did not exit after SIGKILL")["message"]
         run.alpha.ctl("online", "odd", "--no-wait", check=True)
-        wait_for("alpha to say that a host can't be killed", lambda: said(run, "A new agent host replaces it"), limit=60)
+        wait_for("alpha to say that a host can't be killed", lambda: said(run, "A new cluster-agent process replaces"), limit=60)
         for verb in ("offline", "online"):
             done = run.alpha.ctl(verb, "plain", "--timeout", "30s")
             run.expect(done.returncode == 0, f"{verb} plain while a driver hangs: {done.returncode} {done.stdout} {done.stderr}")
@@ -135,7 +135,7 @@ def agent_misbehaves(run):
         for name, beside in (("r-odd-agent", "checks"), ("checks", "r-odd-agent")):
             other = wait_for(f"host {beside}", lambda b=beside: host(b), limit=30)
             well = "odd-beside" if name == "r-odd-agent" else "odd-agent"
-            for word, text in (("crash", f"agent host {name} (pid "), ("leak 64", f"cluster-agent {name}: the agent host reached its memory limit of ")):
+            for word, text in (("crash", f"cluster-agent process {name} (pid "), ("leak 64", f"cluster-agent {name}: the process reached its memory limit of ")):
                 before = wait_for(f"host {name}", lambda n=name: host(n), limit=30)
                 order(f"{name} {word}")
                 wait_for(f"host {name} to end ({word})", lambda n=name, b=before: not is_there(b), limit=60)

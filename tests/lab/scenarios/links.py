@@ -75,7 +75,7 @@ def only_heartbeats_pass(run):
     unhealthy = os.path.join(run.alpha.directory, "unhealthy")
     run.alpha.run(["nft", "add table inet firewall; add chain inet firewall in { type filter hook input priority 0; }; add rule inet firewall in tcp dport 7780 drop; add rule inet firewall in tcp sport 7780 drop"])
     with run.watching() as probe:
-        wait_for("status to say so", lambda: any("sync channel" in each for each in run.view(run.alpha)["warnings"]), limit=60)
+        wait_for("status to say so", lambda: any("TCP connection" in each for each in run.view(run.alpha)["warnings"]), limit=60)
         run.judge(probe, lost=0, only_by="alpha")
     with run.watching() as probe:
         with open(unhealthy, "w"):
@@ -219,7 +219,7 @@ def another_quorum_disk(run):
     with run.watching() as probe:
         run.step("a disk that beta doesn't reach")
         refused = run.alpha.ctl("quorum", "replace", "/run/lab/own-disk")
-        run.expect(refused.returncode == 5 and "/run/lab/own-disk cannot become the quorum disk, because beta cannot read it" in refused.stderr, f"clusterctl says {refused.stdout}{refused.stderr}")
+        run.expect(refused.returncode == 5 and "/run/lab/own-disk cannot become the quorum disk, because beta cannot read that disk" in refused.stderr, f"clusterctl says {refused.stdout}{refused.stderr}")
         run.expect(vote(run, run.alpha) == vote(run, run.beta) == first, "the old one has its vote")
         run.step("the old disk hangs, and another one takes its place")
         run.lab.disk("both", "hang")

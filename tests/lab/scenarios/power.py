@@ -96,7 +96,7 @@ def cold_start_of_both(run):
         served = probe.wait_served()
         run.numbers["start_ms"] = round(served["ms"] - began)
         owner = run.settled()
-        run.expect(owner == "alpha" or "beta is running without its peer" in run.beta.ctl("events", check=True).stdout, "both came together, and the group isn't on the preferred node")
+        run.expect(owner == "alpha" or "beta is running without the other node" in run.beta.ctl("events", check=True).stdout, "both came together, and the group isn't on the preferred node")
         run.judge(probe, only_by=owner)
     run.alpha.ctl("move", "web", "--to", "alpha", timeout=60, check=True)  # the next scenario goes on from here
 

@@ -73,7 +73,7 @@ def state_directory_read_only(run):
         run.alpha.plug(0, up=False)  # now the group could only run on the other node, and nothing can be decided
         probe.wait_served(by="beta", since=boot_ms())
         complains(run, run.beta, "alpha released its permit")
-        complains(run, run.alpha, "released its permit, because its state directory can't be written")
+        complains(run, run.alpha, "released its permit to run resources, because this node's state directory can't be written")
         run.alpha.plug(0)
         probe.hold(2, run.alpha.runs_nothing)
         run.alpha.power_cut()
@@ -102,7 +102,7 @@ def forced_decision_is_handed_down(run):
     wait_for("alpha to win the disk", lambda: run.permit(run.alpha) == "alone")
     with run.client.probe() as probe:
         run.beta.power_on()
-        complains(run, run.alpha, "released its permit, because its state directory can't be written", limit=60)
+        complains(run, run.alpha, "released its permit to run resources, because this node's state directory can't be written", limit=60)
         probe.wait_served(by="beta")
         run.judge(probe, only_by="beta")
     run.expect(next(each["paused"] for each in run.view(run.beta)["nodes"] if each["name"] == "alpha"), "beta doesn't know what was ordered on the forced node")

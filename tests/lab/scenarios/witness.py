@@ -44,7 +44,7 @@ def witness_down(run):
         wait_for("beta to have no permit", lambda: run.permit(run.beta) == "none")
         probe.hold(2 * PERMIT_MS / 1000, run.beta.runs_nothing)
         said = in_words(run.beta)
-        run.expect("has no permit and runs nothing" in said, f"beta says {said}")
+        run.expect("has no permit to run resources and runs nothing" in said, f"beta says {said}")
         when = boot_ms()
         run.lab.witness.start()
         probe.wait_served(by="beta", since=when)

@@ -100,7 +100,7 @@ TEST_F(AlertSending, AWebhookOfAFileIsNeverNamed) {
     alert_.webhook_file = file("open", "http://127.0.0.1/", 0644);
     EXPECT_NE(send_alert(alert_).find("chmod 600"), std::string::npos);
     alert_.webhook_file = file("none", "# nothing\n");
-    EXPECT_NE(send_alert(alert_).find("its first line must be the webhook's URL"), std::string::npos);
+    EXPECT_NE(send_alert(alert_).find("the file's first line must be the webhook's URL"), std::string::npos);
 }
 
 TEST_F(AlertSending, AWebhookThatDoesntAnswerIsGivenUpInTime) {

@@ -204,7 +204,7 @@ TEST_F(Postgres, ForReal) {
     EXPECT_THAT(seen.message, HasSubstr("the login as trusted to database trusted was refused: database \"trusted\" does not exist (3D000)"));
     seen = check(port_, {{"user", "postgres"}});
     EXPECT_EQ(seen.result, Health::unknown);
-    EXPECT_THAT(seen.message, HasSubstr("set password-file"));
+    EXPECT_THAT(seen.message, HasSubstr("set the attribute 'password-file'"));
     seen = check(port_, {{"user", "postgres"}, {"password-file", file("wrong", "open\n")}});
     EXPECT_EQ(seen.result, Health::unknown);
     EXPECT_THAT(seen.message, HasSubstr("password authentication failed"));

@@ -124,7 +124,7 @@ TEST_F(Apply, EditTakesWhatTheEditorLeaves) {
     EXPECT_EQ(last_given(daemon).config->xml, shop("10.0.0.102"));
     r = run({"edit", "--yes", "--socket", daemon.socket()}, "", {"EDITOR=sed -i s/ip-address/ip-adress/"});
     EXPECT_EQ(r.code, 1);
-    EXPECT_THAT(r.err, HasSubstr("Your edits were saved. To apply them, run: clusterctl apply /tmp/cluster-"));
+    EXPECT_THAT(r.err, HasSubstr("Your edits were saved. To apply the edits, run: clusterctl apply /tmp/cluster-"));
     auto const at = r.err.rfind("/tmp/cluster-");
     std::string const kept = r.err.substr(at, r.err.find('\n', at) - at);
     EXPECT_EQ(unlink(kept.c_str()), 0) << kept;

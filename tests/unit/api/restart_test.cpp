@@ -96,7 +96,7 @@ TEST(Restart, AFailedStartNamesTheCommandToRun) {
     });
     Ran const ran = shop.type("restart web");
     EXPECT_EQ(ran.code, 5);
-    EXPECT_THAT(ran.err, HasSubstr("web may now be offline. To start it, run: clusterctl start web"));
+    EXPECT_THAT(ran.err, HasSubstr("web may now be offline. To start the resource or group, run: clusterctl start web"));
 }
 
 }  // namespace

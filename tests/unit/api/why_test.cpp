@@ -87,7 +87,7 @@ TEST(Why, ANodeIsToldWithWhatBothNodesSayOfIt) {
     ASSERT_TRUE(why);
     EXPECT_EQ(why->subject, Subject::node);
     EXPECT_THAT(why->now, HasSubstr("down, owns no group"));
-    EXPECT_THAT(why_text(*why, {}, t0 + 3'800'000), HasSubstr("nothing can fail over to it"));
+    EXPECT_THAT(why_text(*why, {}, t0 + 3'800'000), HasSubstr("nothing can fail over to that node"));
 }
 
 TEST(Why, EventsOfTwoNodesAreSortedByTime) {

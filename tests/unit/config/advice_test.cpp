@@ -80,7 +80,7 @@ TEST(GroupOrder, ListedMakesEachResourceDependOnTheOneBefore) {
         checked(group("<dummy name='a'/><dummy name='b' depends='a'/><dummy name='c' depends='b'/>"
                       "<dummy name='d' depends='(a or b) c'/><dummy name='e' depends='d a'/>"));
     EXPECT_TRUE(listed.spec.value() == written.spec.value());
-    expect_error(listed_group("<dummy name='a' depends='b'/><dummy name='b'/>"), "which is listed after it");
+    expect_error(listed_group("<dummy name='a' depends='b'/><dummy name='b'/>"), "which is listed later");
 }
 
 TEST(Advice, TheActionParameterOfAFenceDeviceIsWarnedAbout) {

@@ -38,7 +38,7 @@ TEST(Encodings, AWrongDeclarationIsCorrectedIfTheBytesLeaveNoDoubt) {
         expect_same_as(declared_file(encoding, "plain"), declared_file("UTF-8", "plain"));
     for (char const* encoding : {"utf-16", "ISO-8859-1"})
         expect_same_as(declared_file(encoding, "büro"), declared_file("UTF-8", "büro"));
-    expect_error(declared_file("GBK", "网站"), "is also valid UTF-8", 1);
+    expect_error(declared_file("GBK", "网站"), "are also valid UTF-8", 1);
 }
 
 TEST(Encodings, BytesThatCannotBeDecodedAreReportedWithTheirLine) {
@@ -73,9 +73,9 @@ TEST(TypedXml, CommentsOfOtherLanguagesAreNamed) {
 TEST(TypedXml, AQuoteInsideAValueIsNamed) {
     for (char const* command :
          {R"(srv -g "daemon off;")", R"(srv --name="x")", R"(sh -c "A=1 srv")", R"(srv " a")", R"(srv "/a b" -v)"})
-        expect_error(with_command(command), "a \" inside the value ends it; write ' or &quot;");
+        expect_error(with_command(command), "a \" inside the value ends the value too early; inside the value, write ' or &quot;");
     expect_error(with_command(R"(srv \"a\")"), "a backslash does not escape a quote");
-    expect_error(group("<dummy name='d' description='Bob's server'/>"), "a ' inside the value ends it");
+    expect_error(group("<dummy name='d' description='Bob's server'/>"), "a ' inside the value ends the value");
 }
 
 TEST(OddCharacters, AreIgnoredBetweenTags) {

@@ -36,7 +36,7 @@ TEST(FenceAgentDefaults, TheTimeoutFitsTheAgent) {
 TEST(FenceAgentDefaults, MistakesWithFenceScsiAreWarnedAbout) {
     std::string const key = "<param name='key' value='a1'/>";
     expect_no_problem(fence_with("agent='fence_scsi'", key));
-    expect_warning(fence_with("agent='fence_scsi'"), "needs Corosync");
+    expect_warning(fence_with("agent='fence_scsi'"), "without Corosync");
     std::string const quorum = checked(cluster("")).spec.value().quorum_disk.value();
     expect_warning(fence_with("agent='fence_scsi'", key + "<param name='devices' value='/dev/x," + quorum + "'/>"), "quorum disk");
 }

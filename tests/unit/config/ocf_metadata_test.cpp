@@ -61,7 +61,7 @@ TEST(OcfMetadata, ParametersAreHeldAgainstIt) {
                             "the agent's parameter \"ip\" is missing"));
     ResourceSpec quick = with({{"param:ip", "x"}});
     quick.online_timeout = 10s;
-    EXPECT_THAT(check_against(m, quick), ElementsAre("online-timeout is 10s; the agent recommends 4min for its start"));
+    EXPECT_THAT(check_against(m, quick), ElementsAre("the attribute 'online-timeout' is 10s; the agent recommends 4min for the start action"));
 }
 
 }  // namespace

@@ -96,12 +96,12 @@ TEST(PlainXml, IsAllThatIsRead) {
     EXPECT_EQ(refusal("<cluster name='\xff'/>").message, "this line contains bytes that aren't UTF-8; save the file as UTF-8");
     EXPECT_EQ(refusal("<cluster name='\xc0\xaf'/>").message, "this line contains bytes that aren't UTF-8; save the file as UTF-8");
     EXPECT_EQ(refusal("<cluster name='\xed\xa0\x80'/>").message, "this line contains bytes that aren't UTF-8; save the file as UTF-8");
-    EXPECT_EQ(refusal("\n<!DOCTYPE x>"), (Problem{2, false, "DOCTYPE and entity declarations are not supported; remove them"}));
+    EXPECT_EQ(refusal("\n<!DOCTYPE x>"), (Problem{2, false, "DOCTYPE and entity declarations are not supported; remove the declarations"}));
     EXPECT_EQ(refusal("<cluster><![CDATA[x]]></cluster>").message, "CDATA is not supported; put values in attributes");
     EXPECT_NE(refusal("<cluster><?php ?></cluster>").message.find("processing instructions"), std::string::npos);
     for (char const* bad :
          {"&", "&;", "&x", "&lol;", "&#0;", "&#1;", "&#xd800;", "&#x110000;", "&#99999999999999;", "&#x;", "&#;"}) {
-        EXPECT_NE(refusal("<cluster name='" + std::string(bad) + "'/>").message.find("& must start"), std::string::npos)
+        EXPECT_NE(refusal("<cluster name='" + std::string(bad) + "'/>").message.find("& is allowed only in"), std::string::npos)
             << bad;
     }
 }
@@ -112,7 +112,7 @@ TEST(PlainXml, MistakesOfWritingAreToldWithTheirLine) {
     EXPECT_EQ(refusal("<a>\n</a>\n<b/>"), (Problem{3, false, "there is a second root element <b>; a file must contain exactly one <cluster>"}));
     EXPECT_EQ(refusal("</a>").message, "</a> has no matching start tag");
     EXPECT_EQ(refusal("<a>\n\n<b x='1\n</a>"),
-              (Problem{3, false, "<b>: attribute 'x' contains < (write &lt;), or its quote isn't closed"}));
+              (Problem{3, false, "<b>: attribute 'x' contains < (write &lt;), or the value's quote isn't closed"}));
     EXPECT_EQ(refusal("<a x='1").message, "<a>: attribute 'x' has a quote that isn't closed");
     EXPECT_EQ(refusal("<a x=1/>").message, "<a>: attribute 'x': the value must be in quotes");
     EXPECT_EQ(refusal("<a x/>").message, "<a>: attribute 'x' has no value; write x=\"...\"");
@@ -154,7 +154,7 @@ TEST(Timing, TheRequiredInequalityIsAnErrorTheWantedOneAWarning) {
     EXPECT_TRUE(tight.spec);
     EXPECT_EQ(told(tight),
               "f.xml:5: warning: <timing>: 2 * suspect + kill = 850ms should be less than permit (601ms); "
-              "otherwise the permit may expire if heartbeats are interrupted twice in a row\n");
+              "otherwise the permit to run resources may expire if heartbeats are interrupted twice in a row\n");
     EXPECT_NE(told(parse_config(cluster("<timing permit='850ms'/>"), "f")), "");
     EXPECT_EQ(told(parse_config(cluster("<timing permit='851ms'/>"), "f")), "");
     EXPECT_NE(told(parse_config(cluster("<timing suspect='149ms'/>"), "f")).find("less than three heartbeats"), std::string::npos);
@@ -174,7 +174,7 @@ TEST(Telling, AnAlertHasOneReceiverAndNoSecrets) {
     EXPECT_EQ(result.telling.alerts[0], (AlertSpec{"/bin/page --loud", "", "", "", Severity::error, 3s}));
     EXPECT_EQ(result.telling.alerts[1], (AlertSpec{"", "https://x.example/a", "", "/etc/h", Severity::warning, 10s}));
     for (char const* wrong : {"<alert/>", "<alert command='/bin/x' webhook='https://x.example/'/>", "<alert webhook='https://x.example/' webhook-file='/etc/u'/>"})
-        EXPECT_NE(told(parse_config(cluster(wrong), "f")).find("exactly one of command=, webhook= and webhook-file="), std::string::npos) << wrong;
+        EXPECT_NE(told(parse_config(cluster(wrong), "f")).find("exactly one of the attributes 'command', 'webhook' and 'webhook-file'"), std::string::npos) << wrong;
     EXPECT_NE(told(parse_config(cluster("<alert command='/bin/x' header-file='/etc/h'/>"), "f")).find("applies only to webhooks"), std::string::npos);
     EXPECT_FALSE(parse_config(cluster("<alert webhook='https://me:secret@x.example/'/>"), "f").spec);
 }
@@ -205,10 +205,10 @@ TEST(Warnings, LeaveTheConfigurationValid) {
               "f.xml:1: warning: <cluster>: there is no <quorum disk=\"...\"/>; without a quorum disk or witness, there is no automatic failover when a "
               "node is lost\n"
               "f.xml:4: warning: <process name=\"p\">: attribute 'command' has the word \"|\", which only a shell understands, but "
-              "no shell runs the command; use sh -c '...' if you need one\n"
+              "no shell runs the command; use sh -c '...' if you need a shell\n"
               "f.xml:4: warning: <process name=\"p\">: attribute 'command' seems to contain a secret after \"--password\", which every "
               "user of the node can read in the process list; use environment-file= or the program's own configuration file\n"
-              "f.xml:4: warning: <group name=\"g\">: attribute 'apart': both groups prefer alpha; the one that is placed second starts "
+              "f.xml:4: warning: <group name=\"g\">: attribute 'apart': both groups prefer alpha; the group that is placed second starts "
               "on the other node\n"
               "f.xml:5: warning: <group name=\"h\">: a group without resources does nothing\n");
     auto const secret = parse_config(group("<process name='p' command='/bin/b --password=swordfish'/>"), "f.xml");
@@ -241,13 +241,13 @@ TEST(Quorum, IsADiskOrAWitness) {
     ASSERT_TRUE(result.spec);
     EXPECT_EQ(result.spec->quorum_disk, "https://w.example:7781/c/");
     EXPECT_EQ(result.spec->witness, (WitnessSpec{"/h", "/a", "/c", "/k"}));
-    EXPECT_EQ(told(with("<quorum/>")), "f.xml:1: <quorum>: set exactly one of disk= and url=\n");
-    EXPECT_EQ(told(with("<quorum disk='/d' url='http://w/c'/>")), "f.xml:1: <quorum>: set exactly one of disk= and url=\n");
-    EXPECT_EQ(told(with("<quorum disk='/d' ca-file='/a'/>")), "f.xml:1: <quorum>: the header, certificate and S3 attributes apply only to url=; remove them when you use disk=\n");
-    EXPECT_EQ(told(with("<quorum url='http://w/c' certificate-file='/c'/>")), "f.xml:1: <quorum>: certificate-file= and certificate-key-file= must be used together\n");
+    EXPECT_EQ(told(with("<quorum/>")), "f.xml:1: <quorum>: set exactly one of the attributes 'disk' and 'url'\n");
+    EXPECT_EQ(told(with("<quorum disk='/d' url='http://w/c'/>")), "f.xml:1: <quorum>: set exactly one of the attributes 'disk' and 'url'\n");
+    EXPECT_EQ(told(with("<quorum disk='/d' ca-file='/a'/>")), "f.xml:1: <quorum>: the header, certificate and S3 attributes apply only to an HTTP witness (url=); remove these attributes when you use a quorum disk (disk=)\n");
+    EXPECT_EQ(told(with("<quorum url='http://w/c' certificate-file='/c'/>")), "f.xml:1: <quorum>: the attributes 'certificate-file' and 'certificate-key-file' must be used together\n");
     EXPECT_EQ(told(with("<quorum url='http://w/c?a=b'/>")), "f.xml:1: <quorum>: attribute 'url': use the URL of a directory, without '?' or '#'\n");
     EXPECT_EQ(told(with("<quorum url='http://w/c' header-file='/h'/>")),
-              "f.xml:1: warning: <quorum>: the contents of header-file are sent unencrypted; use https://\n");
+              "f.xml:1: warning: <quorum>: the headers from the file in the attribute 'header-file' are sent unencrypted; use https://\n");
 }
 
 TEST(Messages, ShowValuesShortenedAndPrintable) {
@@ -282,7 +282,7 @@ TEST(Disks, AFilesystemThatDoesntDependOnItsDiskIsWarnedOf) {
     std::string const both = R"(<disk name="d" device="/dev/sdb"/><filesystem name="f" device="/dev/sdb" mount="/srv/f" type="xfs" protection="permit")";
     auto const alone = parse_config(test::group(both + "/>"), "f");
     EXPECT_TRUE(alone.spec);
-    EXPECT_NE(test::told(alone).find("is on the disk \"d\" but does not depend on it; add depends=\"d\""), std::string::npos) << test::told(alone);
+    EXPECT_NE(test::told(alone).find("is on the disk \"d\" but does not depend on the disk; add depends=\"d\""), std::string::npos) << test::told(alone);
     EXPECT_EQ(test::told(parse_config(test::group(both + " depends=\"d\"/>"), "f")), "");
 }
 
@@ -291,7 +291,7 @@ TEST(Disks, AFilesystemOnAReservedDiskNeedsNoOtherProtection) {
     std::string const fs = R"(<filesystem name="f" device="/dev/vg/f" mount="/srv/f" type="xfs" depends=)";
     EXPECT_EQ(test::told(parse_config(test::group(disk + fs + "\"d\"/>"), "f")), "");
     EXPECT_EQ(test::told(parse_config(test::group(disk + fs + "\"volume\"/>"), "f")), "");
-    EXPECT_NE(test::told(parse_config(test::group(disk + R"(<dummy name="other"/>)" + fs + "\"other\"/>"), "f")).find("Make it depend on a <disk> with protection=\"reservation\""), std::string::npos);
+    EXPECT_NE(test::told(parse_config(test::group(disk + R"(<dummy name="other"/>)" + fs + "\"other\"/>"), "f")).find("Make the filesystem depend on a <disk> with protection=\"reservation\""), std::string::npos);
 }
 
 TEST(Disks, ThatAPermitIsEnoughCanBeSaidOfTheDiskOrOfTheFilesystem) {

@@ -99,7 +99,7 @@ TEST(Spellings, AnUnsupportedFilesystemIsNotTakenForATypo) {
 
 TEST(Spellings, OtherResourcesForEachNodeAreRefusedWithTheReason) {
     expect_error(group("<dummy name='a' possible='alpha'/><dummy name='b' possible='beta'/><dummy name='c' depends='a or b'/>"),
-                 "A group runs all of its resources on one node");
+                 "a group must run on one node");
 }
 
 TEST(Repairs, ASpaceAtTheEndOfAPathIsDroppedFromAFile) {

@@ -193,7 +193,7 @@ TEST(Commands, FailOfWhatIsNotOnlineIsRefused) {
     EXPECT_REFUSED(o.order(Verb::fail, "ip"), "not online");
 }
 
-TEST(Commands, FailOfAGroupIsRefused) { EXPECT_REFUSED(Office().order(Verb::fail, "web"), "Name one of its resources"); }
+TEST(Commands, FailOfAGroupIsRefused) { EXPECT_REFUSED(Office().order(Verb::fail, "web"), "Name one of the group's resources"); }
 
 TEST(Commands, ResetForgetsTheFailoversToo) {
     Office o;

@@ -78,7 +78,7 @@ TEST(Hindered, WhereOnlyHeartbeatsPassAFailedGroupIsTakenOver) {
             p.run(30 * s);
             EXPECT_TRUE(p.web_on(other(n)));
             EXPECT_TRUE(p.nothing_on(n));
-            EXPECT_THAT(p.warnings(n), HasSubstr("released its permit, because the sync channel (TCP) is down"));
+            EXPECT_THAT(p.warnings(n), HasSubstr("released its permit to run resources, because the TCP connection between the nodes is down"));
             p.c.conditions.*trouble = false;
             p.run(10 * s);
             EXPECT_EQ(p.c.machine(n).resume.role, Role::joined) << "soon, not after a minute";
@@ -316,8 +316,8 @@ TEST(Hindered, WhoCanStoreNothingHandsDownWhatOnlyItKnows) {
         ASSERT_EQ(p.c.machine(a).resume.role, role);
         ASSERT_EQ(p.c.machine(a).stored->id, forced);
         ASSERT_LT(known_without_alpha(p), forced);
-        for (int i = 0; i < 20'000 && p.warnings(a).find("after writing its last decision") == std::string::npos; ++i) p.run(ms);
-        EXPECT_THAT(p.warnings(a), HasSubstr("in favour of beta after writing its last decision to the quorum disk"));
+        for (int i = 0; i < 20'000 && p.warnings(a).find("after writing the latest cluster state") == std::string::npos; ++i) p.run(ms);
+        EXPECT_THAT(p.warnings(a), HasSubstr("in favour of beta after writing the latest cluster state to the quorum disk"));
         p.run(20 * s);
         EXPECT_TRUE(p.web_on(b));
         EXPECT_FALSE(p.on(b, "mail-ip")) << "the operator's word stands";
@@ -397,7 +397,7 @@ TEST(Hindered, WhoCanStoreNothingStaysWhereTheOtherOneWouldTakeNothing) {
         p.run(60 * s);
         EXPECT_EQ(p.c.machine(a).resume.role, Role::joined);
         EXPECT_TRUE(p.c.permitted(a));
-        EXPECT_EQ(p.warnings(a).find("will step down when beta confirms that it can take over") == std::string::npos, paused) << p.warnings(a);
+        EXPECT_EQ(p.warnings(a).find("will step down when beta is ready to take over") == std::string::npos, paused) << p.warnings(a);
     }
 }
 

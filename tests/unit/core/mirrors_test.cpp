@@ -77,7 +77,7 @@ TEST(Mirrors, AGroupGoesToWhereTheNewerCopyIs) {
 TEST(Mirrors, NothingBringsItToAnOldCopy) {
     Mirrored m;
     m.old_from_now_on("beta", "m1");
-    EXPECT_THAT(m.order({"1", Verb::move, "web"}).message, HasSubstr("the replica of r0 there is outdated"));
+    EXPECT_THAT(m.order({"1", Verb::move, "web"}).message, HasSubstr("the replica of r0 on beta is outdated"));
     Command pause{"2", Verb::pause, "alpha"};
     pause.drain = true;
     EXPECT_FALSE(m.order(pause).accepted);

@@ -60,7 +60,7 @@ TEST(Starved, TheLeaderTellsWhatItsPeerDoesNotStore) {
     p.run(5 * ms);
     p.c.conditions.fsync = {60 * s, 60 * s};  // the leader's own is under way already
     p.run(5 * s);
-    EXPECT_THAT(p.status(leader).warnings, Contains(HasSubstr("has not stored the decision")));
+    EXPECT_THAT(p.status(leader).warnings, Contains(HasSubstr("has not stored the cluster state update")));
     EXPECT_EQ(p.status(leader).permit, PermitSource::joined);
     p.c.conditions.fsync = {10 * ms, 10 * ms};
     p.run(60 * s);

@@ -27,7 +27,7 @@ TEST(Unstoppable, TheRestMovesAwayThenThePermitIsGivenUpAndThePeerTakesOver) {
     EXPECT_FALSE(p.c.permitted(a));
     EXPECT_TRUE(p.within(2 * s, [&] { return p.web_on(b); })) << "P(1 + rho) after the last grant";
     EXPECT_TRUE(p.on(b, "mail-ip"));
-    EXPECT_THAT(p.warnings(a), testing::HasSubstr("released its permit, because web-server of group web can't be stopped here"));
+    EXPECT_THAT(p.warnings(a), testing::HasSubstr("released its permit to run resources, because web-server of group web can't be stopped on this node"));
     EXPECT_THAT(p.warnings(b), testing::HasSubstr("alpha released its permit"));
     p.run(60 * s);
     EXPECT_TRUE(p.web_on(b));

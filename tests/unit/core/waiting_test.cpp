@@ -240,7 +240,7 @@ TEST(Backoff, StatusExplainsAFailbackThatIsHeldBack) {
     p.c.resource_breaks(a, "web-server");
     p.run(5 * s);
     ASSERT_TRUE(p.web_on(b));
-    EXPECT_THAT(p.note(), HasSubstr("does not fail back to alpha for another 6 h, because web-server failed there"));
+    EXPECT_THAT(p.note(), HasSubstr("does not fail back to alpha for another 6 h, because web-server failed on alpha"));
 }
 
 }  // namespace

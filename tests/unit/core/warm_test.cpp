@@ -108,7 +108,7 @@ TEST(Warm, AShortBreakMeanwhileStopsNothingElse) {
         w.run(away);
         for (auto n : {a, b}) w.c.cut(n, false);
         w.run(10 * s);
-        for (auto const& line : w.c.log) EXPECT_EQ(line.find("while it was still running here"), std::string::npos) << away / ms << " ms: " << line;
+        for (auto const& line : w.c.log) EXPECT_EQ(line.find("while the group was still running on this node"), std::string::npos) << away / ms << " ms: " << line;
         EXPECT_TRUE(w.ip_on(a) != w.ip_on(b));
     }
 }

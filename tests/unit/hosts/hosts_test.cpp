@@ -111,7 +111,7 @@ TEST_F(WithAgents, AHostThatHangsIsKilledAndItsActionsAreUnknown) {
     auto const first = answer(2, "one"), second = answer(3, "two");
     ASSERT_TRUE(first && second);
     EXPECT_EQ(first->state, ResourceState::unknown);
-    EXPECT_EQ(first->message, "agent host drivers was killed: the start of one did not return in 1.3s");
+    EXPECT_EQ(first->message, "cluster-agent process drivers was killed: the start of one did not return in 1.3s");
     EXPECT_EQ(second->state, ResourceState::unknown);
     EXPECT_EQ(kills(), 1);
     EXPECT_EQ(state_after(6, ActionKind::start, "one"), ResourceState::online) << "in a new one";
@@ -158,7 +158,7 @@ TEST_F(WithAgents, OneThatCantBeKilledIsReplacedAndOnlyWhatHangsInItIsLeftAlone)
         auto const unknown = answer(4, "one");
         ASSERT_TRUE(unknown);
         EXPECT_EQ(unknown->state, ResourceState::unknown);
-        EXPECT_EQ(unknown->message, "agent host drivers can't be killed. The state of one will be checked when that process has exited");
+        EXPECT_EQ(unknown->message, "agent host drivers can't be killed. The state of one will be checked when the killed process has exited");
     }
     pid_t const second = guard.pid("drivers");
     hosts->host_gone("drivers");
@@ -188,7 +188,7 @@ TEST_F(WithAgents, AHostThatLeaksEndsAndChecksGoOn) {
     ASSERT_TRUE(until([&] { return guard.pid("checks") != checks; })) << "it never ended";
     std::ifstream file(guard.said_in);
     std::string said((std::istreambuf_iterator<char>(file)), {});
-    EXPECT_NE(said.find("cluster-agent checks: the agent host reached its memory limit of 128 MiB"), std::string::npos) << said;
+    EXPECT_NE(said.find("cluster-agent checks: the process reached its memory limit of 128 MiB"), std::string::npos) << said;
     std::filesystem::remove(orders);
     events.clear();
     EXPECT_TRUE(until([&] { return health_results("one") >= 3; })) << "the next one goes on";

@@ -159,9 +159,9 @@ TEST(Links, StrangersForeignersAndMirrorsAreCountedAndDropped) {
     EXPECT_FALSE(a.links.up(0));
     EXPECT_TRUE(a.noted("another cluster"));
     EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.2") && a.warns("Clusters on the same network need different addresses or ports"));
-    EXPECT_TRUE(a.warns("same --node on both nodes"));
+    EXPECT_TRUE(a.warns("--node of clusterd has a different value on each node"));
     EXPECT_TRUE(a.warns("5 packets were dropped: 127.0.0.2"));
-    EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.3") && a.warns("accepts only its peer"));
+    EXPECT_TRUE(a.warns("1 packet was dropped: 127.0.0.3") && a.warns("accepts packets only from the other node"));
     EXPECT_EQ(a.links.warnings().size(), 4U);
     peer.send(good, to);  // and it still works
     ASSERT_TRUE(loop.run_until([&] { return a.heard.size() == 1; }));
@@ -204,7 +204,7 @@ TEST(Links, AnAddressThatIsNotThereIsSaidOnceAndCountedAndTheOtherLinkWorks) {
     Instant const start = loop.now().mono;
     loop.run_until([&] { return loop.now().mono - start > 1s; });  // several attempts to bind
     EXPECT_EQ(a.notes.size(), 1U);
-    EXPECT_TRUE(a.noted("192.0.2.1:7780 cannot be used yet: this node does not have that address"));
+    EXPECT_TRUE(a.noted("192.0.2.1:7780 cannot be used yet: this node does not have the link's IP address"));
     EXPECT_FALSE(a.links.info()[0].bound);
     EXPECT_EQ(a.links.info()[0].counters.send_errors, 3U);
 }

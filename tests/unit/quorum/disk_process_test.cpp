@@ -79,7 +79,7 @@ TEST_F(DiskProcess, IsFollowedByAnotherOneWhereItIsKilled) {
     BlockBuffer block(disk_block);
     auto const lost = (*disk)->read(0, block);
     ASSERT_FALSE(lost);
-    EXPECT_THAT(lost.error(), HasSubstr("has exited. A new one will be started"));
+    EXPECT_THAT(lost.error(), HasSubstr("has exited. A new process will be started"));
     disk = opener(path, DiskAccess::read_write);
     ASSERT_TRUE(disk) << disk.error();
     EXPECT_TRUE((*disk)->read(0, block));

@@ -72,5 +72,5 @@ TEST(Nfs, DISABLED_AKilledProcessesWriteIsOverBeforeTheNextOneWrites) {
 TEST(Nfs, DISABLED_ASoftMountIsRefused) {
     auto const disk = open_disk(mounted("CLUSTERD_NFS_SOFT") + "/late", DiskAccess::read_write);
     ASSERT_FALSE(disk);
-    EXPECT_THAT(disk.error(), testing::HasSubstr("Mount it with the option 'hard'"));
+    EXPECT_THAT(disk.error(), testing::HasSubstr("Mount the share with the option 'hard'"));
 }

@@ -114,10 +114,10 @@ TEST_F(Session, ARolledBackOrWipedSlotIsAnErrorUntilItIsWrittenAgain) {
 
 TEST_F(Session, MySlotNeverTakesBackWhatItSaid) {
     ASSERT_EQ(cycle_error(a, slot_of(1, 5, Role::alone, 7)), "");
-    EXPECT_THAT(cycle_error(a, slot_of(1, 6, Role::seeking, 5)), HasSubstr("alone in term 7"));
-    EXPECT_THAT(cycle_error(a, slot_of(1, 5, Role::alone, 7)), HasSubstr("already written")) << "every write advances the beat";
+    EXPECT_THAT(cycle_error(a, slot_of(1, 6, Role::seeking, 5)), HasSubstr("alone in leadership term 7"));
+    EXPECT_THAT(cycle_error(a, slot_of(1, 5, Role::alone, 7)), HasSubstr("the write is not repeated")) << "every write advances the beat";
     DiskSession restarted{settings_for(path, NodeIndex::a)};
-    EXPECT_THAT(cycle_error(restarted, slot_of(9, 1)), HasSubstr("alone in term 7")) << "also by a new process, which reads its slot first";
+    EXPECT_THAT(cycle_error(restarted, slot_of(9, 1)), HasSubstr("alone in leadership term 7")) << "also by a new process, which reads its slot first";
     EXPECT_EQ(cycle_error(restarted, slot_of(9, 1, Role::seeking, 7)), "");
 }
 

@@ -218,7 +218,7 @@ TEST(WitnessServer, ThatIgnoresIfMatchIsRefused) {
 
 TEST(WitnessServer, ThatChecksAndWritesInTwoStepsIsRefused) {
     WebServer const apache{{"/usr/sbin/apache2", "-DFOREGROUND", "-f"}, [](auto const& dir, int port) { return apache_conf(dir, port, "Digest"); }};
-    EXPECT_THAT(refusal(apache), HasSubstr("in one atomic step"));
+    EXPECT_THAT(refusal(apache), HasSubstr("as one atomic step"));
     EXPECT_FALSE(std::filesystem::exists(apache.file("header")));
 }
 

@@ -97,8 +97,8 @@ TEST_F(DiskDriver, WithoutItsDeviceOrWithAnotherItDoesntStart) {
     } const table[] = {
         {{{"device", "/dev/disk/by-id/no-such-disk"}}, "disk web: /dev/disk/by-id/no-such-disk: No such file or directory"},
         {{{"device", "/dev/null"}}, "/dev/null is not a block device"},
-        {{{"size", "4096"}}, "has 33554432 bytes, not 4096: it is a different disk"},
-        {{{"uuid", "0fc63daf-8483-4772-8e79-3d69d8477de4"}}, "not 0fc63daf-8483-4772-8e79-3d69d8477de4: it is a different disk"},
+        {{{"size", "4096"}}, "has 33554432 bytes, not 4096: the device is a different disk"},
+        {{{"uuid", "0fc63daf-8483-4772-8e79-3d69d8477de4"}}, "not 0fc63daf-8483-4772-8e79-3d69d8477de4: the device is a different disk"},
     };
     for (auto const& row : table) {
         DriverOutcome const outcome = make(row.attributes).start(within(20'000));

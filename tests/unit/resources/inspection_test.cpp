@@ -193,7 +193,7 @@ TEST_F(Inspections, CupsThatClientsCouldNotUseIsALack) {
     InspectionRequest request{.provided = true, .addresses = {"10.0.0.100"}, .dns_names = {"Print.example.com."}};
     provide("CLUSTERD_CUPSD_CONF", "cupsd.conf", "Listen localhost:631\n<Location />\n  Order allow,deny\n</Location>\n");
     EXPECT_THAT(inspected("print-queue", queue, request).lacks,
-                testing::AllOf(HasSubstr("would not listen on 10.0.0.100"), HasSubstr("allows no client"),
+                testing::AllOf(HasSubstr("would not listen on 10.0.0.100"), HasSubstr("does not allow access"),
                                HasSubstr("400 Bad Request\" to clients that use the name print.example.com")));
     provide("CLUSTERD_CUPSD_CONF", "cupsd.conf",
             "Port 631\nServerAlias a print.example.com\n<Location />\nAllow all\n</Location>\n");

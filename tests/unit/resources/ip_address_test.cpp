@@ -318,7 +318,7 @@ TEST_P(IpAddressBoth, ARepairDoesNotWaitForAConflictProbe) {
 TEST_P(IpAddressBoth, WithoutAnInterfaceItIsFoundBySubnet) {
     auto d = make(with_prefix(), {}, "");
     ASSERT_TRUE(ip_a("link add other type bridge") && ip_a("address add fd78::1/64 dev other nodad"));
-    EXPECT_NE(d->obstacle(in_time()).find("no interface of this node has an address in its subnet"), std::string::npos);
+    EXPECT_NE(d->obstacle(in_time()).find("no interface of this node has an address in the same subnet"), std::string::npos);
     ASSERT_TRUE(ip_a("address add 10.0.0.1/8 dev other"));  // a shorter prefix loses
     ASSERT_TRUE(ip_a("address add 10.77.0.1/24 dev eth0") && ip_a("address add fd77::1/64 dev eth0 nodad"));
     EXPECT_EQ(d->obstacle(in_time()), "");
@@ -348,7 +348,7 @@ TEST_P(IpAddressBoth, TheKernelTakesItOffByThePermitsEndWhenNobodyRenewsIt) {
     auto const told = heard_.wait();
     ASSERT_TRUE(told);
     EXPECT_EQ(told->state, ResourceState::failed);
-    EXPECT_NE(told->message.find("its lifetime expired"), std::string::npos) << told->message;
+    EXPECT_NE(told->message.find("address's lifetime expired"), std::string::npos) << told->message;
     grant(3s);
     EXPECT_EQ(d->start(in_time()).state, ResourceState::online) << "and can come back";
 }

@@ -142,7 +142,7 @@ TEST_F(NetworkNames, WhatTheServerRefusesIsToldInWords) {
     for (auto const& [attributes, words] : std::initializer_list<std::pair<std::map<std::string, std::string>, std::string>>{
              {{{"key-file", world_.dir + "/wrong.key"}}, "has a different secret for the key web-key; copy the server's key file to this node"},
              {{{"key-file", world_.dir + "/unknown.key"}}, "doesn't know the key unknown-key"},
-             {{{"key-file", world_.dir + "/other.key"}}, "refused the update: the key other-key may not change web.shop.test and _clusterd.web.shop.test. Allow this on the server"},
+             {{{"key-file", world_.dir + "/other.key"}}, "refused the update: the key other-key may not change web.shop.test and _clusterd.web.shop.test. Allow these changes on the server"},
              {{{"dns-name", "web.else.test"}}, "isn't the primary server of a zone that contains web.else.test; check the attributes"},
              {{{"dns-name", "web.else.test"}, {"zone", "else.test"}}, "isn't the primary server of zone else.test"},
              {{{"key-file", world_.dir + "/none.key"}}, "/none.key can't be opened: No such file or directory"},

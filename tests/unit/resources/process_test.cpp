@@ -57,7 +57,7 @@ TEST_F(Process, TellsItsExitAtOnceAndInWords) {
     world.write("end", "");
     auto const told = world.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
-    EXPECT_THAT(told.message, HasSubstr("process web: its process exited with status 3"));
+    EXPECT_THAT(told.message, HasSubstr("process web: the process exited with status 3"));
     auto const probed = driver.probe(in(10s));
     EXPECT_EQ(probed.state, ResourceState::failed);
     EXPECT_THAT(probed.message, HasSubstr("exited with status 3"));
@@ -72,7 +72,7 @@ TEST_F(Process, TellsItsExitAtOnceAndInWords) {
 TEST_F(Process, ADaemonThatCannotBeFollowedIsToldToStayInTheForeground) {
     auto const outcome = make({{"command", "sh -c 'sleep 1000 &'"}, {"ready", "file:" + world.dir + "/never"}}).start(in(10s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_THAT(outcome.message, HasSubstr("It must stay in the foreground"));
+    EXPECT_THAT(outcome.message, HasSubstr("The command must stay in the foreground"));
     EXPECT_FALSE(outcome.restart_here);
 }
 

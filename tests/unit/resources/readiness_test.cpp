@@ -220,7 +220,7 @@ TEST_F(NodeThatLacks, AUnit) {
     lacks("can't be loaded (error)");
     set("LoadState", "loaded");
     set("UnitFileState", "enabled");
-    lacks("it starts at boot, without the cluster");
+    lacks("systemd starts the unit at boot, outside the cluster's control");
 }
 
 TEST_F(NodeThatLacks, ASystemd) {

@@ -189,7 +189,7 @@ TEST_F(ReservedDisk, OneWithoutReservationsIsRefusedWithTheReason) {
     ASSERT_TRUE(order("alpha no-aptpl"));  // and no SCSI command can be sent to a file
     EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("cannot register this node's reservation key: refused with status 0x2"));
     ASSERT_TRUE(order("alpha no-keys"));
-    EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("does not report persistent reservations. They require a SCSI disk"));
+    EXPECT_THAT(make(alpha).start(soon()).message, HasSubstr("does not report persistent reservations. A SCSI disk"));
     EXPECT_EQ(write("beta"), 0);
 }
 

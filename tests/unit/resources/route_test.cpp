@@ -77,7 +77,7 @@ TEST_F(Routes, OfOthersAreLeftAlone) {
     EXPECT_EQ(route->probe(in_time()).state, ResourceState::offline);
     DriverOutcome const started = route->start(in_time());
     EXPECT_EQ(started.state, ResourceState::failed);
-    EXPECT_THAT(started.message, HasSubstr("route to 10.99.0.0/16: another route to that network with metric 0 already exists"));
+    EXPECT_THAT(started.message, HasSubstr("route to 10.99.0.0/16: another route to the same network with metric 0 already exists"));
     EXPECT_EQ(route->stop(in_time()).state, ResourceState::offline);
     EXPECT_THAT(routes(), HasSubstr("10.99.0.0/16 via 10.88.0.2"));
     auto const beside = usual({{"metric", "50"}});
@@ -220,7 +220,7 @@ TEST_F(Routes, GoesWithItsSourceAddress) {
     ASSERT_EQ(route->start(in_time()).state, ResourceState::online);
     ASSERT_TRUE(ip_a("address del 10.88.0.100/24 dev eth0"));
     DriverOutcome const outcome = told();
-    EXPECT_THAT(outcome.message, HasSubstr("disappeared because its source address 10.88.0.100"));
+    EXPECT_THAT(outcome.message, HasSubstr("disappeared because the source address 10.88.0.100"));
     EXPECT_TRUE(outcome.restart_here);
 }
 

@@ -129,7 +129,7 @@ TEST_F(SambaShares, AClientThatIsConnectedIsNoHindrance) {
 TEST_F(SambaShares, RefusesWhatWouldNotWork) {
     DriverOutcome seen = make({{"path", world_.dir + "/none"}}).start(in(60s));
     EXPECT_EQ(seen.state, ResourceState::failed);
-    EXPECT_THAT(seen.message, HasSubstr("its directory " + world_.dir + "/none does not exist"));
+    EXPECT_THAT(seen.message, HasSubstr("the directory " + world_.dir + "/none does not exist"));
     seen = make({{"share", "fixed"}}).start(in(60s));
     EXPECT_EQ(seen.state, ResourceState::failed);
     EXPECT_FALSE(seen.restart_here);
@@ -138,7 +138,7 @@ TEST_F(SambaShares, RefusesWhatWouldNotWork) {
     seen = make().start(in(60s));
     EXPECT_EQ(seen.state, ResourceState::failed);
     EXPECT_FALSE(seen.restart_here);
-    EXPECT_THAT(seen.message, HasSubstr("add the line \"include = " + world_.dir + "/clusterd.conf\" to its section [global]"));
+    EXPECT_THAT(seen.message, HasSubstr("add the line \"include = " + world_.dir + "/clusterd.conf\" to the section [global]"));
     EXPECT_EQ(world_.driver->probe(in(30s)).state, ResourceState::offline);
     configure("  include = " + world_.dir + "/clusterd.conf\n");
     seen = make({{"options", "creat mask = 0640"}}).start(in(60s));

@@ -59,7 +59,7 @@ TEST_F(Script, UnderstandsTheStatusCodes) {
 TEST_F(Script, AFailedCommandsLastLinesAreTheMessage) {
     auto const outcome = make({{"start", "sh -c 'echo looking; echo no licence found >&2; exit 5'"}}).start(in(10s));
     EXPECT_EQ(outcome.state, ResourceState::failed);
-    EXPECT_EQ(outcome.message, "script web: its start command exited with status 5: looking\nno licence found");
+    EXPECT_EQ(outcome.message, "script web: the start command exited with status 5: looking\nno licence found");
     EXPECT_TRUE(outcome.restart_here);
     auto const missing = make({{"start", "/no/such/program"}}).start(in(10s));
     EXPECT_FALSE(missing.restart_here);
@@ -117,7 +117,7 @@ TEST_F(Script, StatusIsLookedAtWhileItIsOnline) {
     std::filesystem::remove(world.dir + "/up");
     auto const told = world.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
-    EXPECT_THAT(told.message, HasSubstr("reports that it is offline"));
+    EXPECT_THAT(told.message, HasSubstr("reports that the resource is offline"));
 }
 
 TEST_F(Script, AStatusThatCanNotBeRunIsUnknownAndNotAtOnce) {

@@ -176,7 +176,7 @@ TEST_F(Services, ItsEndIsToldBySignal) {
     auto const told = heard_.wait();
     ASSERT_TRUE(told);
     EXPECT_EQ(told->state, ResourceState::failed);
-    EXPECT_THAT(told->message, HasSubstr("unit web.service: its main process was killed by signal 9"));
+    EXPECT_THAT(told->message, HasSubstr("unit web.service: the unit's main process was killed by signal 9"));
     EXPECT_EQ(driver_->probe(in_time()).state, ResourceState::failed);
     EXPECT_EQ(driver_->stop(in_time()).state, ResourceState::offline);
     EXPECT_TRUE(systemd_->was_called("ResetFailedUnit"));
@@ -218,7 +218,7 @@ TEST_F(Services, ASignalIsToldWhateverTheUnitMakesOfIt) {
         {"exit-code", CLD_DUMPED, 11, "was killed by signal 11"},
         {"success", CLD_KILLED, 15, "was stopped outside the cluster"},
         {"success", CLD_EXITED, 9, "was stopped outside the cluster"},
-        {"exit-code", CLD_KILLED, 15, "one of its commands"},
+        {"exit-code", CLD_KILLED, 15, "one of the unit's commands"},
         {"exit-code", CLD_EXITED, 2, "exited with status 2"},
         {"timeout", CLD_KILLED, 9, "did not stop in time"},
     };

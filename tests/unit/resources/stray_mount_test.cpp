@@ -96,7 +96,7 @@ TEST_P(StrayMounts, MountFromBootIsShutDownSoThatPendingWritesNeverReachTheDisk)
     std::ofstream(point + "/pending") << "must not be written";
     set_policy(Action::shut_down);
     EXPECT_EQ(driver->probe(in(60s)).state, ResourceState::offline);
-    EXPECT_THAT(world.wait_told().message, HasSubstr("It was shut down and unmounted"));
+    EXPECT_THAT(world.wait_told().message, HasSubstr("The filesystem was shut down and unmounted"));
     EXPECT_FALSE(mounted());
     ASSERT_EQ(driver->start(in(60s)).state, ResourceState::online);
     EXPECT_EQ(world.read("mnt/pending"), "");
@@ -107,7 +107,7 @@ TEST_P(StrayMounts, MountOnTheStandbyIsNoticedWithoutAProbe) {
     ASSERT_EQ(driver->probe(in(60s)).state, ResourceState::offline);
     for (int time = 0; time < 2; ++time) {
         mount_by_hand(point);
-        EXPECT_THAT(world.wait_told().message, HasSubstr("It was shut down and unmounted"));
+        EXPECT_THAT(world.wait_told().message, HasSubstr("The filesystem was shut down and unmounted"));
         EXPECT_FALSE(mounted());
     }
 }
@@ -117,7 +117,7 @@ TEST_P(StrayMounts, StartMountsAgainAndKeepsPendingWritesIfThePeerDoesNotUseTheD
     std::ofstream(point + "/pending") << "kept";
     set_policy(Action::unmount);
     ASSERT_EQ(driver->start(in(60s)).state, ResourceState::online);
-    EXPECT_THAT(world.wait_told().message, testing::AllOf(HasSubstr("It was unmounted"), Not(HasSubstr("shut down"))));
+    EXPECT_THAT(world.wait_told().message, testing::AllOf(HasSubstr("filesystem was unmounted"), Not(HasSubstr("shut down"))));
     EXPECT_EQ(world.read("mnt/pending"), "kept");
 }
 
@@ -178,11 +178,11 @@ TEST_P(StrayMounts, MountElsewhereIsLeftUntilItsUuidIsConfirmed) {
     mount_by_hand(other);
     set_policy(Action::shut_down);
     EXPECT_EQ(driver->probe(in(60s)).state, ResourceState::offline);
-    EXPECT_THAT(world.wait_told().message, HasSubstr("It was left alone"));
+    EXPECT_THAT(world.wait_told().message, HasSubstr("clusterd did not unmount the device"));
     EXPECT_EQ(driver->stop(in(60s)).state, ResourceState::offline);
     EXPECT_TRUE(mounted() && accepts_writes(other));
     set_policy(Action::shut_down, real_uuid());
-    EXPECT_THAT(world.wait_told().message, HasSubstr("It was shut down and unmounted"));
+    EXPECT_THAT(world.wait_told().message, HasSubstr("The filesystem was shut down and unmounted"));
     EXPECT_FALSE(mounted());
 }
 
@@ -191,7 +191,7 @@ TEST_P(StrayMounts, StartFailsAndLeavesAnUnidentifiedMountElsewhereAlone) {
     set_policy(Action::unmount);
     DriverOutcome const started = driver->start(in(60s));
     EXPECT_EQ(started.state, ResourceState::failed);
-    EXPECT_THAT(started.message, HasSubstr("mounted elsewhere"));
+    EXPECT_THAT(started.message, HasSubstr("not at the configured mount point"));
     EXPECT_EQ(driver->stop(in(60s)).state, ResourceState::offline);
     EXPECT_THAT(mount_points_of({device->major_number, device->minor_number}), testing::ElementsAre(other));
     EXPECT_TRUE(std::filesystem::is_empty(guard.records)) << "an emergency stop would shut it down";
@@ -201,7 +201,7 @@ TEST_P(StrayMounts, LocalDiskWithTheSameNameIsNeverTouched) {
     mount_by_hand(point);
     set_policy(Action::shut_down, "01234567-89ab-cdef-0123-456789abcdef");
     EXPECT_EQ(driver->probe(in(60s)).state, ResourceState::offline);
-    EXPECT_THAT(world.wait_told().message, HasSubstr("It is not the cluster's filesystem"));
+    EXPECT_THAT(world.wait_told().message, HasSubstr("is not the cluster's filesystem"));
     EXPECT_EQ(driver->start(in(60s)).state, ResourceState::failed);
     EXPECT_EQ(driver->kill(in(60s)).state, ResourceState::offline);
     EXPECT_TRUE(mounted() && accepts_writes(point));

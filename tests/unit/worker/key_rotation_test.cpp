@@ -145,7 +145,7 @@ TEST_F(KeyRotation, ANodeWhoseFileWasSetBackIsNamed) {
     std::filesystem::copy_file(dir / "backup", dir / "b/key", std::filesystem::copy_options::overwrite_existing);
     start(b, NodeIndex::b);
     test::make_disk(disk, spec.cluster, true);
-    ASSERT_TRUE(run_with_heartbeats([&] { return a->change->warning(a->links->other_key_heard()).find("its key file was restored") != std::string::npos; }))
+    ASSERT_TRUE(run_with_heartbeats([&] { return a->change->warning(a->links->other_key_heard()).find("node's key file was restored") != std::string::npos; }))
         << a->change->warning(a->links->other_key_heard());
     // What it says helps.
     b.reset();
@@ -158,7 +158,7 @@ TEST_F(KeyRotation, IsRefusedWhileTheOtherNodeIsAway) {
     ASSERT_TRUE(loop.run_until([&] { return !a->change->info(long_ago).changing && a->replica->up(); }));
     b.reset();
     ASSERT_TRUE(loop.run_until([&] { return !a->replica->up(); }));
-    EXPECT_THAT(a->change->begin().error(), HasSubstr("would lock it out"));
+    EXPECT_THAT(a->change->begin().error(), HasSubstr("would exclude that node"));
 }
 
 }  // namespace

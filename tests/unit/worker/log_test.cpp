@@ -63,7 +63,7 @@ TEST(Logs, NobodyWaitsForWhoDoesNotTakeThem) {
     std::string const taken = pipe.read_until("number 999\n");
     EXPECT_THAT(taken, testing::HasSubstr("number 0\n"));
     log.write(event("the last"));
-    EXPECT_THAT(pipe.read_until("the last\n"), testing::ContainsRegex("[0-9]+ messages before this one are missing here"));
+    EXPECT_THAT(pipe.read_until("the last\n"), testing::ContainsRegex("[0-9]+ earlier messages are missing from this log"));
     log.flush();
     pipe.give_back();
 }

@@ -1,5 +1,5 @@
 <!-- wrong: an address without prefix length
-     expect: 10: "10.0.0.100" has no prefix length; write it as 10.0.0.100/24
+     expect: 10: "10.0.0.100" has no prefix length; write the address in the form 10.0.0.100/24
      xsd: refuses
 -->
 <cluster name="c">

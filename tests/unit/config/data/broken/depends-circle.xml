@@ -1,5 +1,5 @@
 <!-- wrong: three resources that wait for each other
-     expect: 10: attribute 'depends' of its resources forms a dependency cycle: a1 -> a3 -> a2 -> a1
+     expect: 10: attribute 'depends' of the group's resources forms a dependency cycle: a1 -> a3 -> a2 -> a1
      xsd: cannot say: circles
 -->
 <cluster name="c">

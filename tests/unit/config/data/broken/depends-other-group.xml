@@ -1,5 +1,5 @@
 <!-- wrong: a dependency on a resource of another group
-     expect: 11: "one" isn't a resource of group "h"; it is in another group, and a resource can depend only on resources of its own group
+     expect: 11: "one" isn't a resource of group "h"; the named resource is in another group, and a resource can depend only on resources of its own group
      xsd: cannot say: names within an expression
 -->
 <cluster name="c">

@@ -3,7 +3,7 @@
      expect: 17: /dev/quorum is the quorum disk, which cannot hold data
      expect: 18: /dev/sdb is already used by <disk name="a"> at disk.xml:16
      expect: 19: attribute 'uuid': "4711" isn't a UUID
-     expect: 22: its disk "a" at disk.xml:16 is in another group; put a disk and its filesystem in the same group
+     expect: 22: the filesystem's disk "a" at disk.xml:16 is in another group; put a disk and its filesystem in the same group
      expect: 23: resource "f": protection="fence" needs a <fence node="alpha"
      expect: 23: resource "f": protection="fence" needs a <fence node="beta"
      xsd: refuses

@@ -1,5 +1,5 @@
 <!-- wrong: entities of one's own
-     expect: 5: DOCTYPE and entity declarations are not supported; remove them
+     expect: 5: DOCTYPE and entity declarations are not supported; remove the declarations
      xsd: cannot say: what stands before the root element
 -->
 <!DOCTYPE cluster [<!ENTITY a "aaaaaaaaaa">]>

@@ -1,5 +1,5 @@
 <!-- wrong: an entity that XML does not have
-     expect: 10: & must start &lt; &gt; &amp; &quot; &apos;
+     expect: 10: the character & is allowed only in &lt; &gt; &amp; &quot; &apos;
      xsd: refuses
 -->
 <cluster name="c">

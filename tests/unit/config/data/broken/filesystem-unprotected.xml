@@ -1,5 +1,5 @@
 <!-- wrong: a filesystem that nothing but the permit protects, and nobody said that it is enough
-     expect: 10: <filesystem name="fs">: only the permit would stop a hung node from writing to this filesystem. Make it depend on a <disk> with protection="reservation" or "fence", or accept the risk with protection="permit"
+     expect: 10: <filesystem name="fs">: only the expiry of the permit to run resources would stop a hung node from writing to this filesystem. Make the filesystem depend on a <disk> with protection="reservation" or "fence", or accept the risk with protection="permit"
      xsd: cannot say: what the rest of the file would have to have
 -->
 <cluster name="c">

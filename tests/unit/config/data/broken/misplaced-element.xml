@@ -1,5 +1,5 @@
 <!-- wrong: a network within a group, a resource outside of one
-     expect: 11: <network> is not allowed in a group; it belongs in <cluster>
+     expect: 11: <network> is not allowed in a group; the element belongs in <cluster>
      expect: 13: unknown element <dummy name="d">; resources belong in a <group>
      xsd: refuses
 -->

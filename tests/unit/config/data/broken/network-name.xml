@@ -2,7 +2,7 @@
      expect: 14: attribute 'dns-name': "www" isn't a fully qualified name, such as www.example.com
      expect: 15: attribute 'dns-name': "-a.example.com" isn't a fully qualified name
      expect: 16: the name www.example.com isn't in zone example.org
-     expect: 17: the name has no address to point to; make it depend on an <ip-address> of its group, or add address="..."
+     expect: 17: the DNS name has no address to point to; make the resource depend on an <ip-address> in the same group, or add address="..."
      expect: 18: the name www.example.com is already used by <network-name name="c"> at network-name.xml:16
      xsd: refuses
 -->

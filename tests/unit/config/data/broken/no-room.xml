@@ -1,6 +1,6 @@
 <!-- wrong: a mount point as the kernel doesn't say it, a share that Samba keeps for itself, a new line that would become a blank
      expect: 11: attribute 'mount': "/srv//f" cannot be a mount point; use a directory other than / whose path has no spaces, backslashes, //, . or ..
-     expect: 12: the resource's name cannot be used as the share name (that name is reserved in Samba; choose another); set the attribute 'share'
+     expect: 12: the resource's name cannot be used as the share name (the share name is reserved in Samba; choose another name); set the attribute 'share'
      xsd: cannot say: what Samba and the kernel make of names
 -->
 <cluster name="c">

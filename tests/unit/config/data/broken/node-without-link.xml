@@ -1,5 +1,5 @@
 <!-- wrong: a node without a link
-     expect: 8: no <link address="..."/>; a node needs at least one
+     expect: 8: no <link address="..."/>; a node needs at least one link
      expect: 8: 0 links, but node "alpha" has 1; both nodes need the same number of links, which are paired in order
      xsd: refuses
 -->

@@ -1,5 +1,5 @@
 <!-- wrong: an element of the design that this version does not have
-     expect: 9: <emergency> is not supported in this version; remove it
+     expect: 9: <emergency> is not supported in this version; remove the element
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: resources that have no node in common
-     expect: 9: no node is allowed to run all of its resources. A group runs all of its resources
+     expect: 9: no node is allowed to run all of the group's resources, but a group must run on one node
      xsd: cannot say: names within a list
 -->
 <cluster name="c">

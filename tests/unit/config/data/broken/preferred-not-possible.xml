@@ -1,5 +1,5 @@
 <!-- wrong: a preferred node that is not possible
-     expect: 9: attribute 'preferred': node "beta" is not allowed to run all of the group's resources; see their attribute 'possible'
+     expect: 9: attribute 'preferred': node "beta" is not allowed to run all of the group's resources; check the attribute 'possible' of each resource
      xsd: cannot say: names within a list
 -->
 <cluster name="c">

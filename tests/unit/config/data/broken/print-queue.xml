@@ -3,7 +3,7 @@
      expect: 16: the queue "laser" is already used by <print-queue name="laser"> at print-queue.xml:15
      expect: 17: attribute 'device' is missing
      expect: 18: attribute 'device': "10.0.0.20:9100" is not a printer URI such as ipp://10.0.0.20/ipp/print or socket://10.0.0.20:9100; 'lpinfo -v' lists the reachable printers
-     expect: 19: either 'model' or 'ppd', not both
+     expect: 19: either the attribute 'model' or the attribute 'ppd', not both
      xsd: refuses
 -->
 <cluster name="c">

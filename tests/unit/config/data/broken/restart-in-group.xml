@@ -1,5 +1,5 @@
 <!-- wrong: a restart policy for a group
-     expect: 10: <restart> is not allowed in a group; it belongs in any resource
+     expect: 10: <restart> is not allowed in a group; the element belongs in any resource
      xsd: refuses
 -->
 <cluster name="c">

@@ -1,9 +1,9 @@
 <!-- wrong: no network, an address in one, nowhere to go, two families, a link-local gateway alone, one route twice
      expect: 15: attribute 'destination': "10.1.0.0" has no prefix length, such as /16; a single host is a /32
-     expect: 16: attribute 'destination': "10.1.0.1/16" has bits set beyond its prefix length
+     expect: 16: attribute 'destination': "10.1.0.1/16" has bits set beyond the prefix length
      expect: 17: the route has no next hop; add the attribute 'gateway', 'interface' or both
      expect: 18: attribute 'gateway': 10.0.0.254 and fd00:1::/64 must both be IPv4 or both be IPv6
-     expect: 19: attribute 'gateway': a link-local address needs attribute 'interface', too
+     expect: 19: attribute 'gateway': a route with a link-local address also needs the attribute 'interface'
      expect: 21: the route to 10.3.0.0/16 with metric 0 in table 254 is already used by <route name="f"> at route.xml:20
      xsd: refuses
 -->

@@ -1,7 +1,7 @@
 <!-- wrong: a password in the file
      expect: 13: attributes 'user' and 'password-file' must be used together
      expect: 13: attribute 'password' holds a secret, and secrets are not allowed in the configuration; use password-file=
-     expect: 15: attribute 'token' holds a secret, and secrets are not allowed in the configuration; they go in files (environment-file=, password-file=), but <dummy> has no such attribute
+     expect: 15: attribute 'token' holds a secret, and secrets are not allowed in the configuration; secrets belong in files (environment-file=, password-file=), but <dummy> has no such attribute
      xsd: refuses
 -->
 <cluster name="c">

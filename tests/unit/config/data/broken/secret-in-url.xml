@@ -1,5 +1,5 @@
 <!-- wrong: a login in a URL
-     expect: 11: attribute 'url' holds a login (user:password@), and secrets are not allowed in the configuration; use user= and password-file=
+     expect: 11: attribute 'url' holds a login (user:password@), and secrets are not allowed in the configuration; use the attributes 'user' and 'password-file'
      xsd: refuses
 -->
 <cluster name="c">

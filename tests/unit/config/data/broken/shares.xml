@@ -1,15 +1,15 @@
 <!-- wrong: shares that can't be what they say, and two that clients couldn't tell apart
      expect: 23: attribute 'squash': it applies only to protocol="nfs"
-     expect: 24: attribute 'share': that name is reserved in Samba; choose another
+     expect: 24: attribute 'share': the share name is reserved in Samba; choose another name
      expect: 25: attribute 'options': guest ok must be set with the attribute 'guest'
-     expect: 26: attribute 'path': use a directory other than /, without .. in its path
+     expect: 26: attribute 'path': use a directory other than /, without .. in the path
      expect: 27: the share name "DOCS" is already used by <file-share name="docs">
      expect: 28: attribute 'comment': it applies only to protocol="smb"
      expect: 29: attribute 'clients': "10.0.0.0/999" is not a valid client; use addresses, networks (10.0.0.0/24), host names, @netgroups or *, separated by spaces
      expect: 30: attribute 'share': use the path that clients mount, such as /media; / is reserved for the server
      expect: 31: attribute 'grace': it applies only to server="ganesha"
      expect: 32: export-id 7 is already used by <file-share name="n1">
-     expect: 33: attribute 'options': blocks { } and comments are not allowed here
+     expect: 33: attribute 'options': blocks { } and comments are not allowed in the options for nfs-ganesha
      xsd: cannot say: which attributes belong to which protocol, and what a share's name may be
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: what needs a warm server would start before its address
-     expect: 12: <process name="proxy">: it depends on "server", which is warm and may run without "ip"; add "ip" to its attribute 'depends'
+     expect: 12: <process name="proxy">: the resource depends on "server", which has warm="yes" and so may run without "ip"; add "ip" to the attribute 'depends' of this resource
      xsd: cannot say: what another resource may do
 -->
 <cluster name="c">

@@ -1,5 +1,5 @@
 <!-- wrong: what may run on both nodes needs a filesystem, which is on one
-     expect: 12: <process name="server">: warm="yes" lets it run on both nodes at once, but it depends on "fs" (filesystem), which is not warm. Remove the attribute, or make that resource warm too if it can run on both nodes
+     expect: 12: <process name="server">: warm="yes" lets the resource run on both nodes at once, but the resource depends on "fs" (filesystem), which is not warm. Remove the attribute 'warm'. If the dependency can also run on both nodes, you can instead set warm="yes" on the dependency
      xsd: cannot say: what the rest of the file would have to have
 -->
 <cluster name="c">
