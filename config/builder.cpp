@@ -4,6 +4,7 @@
 #include "config/fence_agents.hpp"
 #include "config/depends.hpp"
 #include "config/nearest.hpp"
+#include "config/replication.hpp"
 #include "config/secrets.hpp"
 
 #include <algorithm>
@@ -315,6 +316,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.retry_after = given.duration("retry-after");
     if (!given.given("retry-after")) made.retry_at_most = std::chrono::seconds(15);
     made.traits = type->traits;
+    if (made.traits.replicated) made.replication = replication_spec(made);
     made.repairable = type->repairable;
     made.online_timeout = given.duration("online-timeout");
     made.offline_timeout = given.duration("offline-timeout");

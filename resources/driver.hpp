@@ -8,7 +8,9 @@
 // docs/internals/adding-a-type.md shows how to add a type.
 #pragma once
 
+#include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/report.hpp"
+#include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/spec.hpp"
 
 #include <array>
@@ -42,6 +44,9 @@ struct DriverContext {
     std::function<std::vector<std::array<std::uint8_t, 6>>()> peer_macs = {};  // of the other node's interfaces, as far as told
     // Records an event of the kind `stray`, from any thread and at any time. The resource's state is not affected.
     std::function<void(std::string)> report_stray = {};
+    // For replicated resources, from any thread: reports the server's state as read just after `sampled`, and reads the cluster's view.
+    std::function<void(Instant sampled, CopyState const&)> copy_observed = {};
+    std::function<CopyView()> copy_view = {};
 };
 
 class Driver {
@@ -59,6 +64,8 @@ public:
     virtual void prepare(Instant /*deadline*/) {}
     // Tell the neighbours again, so many times, where an address is that is online here. Returns at once; never beside another call.
     virtual void announce(int /*times*/) {}
+    // For replicated resources (replication/replicated_driver.hpp). Like probe(), it reports the server's state before it returns.
+    virtual Result<Done> copy_call(ActionKind /*kind*/, Instant /*deadline*/) { return Error{"the resource is not replicated"}; }
 };
 
 using DriverPtr = std::unique_ptr<Driver>;

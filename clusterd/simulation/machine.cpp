@@ -333,6 +333,8 @@ struct Perform {
         if (c.logging) c.note(std::string(name_of(m.self)) + " records a failover of " + e.record.group + ": " + e.record.cause);
     }
     void operator()(effect::Fence const& e) const { c.fence(m, e); }
+    void operator()(effect::CopyAccess const&) const {}
+    void operator()(effect::ShowCopyView const&) const {}
     void operator()(effect::Left const&) const {
         m.left = true;
         c.probe("clean leave");

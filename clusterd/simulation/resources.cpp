@@ -160,7 +160,7 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
             });
         }
         break;
-    case ActionKind::prepare: break;
+    default: break;
     case ActionKind::kill:
         end(random.between(ms / 10, 5 * ms), [this, &m, q](Running& x) {
             bool const gone = kill(m, x);

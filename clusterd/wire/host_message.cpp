@@ -2,6 +2,7 @@
 #include "clusterd/wire/host_message.hpp"
 
 #include "clusterd/wire/bytes.hpp"
+#include "clusterd/wire/copies.hpp"
 
 namespace clusterd::host {
 namespace {
@@ -145,6 +146,12 @@ void body(Writer& w, Looked const& m) {
 void body(Writer& w, Stray const& m) {
     w.string(m.resource), w.string(std::string_view(m.message).substr(0, max_text));
 }
+void body(Writer& w, CopySeen const& m) {
+    w.string(m.resource), w.instant(m.sampled), wire::write_copy(w, m.state);
+}
+void body(Writer& w, CopyViewed const& m) {
+    w.string(m.resource), wire::write_copy(w, m.view);
+}
 void body(Writer& w, Alert const& m) {
     w.u64(m.ticket), w.string(m.command), w.string(m.webhook), w.string(m.webhook_file), w.string(m.header_file), put(w, m.timeout);
     w.count(m.fields.size());
@@ -184,7 +191,7 @@ void read(Reader& r, Forget& m) {
 }
 void read(Reader& r, Action& m) {
     m.ticket = r.u64();
-    m.kind = r.enumeration(ActionKind::prepare);
+    m.kind = r.enumeration(ActionKind::wait_off);
     m.resource = r.string(max_name);
     m.timeout = duration(r);
 }
@@ -205,7 +212,7 @@ void read(Reader& r, Welcome& m) {
 }
 void read(Reader& r, Busy& m) {
     m.ticket = r.u64();
-    m.kind = r.enumeration(ActionKind::prepare);
+    m.kind = r.enumeration(ActionKind::wait_off);
     m.resource = r.string(max_name);
     m.left = duration(r);
 }
@@ -266,6 +273,15 @@ void read(Reader& r, Looked& m) {
 void read(Reader& r, Stray& m) {
     m.resource = r.string(max_name);
     m.message = r.string(max_text);
+}
+void read(Reader& r, CopySeen& m) {
+    m.resource = r.string(max_name);
+    m.sampled = r.instant();
+    wire::read_copy(r, m.state);
+}
+void read(Reader& r, CopyViewed& m) {
+    m.resource = r.string(max_name);
+    wire::read_copy(r, m.view);
 }
 void read(Reader& r, Alert& m) {
     m.ticket = r.u64();

@@ -125,8 +125,18 @@ struct Stray {  // host to worker: a resource was found on this node although th
     std::string resource, message;
 };
 
+struct CopySeen {  // host to worker: the state of a replicated resource's server
+    std::string resource;
+    Instant sampled;
+    CopyState state;
+};
+struct CopyViewed {  // worker to host
+    std::string resource;
+    CopyView view;
+};
+
 using Message = std::variant<Hello, Configure, Forget, Action, Checks, Permit, Ping, Welcome, Busy, ActionDone, Changed, HealthSeen,
-                             Pong, Announce, Look, Looked, Alert, Alerted, PeerMacs, Stray>;
+                             Pong, Announce, Look, Looked, Alert, Alerted, PeerMacs, Stray, CopySeen, CopyViewed>;
 
 // An error where the frame would be too long; names the resource.
 Result<std::string> encode(Message const& message);

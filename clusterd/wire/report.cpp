@@ -2,6 +2,7 @@
 #include "clusterd/wire/report.hpp"
 
 #include "clusterd/wire/bytes.hpp"
+#include "clusterd/wire/copies.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -45,7 +46,7 @@ std::string encode_report(Report const& report) {
     wire::Writer w;
     w.raw(magic);
     w.u8(version);
-    auto const& [node, incarnation, sequence, under, leaving, giving_up, resources, failed_groups] = report;
+    auto const& [node, incarnation, sequence, under, leaving, giving_up, resources, failed_groups, copies] = report;
     w.enumeration(node);
     w.u64(incarnation);
     w.u64(sequence);
@@ -61,6 +62,9 @@ std::string encode_report(Report const& report) {
     w.count(failed_groups.size() + blocked.size());
     for (auto const& [group, resource] : failed_groups) w.string(group), w.string(resource);
     for (std::string const* name : blocked) w.string(blocked_key), w.string(*name);
+    if (copies.empty()) return w.take();  // Without replicated resources, a peer of the first release can read the report.
+    w.count(copies.size());
+    for (auto const& [name, copy] : copies) w.string(name), wire::write_copy(w, copy);
     return w.take();
 }
 
@@ -86,6 +90,10 @@ Result<Report> decode_report(std::string_view bytes) {
         std::string resource = r.string(wire::max_name);
         if (group != blocked_key) report.failed_groups[std::move(group)] = std::move(resource);
         else if (auto const it = report.resources.find(resource); it != report.resources.end()) it->second.blocked = true;
+    }
+    if (r.left() != 0) {
+        for (std::size_t n = r.count(wire::max_groups, 40); n > 0 && r.ok(); --n) wire::read_copy(r, report.copies[r.string(wire::max_name)]);
+        if (report.copies.empty()) r.fail("the list of copies is present but empty");
     }
     if (auto const end = r.finish("a report"); !end) return Error{end.error()};
     return report;

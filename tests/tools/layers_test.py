@@ -11,7 +11,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 LAYERS = [
     ["clusterd/core/model"],
     ["clusterd/core/membership", "clusterd/core/reconciler"],
-    ["clusterd/core/placement"],
+    ["clusterd/core/placement", "clusterd/core/copies"],
     ["clusterd/core/node"],
     ["clusterd/wire", "clusterd/simulation", "config"],
     ["clusterd/platform/os"],

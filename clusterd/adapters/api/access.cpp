@@ -109,6 +109,8 @@ Access needed_for(Verb verb) {
     case Verb::maintenance: return Access::operate;
     case Verb::apply:  // a configuration names commands that root runs
     case Verb::confirm:
+    case Verb::accept_loss:
+    case Verb::discard:
     case Verb::outdate: return Access::all;
     }
     return Access::all;

@@ -2,6 +2,7 @@
 #include "clusterd/adapters/hosts/hosts.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
+#include "config/attributes.hpp"
 #include "config/interfaces.hpp"
 #include "config/reservation_key.hpp"
 #include "config/types.hpp"
@@ -75,6 +76,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         ResourceSpec const* spec = nullptr;
         std::optional<host::State> known;  // as last told by its driver
         bool checked = false;
+        std::unique_ptr<CopyView> view;  // as last shown to its driver
     };
     std::map<std::string, Resource> resources;
     std::vector<Resource const*> by_permit;  // those whose hosts may need the permit all the time
@@ -103,6 +105,15 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     host::Configure told(ResourceSpec r) const {
         if (reserves(r)) {
             r.attributes["key"] = fmt::format("{:016x}", reservation_key);
+            r.attributes["peer"] = peer;
+        }
+        if (r.traits.replicated) {
+            auto const link = static_cast<std::size_t>(Attributes(r.attributes).number("link", 1) - 1);
+            for (auto const& [name, index] : {std::pair("own-address", self), std::pair("peer-address", other(self))}) {
+                auto const& links = configuration->nodes[at(index)].links;
+                if (link < links.size()) r.attributes[name] = links[link].address;
+            }
+            r.attributes["node"] = node;
             r.attributes["peer"] = peer;
         }
         if (r.type == "ip-address" && lifetimes()) {
@@ -158,6 +169,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
                        checks = checks_host(*r.spec) == c.name() && !r.spec->health.empty();
             if (drives || checks) c.send(told(*r.spec));
             if (checks) c.send(host::Checks{name, r.checked});
+            if (drives && r.view) c.send(host::CopyViewed{name, *r.view});
             if (drives) probe_again(c, name, r);
         }
         c.send(host::Permit{permit_end});
@@ -167,7 +179,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     // A new host watches nothing until it has probed. What is unknown the core finds out itself.
     void probe_again(Connection& c, std::string const& name, Resource const& r) {
         if (!r.known || r.known->state == ResourceState::unknown) return;
-        if (r.known->state == ResourceState::offline && r.spec->type != "service") return;  // an offline unit is watched, too
+        bool const watched_offline = r.spec->type == "service" || r.spec->traits.replicated;  // a unit, or a replica
+        if (r.known->state == ResourceState::offline && !watched_offline) return;
         if (hanging.contains(name)) return;
         if (c.busy_with(name)) return;  // that will tell
         c.ask(++last_ticket, {name, ActionKind::probe, 0, own_probe_timeout, {}, false});
@@ -185,6 +198,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (looked) looked(lacks->resource, std::move(lacks->found));
         } else if (auto* found = std::get_if<host::Stray>(&message)) {
             if (stray) stray(found->resource, found->message);
+        } else if (auto* copy = std::get_if<host::CopySeen>(&message)) {
+            deliver(event::CopyObserved{copy->resource, copy->sampled, std::move(copy->state)});
         } else if (auto* told = std::get_if<host::Alerted>(&message)) {
             if (alerts.erase(told->ticket) > 0 && alerted) alerted(told->ticket, told->error);
         } else if (auto* health = std::get_if<host::HealthSeen>(&message)) {
@@ -201,6 +216,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         end_later_if_unneeded(c);
         if (was.kind == ActionKind::start) c.announcing_until = loop.now().mono + announcing;
         if (was.kind == ActionKind::prepare) return;
+        if (is_copy_call(was.kind)) return deliver(event::CopyCallEnded{was.resource, was.action, done.outcome.state == ResourceState::online, done.outcome.message});
         auto const it = resources.find(was.resource);
         bool const news = it == resources.end() || it->second.known != done.outcome;
         if (it != resources.end()) it->second.known = done.outcome;
@@ -218,6 +234,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         end_later_if_unneeded(c);
         if (a.kind == ActionKind::start) c.announcing_until = loop.now().mono;
         if (a.kind == ActionKind::prepare) return;
+        if (is_copy_call(a.kind)) return deliver(event::CopyCallEnded{a.resource, a.action, false, why});
         auto const it = resources.find(a.resource);
         // It isn't to blame, and what it ends gently would be killed now: the next host goes on with it, in the time that is left.
         Duration const left = a.deadline - loop.now().mono - worth_another_host;
@@ -357,6 +374,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
 
     void perform(effect::ResourceAction const& a) {
         auto const it = resources.find(a.resource);
+        if (is_copy_call(a.kind) && (it == resources.end() || hanging.contains(a.resource)))
+            return tell_later(event::CopyCallEnded{a.resource, a.action, false, "the resource's driver is not available"});
         if (it == resources.end()) {
             if (a.kind != ActionKind::prepare) {
                 tell_later(event::ResourceChanged{a.resource, a.action, ResourceState::unknown,
@@ -428,6 +447,12 @@ void Hosts::perform(effect::ResourceAction const& action) {
 }
 void Hosts::perform(effect::Checks const& checks) {
     impl_->perform(checks);
+}
+void Hosts::perform(effect::ShowCopyView const& show) {
+    auto const it = impl_->resources.find(show.resource);
+    if (it == impl_->resources.end()) return;
+    it->second.view = std::make_unique<CopyView>(show.view);
+    impl_->connection(drivers_host(*it->second.spec)).send(host::CopyViewed{show.resource, show.view});
 }
 void Hosts::perform(effect::Permit const& permit) {
     impl_->perform(permit);

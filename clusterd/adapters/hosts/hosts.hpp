@@ -3,7 +3,7 @@
 //
 // Called by the shell on the loop's thread; never blocks (starting and killing hosts waits for the guard on a thread of its own).
 //   * Resource drivers run in host "drivers", checks in "checks", both of an isolated resource in "r-NAME".
-//   * Every ResourceAction but `prepare` is answered by exactly one ResourceChanged of its number: also where its host dies, or is
+//   * Every ResourceAction but `prepare` is answered by exactly one ResourceChanged (or CopyCallEnded) of its number: also where its host dies, or is
 //     killed because the action didn't return within its timeout + 1 s (state unknown: it is found out again by a probe).
 //   * A host that ended is started again at once. What its drivers watched is probed again; a difference is told, unasked
 //     (action 0). Checks go on.
@@ -42,6 +42,7 @@ public:
 
     void perform(effect::ResourceAction const& action);
     void perform(effect::Checks const& checks);
+    void perform(effect::ShowCopyView const& show);
     void perform(effect::Permit const& permit);  // announcements leave a host, and claims on disks are made, only before its end
     // Tells the neighbours again, so many times, where an address is that is online here.
     void announce(std::string const& resource, int times);

@@ -41,6 +41,7 @@ enum class Cause : std::uint8_t {
     peer_not_storing,
     // Groups and resources.
     outdated_replica,
+    no_current_copy,
     network_down,
     resource_waiting,
     resource_failed,
@@ -54,6 +55,8 @@ enum class Cause : std::uint8_t {
     maintenance,
     config_unconfirmed,
     // The service runs, but it is at risk.
+    replica_not_current,
+    copy_kept,
     link_down,
     only_vote,
     group_held,

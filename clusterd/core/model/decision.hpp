@@ -48,7 +48,7 @@ struct Unconfirmed {
     std::string previous_xml;
     bool operator==(Unconfirmed const&) const = default;
 };
-// A mirrored disk's copy on `node` lacks what the other node has written since (mirrors.hpp).
+// A mirrored disk's or replicated resource's copy on `node` lacks what the other node has written since (mirrors.hpp).
 struct OldCopy {
     NodeIndex node = NodeIndex::a;
     std::int64_t since_wall_ms = 0;
@@ -70,7 +70,8 @@ struct Decision {
     std::array<std::vector<std::int64_t>, 2> losses;  // wall clock, ms: when each node was lost without a word, within flap_window
     ConfigOrigin origin;
     Unconfirmed unconfirmed;
-    std::map<std::string, OldCopy> old_copies;  // by DRBD's name, which outlives any change of the configuration
+    std::map<std::string, OldCopy> old_copies;  // by DRBD's name, which outlives any change of the configuration, or by a replicated resource's name
+    std::map<std::string, CopyRecord> copies;   // by a replicated resource's name
     ConfigPtr config;  // on the wire and on disk by its hash
 };
 using DecisionPtr = std::shared_ptr<Decision const>;

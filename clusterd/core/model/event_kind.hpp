@@ -40,6 +40,9 @@ enum class EventKind : std::uint8_t {
     config_reverted = 30,
     config_called_off = 31,
     old_copy = 32,
+    copy_outdated = 33,
+    copy_current = 34,
+    loss_accepted = 35,
     // resources
     restarted = 40,
     restarts_used_up = 41,
@@ -51,6 +54,7 @@ enum class EventKind : std::uint8_t {
     waiting = 47,
     repaired = 48,
     stray = 49,
+    replica_problem = 50,
     // what a node stands on
     network_down = 60,
     network_up = 61,

@@ -21,7 +21,7 @@ namespace clusterd {
 
 // ---- operators' commands -------------------------------------------------------------------------------------------------
 
-enum class Verb : std::uint8_t { online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate };
+enum class Verb : std::uint8_t { online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept_loss, discard };
 
 struct Command {
     std::string id;      // unique; drawn by the API
@@ -122,6 +122,9 @@ struct ResourceChanged {
 struct HealthResult { std::string resource; int check = 0; Health result = Health::unknown; Duration latency{}; std::string message; };
 struct NetworkState { int network = 0; bool well = true; std::string message; };
 struct PreconditionChanged { std::string resource; };  // The state of its interface has changed.
+// The state of a replicated resource's server, read just after `sampled`. It arrives before the end of the call that changed it.
+struct CopyObserved { std::string resource; Instant sampled; CopyState state; };
+struct CopyCallEnded { std::string resource; std::uint64_t action = 0; bool succeeded = false; std::string message; };
 struct CommandGiven { Command command; };
 struct CommandAbandoned { std::string id; };  // nobody waits for it any more
 struct EmergencyStopped { bool proven = true; std::string message; };  // everything of resources has ended (or can't be proven to)
@@ -137,7 +140,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured,
-                           event::FenceDone, event::FenceOrdered, event::PreconditionChanged>;
+                           event::FenceDone, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 
@@ -150,7 +153,9 @@ struct Terms {
 };
 
 // prepare: what can be found out ahead of a start (is an address free?), while the permit is waited for; has no answer.
-enum class ActionKind : std::uint8_t { probe, start, stop, kill, prepare };
+// The kinds after `prepare` are calls for a replicated resource's server. Each is answered by CopyCallEnded.
+enum class ActionKind : std::uint8_t { probe, start, stop, kill, prepare, start_copy, stop_copy, look_at_copy, follow, unfollow, rejoin, wait_on, wait_off };
+constexpr bool is_copy_call(ActionKind kind) { return kind > ActionKind::prepare; }
 
 namespace effect {
 struct SendHeartbeat { Heartbeat heartbeat; };                        // on every link, now
@@ -179,11 +184,15 @@ struct RecordEvent {
 };
 struct RecordFailover { FailoverRecord record; bool mine = true; };   // mine: give it an id; else it came from the peer with one
 struct Fence { std::uint64_t id = 0; std::string device; Duration timeout{}; };  // switch the peer off, and make sure; then FenceDone
+// While a server is armed, its port is open only as long as the permit lasts. Hosts other than the peer are also refused after `admit_until`.
+struct CopyAccess { std::string resource; std::uint16_t port = 0; bool armed = false; Instant admit_until = forever; };
+struct ShowCopyView { std::string resource; CopyView view; };         // to the resource's driver
 struct Left {};                                                       // a clean stop is complete: exit 0
 }  // namespace effect
 using Effect = std::variant<effect::SendHeartbeat, effect::SendSync, effect::Say, effect::Persist, effect::DiskCycle, effect::DiskRead,
                             effect::DiskStoreDecision, effect::DiskLoadDecisions, effect::Permit, effect::ResourceAction, effect::Checks,
-                            effect::EmergencyStop, effect::RevertConfiguration, effect::CommandUpdate, effect::RecordEvent, effect::RecordFailover, effect::Fence, effect::Left>;
+                            effect::EmergencyStop, effect::RevertConfiguration, effect::CommandUpdate, effect::RecordEvent, effect::RecordFailover, effect::Fence, effect::Left,
+                            effect::CopyAccess, effect::ShowCopyView>;
 using Effects = std::vector<Effect>;
 
 // What an event is about, and what was known when it was decided. Each may be empty.

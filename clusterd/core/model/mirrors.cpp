@@ -17,7 +17,14 @@ bool has_mirror(GroupSpec const& g, std::string const& drbd) {
 std::string const* old_copy(GroupSpec const& group, Decision const& decision, NodeIndex n) {
     for (auto const& [drbd, old] : decision.old_copies)
         if (old.node == n && has_mirror(group, drbd)) return &drbd;
-    return nullptr;
+    ResourceSpec const* const replicated = decision.copies.empty() ? nullptr : replicated_resource(group);
+    auto const record = replicated ? decision.copies.find(replicated->name) : decision.copies.end();
+    return record != decision.copies.end() && !record->second.is_current(n) ? &record->first : nullptr;
+}
+
+ResourceSpec const* replicated_resource(GroupSpec const& group) {
+    auto const it = std::find_if(group.resources.begin(), group.resources.end(), [](ResourceSpec const& r) { return r.traits.replicated; });
+    return it == group.resources.end() ? nullptr : &*it;
 }
 
 bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n) { return group.possible[at(n)] && !old_copy(group, decision, n); }

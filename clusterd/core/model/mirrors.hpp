@@ -8,11 +8,14 @@
 
 namespace clusterd {
 
-// The group's mirror (DRBD's name for it) whose copy on node `n` is old; null: none.
+// The group's mirror (DRBD's name for it) or replicated resource whose copy on node `n` is not current; null: none.
 std::string const* old_copy(GroupSpec const& group, Decision const& decision, NodeIndex n);
 
 // Can it be there at all, and does that node's data allow it?
 bool possible_now(GroupSpec const& group, Decision const& decision, NodeIndex n);
+
+// A group has at most one. Null: none.
+ResourceSpec const* replicated_resource(GroupSpec const& group);
 
 GroupSpec const* group_of_mirror(Spec const& spec, std::string const& drbd);
 

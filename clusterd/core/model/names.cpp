@@ -164,6 +164,8 @@ char const* word(Verb v) {
     case Verb::maintenance: return "maintenance";
     case Verb::confirm: return "confirm";
     case Verb::outdate: return "outdate";
+    case Verb::accept_loss: return "accept-loss";
+    case Verb::discard: return "discard";
     }
     return "";
 }

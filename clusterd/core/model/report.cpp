@@ -11,6 +11,7 @@ bool take(Report& report, ReportChange const& change) {
     report.leaving = n.leaving;
     report.giving_up = n.giving_up;
     report.failed_groups = n.failed_groups;
+    report.copies = n.copies;
     for (auto const& [name, resource] : n.resources) report.resources[name] = resource;
     return true;
 }

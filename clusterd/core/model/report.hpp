@@ -1,6 +1,7 @@
 // What a node says about its own resources. Sent whole once the peer can hear it, and then what changes of it; the newest counts.
 #pragma once
 
+#include "clusterd/core/model/copies.hpp"
 #include "clusterd/core/model/ids.hpp"
 
 #include <map>
@@ -39,6 +40,7 @@ struct Report {
     bool giving_up = false;      // something wanted here can't be stopped: the rest is to move away, then the permit is given up
     std::map<std::string, ResourceReport> resources;
     std::map<std::string, std::string> failed_groups;  // group -> resource that used up its restarts here, or is blocked only here
+    std::map<std::string, CopyReport> copies = {};     // by a replicated resource's name
     bool operator==(Report const&) const = default;
 };
 

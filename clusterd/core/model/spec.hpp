@@ -4,6 +4,7 @@
 // so the core asks no questions. Strings that only a driver or agent understands stay in `attributes`.
 #pragma once
 
+#include "clusterd/core/model/copies.hpp"
 #include "clusterd/core/model/ids.hpp"
 #include "clusterd/core/model/time.hpp"
 
@@ -140,6 +141,9 @@ struct ResourceTraits {
     bool on_shared_disk = false;      // It uses a disk that both nodes reach, unless it depends on a mirrored resource.
     bool reservable = false;          // With protection="reservation", the disk itself rejects the other node's writes.
     bool mirrored = false;            // Each node has its own copy of the data, which the attribute `drbd` names.
+    bool replicated = false;          // A server runs on both nodes, and "online" means primary (copies.hpp).
+    bool acknowledges_early = false;  // That server acknowledges a write before the replica has it.
+    bool agent_replicates = false;    // An agent decides which copy may be promoted, so the core keeps no marks.
     bool uses_block_device() const { return on_shared_disk || mirrored; }
     bool operator==(ResourceTraits const&) const = default;
 };
@@ -161,6 +165,7 @@ struct ResourceSpec {
     bool isolate = false;
     bool repairable = false;  // If it disappears, it is started again without stopping its dependents.
     ResourceTraits traits;
+    ReplicationSpec replication;  // It applies only with the trait `replicated`.
     bool operator==(ResourceSpec const&) const = default;
 };
 
@@ -187,6 +192,7 @@ struct GroupSpec {
     Start start = Start::automatic;
     int priority = 0;          // higher first
     std::string apart, after;  // names of groups, or empty
+    std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
     bool operator==(GroupSpec const&) const = default;
 };
 

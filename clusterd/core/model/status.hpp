@@ -29,10 +29,26 @@ struct NodeStatus {
     Duration scheduling_delay{-1};  // how late its clusterd came to run, the worst of the last second
     Duration disk_latency{-1};      // its last cycle or read of the quorum disk
 };
+// One node's copy of a replicated resource.
+struct CopyStatus {
+    CopyState state;  // The role is `unknown` if the node does not report.
+    bool current = false;
+    bool kept = false;                   // It is preserved until an operator discards it.
+    std::int64_t outdated_since_ms = 0;  // Wall clock. It is 0 if the copy is not marked.
+    std::int64_t lag_bytes = -1;         // Of a replica, in the units of the server's log positions. It is -1 if not known.
+};
+struct ReplicationStatus {
+    std::string group;
+    ReplicationSpec spec;
+    bool by_agent = false;  // An agent decides which copy may be promoted.
+    std::optional<NodeIndex> last_primary;  // It is absent until a first copy is chosen.
+    std::array<CopyStatus, 2> copies;
+};
 struct ResourceStatus {
     std::string name, type;
     ResourceReport report;
     std::int64_t stale_ms = 0;  // > 0: the owner hasn't been heard for so long
+    std::optional<ResourceReport> on_standby;  // Of a resource that runs on both nodes, if the other node reports.
     std::vector<std::int64_t> restarts_until;  // wall clock, ms: until when each restart in the window counts, the oldest first
 };
 struct GroupStatus {
@@ -73,6 +89,7 @@ struct Warning {
     Cause cause{};
     std::string message;
     std::string next = {};  // The next step. If empty, the cause's general advice applies.
+    std::string group = {};  // The one group that the warning is about. It is empty if the warning concerns all groups.
     std::string line() const { return next.empty() ? message : message + " " + next; }
     bool operator==(Warning const&) const = default;
 };
@@ -118,6 +135,7 @@ struct Status {
     QuorumStatus quorum;
     std::vector<GroupStatus> groups;
     std::map<std::string, OldCopy> old_copies;  // of mirrored disks, as decided
+    std::map<std::string, ReplicationStatus> replicated;  // by resource
     std::vector<FenceStatus> fences;
     std::vector<std::string> warnings;  // what is not as it should be, each with what to do next
     std::string watchdog_device;        // this machine's, which is armed; empty: none
@@ -126,8 +144,8 @@ struct Status {
     StatusFacts facts;
     std::vector<Warning> typed_warnings;  // The typed form of `warnings`. A warning that is missing here has the cause `other`.
 
-    void warn(Cause cause, std::string message, std::string next = {}) {
-        typed_warnings.push_back({cause, std::move(message), std::move(next)});
+    void warn(Cause cause, std::string message, std::string next = {}, std::string group = {}) {
+        typed_warnings.push_back({cause, std::move(message), std::move(next), std::move(group)});
         warnings.push_back(typed_warnings.back().line());
     }
 };

@@ -9,7 +9,22 @@ namespace clusterd {
 
 bool is_warm(ResourceSpec const& resource) {
     auto const it = resource.attributes.find("warm");
-    return it != resource.attributes.end() && it->second == "yes";
+    return (it != resource.attributes.end() && it->second == "yes") || is_clone(resource);
+}
+
+bool is_clone(ResourceSpec const& resource) {
+    auto const it = resource.attributes.find("runs");
+    return it != resource.attributes.end() && it->second == "both";
+}
+
+ResourceSpec const* failed_clone(GroupSpec const& group, Report const* report) {
+    auto const has_failed = [report](ResourceSpec const& r) {
+        if (!report || !r.affects_group || !is_clone(r)) return false;
+        auto const it = report->resources.find(r.name);
+        return it != report->resources.end() && it->second.state == ResourceState::failed;
+    };
+    auto const it = std::find_if(group.resources.begin(), group.resources.end(), has_failed);
+    return it == group.resources.end() ? nullptr : &*it;
 }
 
 ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec const& resource) {

@@ -10,6 +10,10 @@
 namespace clusterd {
 
 bool is_warm(ResourceSpec const& resource);
+// runs="both": it is permanently warm. It runs on every node that has a permit, wherever its group is.
+bool is_clone(ResourceSpec const& resource);
+// A clone of the group that has failed on the reporting node; null: none.
+ResourceSpec const* failed_clone(GroupSpec const& group, Report const* report);
 
 // Of what a warm resource needs, by whatever steps, the first that it can't be without on the other node; null: none.
 ResourceSpec const* keeps_from_being_warm(GroupSpec const& group, ResourceSpec const& resource);

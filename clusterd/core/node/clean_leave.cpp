@@ -29,6 +29,7 @@ void CleanLeave::request(Effects& out) {
 void CleanLeave::advance(bool moves_in_progress, Effects& out) {
     if (state_ == State::staying || state_ == State::left) return;
     if (node_.emergency.in_progress() || node_.reconciler.anything_running() || groups_remain()) return;
+    if (node_.copies.any_server_may_run()) return;
     if (node_.joined()) {
         // The leader stays until its groups are online on the peer. It records the moves, and its grants renew the peer's permit.
         if (membership_.leads() && moves_in_progress && may_wait()) return;

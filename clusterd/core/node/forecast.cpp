@@ -154,7 +154,7 @@ private:
         };
         ResourceState const was = reported(n, a.resource);
         switch (a.kind) {
-        case ActionKind::prepare: break;
+        default: break;
         case ActionKind::probe: answer(now_.mono, was == ResourceState::online || was == ResourceState::online_pending ? ResourceState::online : ResourceState::offline); break;
         case ActionKind::start: {
             if (!obstacle(n, a.resource).empty()) return answer(now_.mono, ResourceState::offline);

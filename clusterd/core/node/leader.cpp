@@ -4,6 +4,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/operator_events.hpp"
 #include "clusterd/core/node/vote_list.hpp"
+#include "clusterd/core/placement/copy_rules.hpp"
 
 #include <utility>
 
@@ -23,6 +24,8 @@ PlanView Leader::plan_view(Now now) const {
     view.released = &handover_.released_here();
     view.networks = node_.networks_up();
     view.failback_holds = &failback_holds_;
+    view.forced = node_.membership.forced();
+    if (node_.membership.role() == Role::alone) view.alone_for = now.mono - node_.membership.alone_since();
     return view;
 }
 
@@ -158,6 +161,8 @@ Leader::Draft Leader::begin_draft() const {
     if (change_.undo_stale_change(decision)) draft.changed = true;
     Votes const votes = next_votes(node_, leave_.requested(), decision.stores);
     if (std::exchange(decision.stores, votes) != votes) draft.changed = true;
+    if (membership.forced() && replication_.first_of_term() && forget_current_copies(decision.config->spec, decision))
+        draft.changed = true;
     if (peer_loss_.term() == membership.term() && replication_.first_of_term())
         decision.losses[at(node_.peer())].push_back(node_.now.wall_ms);
     return draft;
@@ -211,7 +216,9 @@ void Leader::accept(PlanView const& view, Command const& command, Answer answer)
     answers_.push_back(std::move(answer));
     GroupSpec const* const group =
         command.verb == Verb::outdate ? group_of_mirror(view.spec, command.target) : find_by_name(view.spec, command.target).group;
-    plan_event(Severity::info, EventKind::command, command_event(command), group ? group->name : "");
+    bool const loses_data = command.verb == Verb::accept_loss;
+    plan_event(loses_data ? Severity::critical : Severity::info, loses_data ? EventKind::loss_accepted : EventKind::command,
+               command_event(command), group ? group->name : "");
 }
 
 void Leader::answer_without_change(Answer answer, Draft const& draft, Effects& out) {

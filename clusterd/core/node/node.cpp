@@ -34,6 +34,7 @@ Node::Impl::Impl(StartState s, Now now)
       replication(start.store, start.stored, start.terms),
       reconciler(start.self, start.incarnation) {
     reconciler.configure(shared_spec(), now);
+    copies.configure(shared_spec(), now);
     if (start.resume && start.resume->permit_end > now.mono) {  // else the guard has ended it all
         reconciler.goes_on();
         entitled = {start.resume->acted_in, start.resume->entitled};
@@ -153,7 +154,9 @@ void Node::Impl::hear(Report const& whole) {
 
 void Node::Impl::hear(ReportChange const& change) {
     DecisionId const under = peer_report ? peer_report->under : DecisionId{};
+    bool const other_copies = peer_report && peer_report->copies != change.news.copies;
     if (!peer_report || !take(*peer_report, change)) return;  // a whole one is on its way
+    if (other_copies) leader.plan_again();
     reconciler.hear(change.news);
     for (auto const& [resource, state] : change.news.resources) {
         if (std::string const* group = reconciler.group_of(resource)) {
@@ -209,6 +212,18 @@ void Node::Impl::settle(Now now, Effects& out) {
     for (int round = 0; round < most_settle_rounds && !came_to_rest; ++round) came_to_rest = !run_round(now, out);
 }
 
+// Copies runs first, so that a promotion is allowed on this round's facts, and again afterwards, to see what has become due.
+// Returns true if something about the copies has changed.
+bool Node::Impl::reconcile(Now now, Effects& out) {
+    Rights const allowed = rights(now);
+    Copies::Round const round{replication.acting().get(), making_way, leave.requested()};
+    bool const changed_before = copies.advance(now, allowed, round, out);
+    reconciler.reconcile(now, allowed, round.decision, making_way, out);
+    bool const changed = copies.advance(now, allowed, round, out) || changed_before;
+    if (changed) leader.plan_again();
+    return changed;
+}
+
 // Returns true if the round did something that may enable more.
 bool Node::Impl::run_round(Now now, Effects& out) {
     auto const before_round = out.size();
@@ -227,7 +242,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     if (!membership.leads()) timelines.keep_arrivals(self());
     bool const proposes = replication.proposed() != proposed;  // to be stored at once, not at the next heartbeat
     enforce_permit(now, out, before_round);
-    if (!emergency.in_progress()) reconciler.reconcile(now, rights(now), replication.acting().get(), making_way, out);
+    bool const copies_changed = !emergency.in_progress() && reconcile(now, out);
     prepare_takeover(now, out);
     report(now, out);
     tell_role(now, out);
@@ -236,7 +251,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     leave.advance(timelines.any(), out);
     // A heartbeat says how things are: it enables nothing.
     auto const enables = [](Effect const& e) { return !std::holds_alternative<effect::SendHeartbeat>(e); };
-    return proposes || out.size() < before_round || std::any_of(out.begin() + static_cast<std::ptrdiff_t>(before_round), out.end(), enables);
+    return proposes || copies_changed || out.size() < before_round || std::any_of(out.begin() + static_cast<std::ptrdiff_t>(before_round), out.end(), enables);
 }
 
 void Node::Impl::on(Now, event::Tick const&, Effects&) {}
@@ -293,6 +308,13 @@ void Node::Impl::on(Now now, event::HealthResult const& e, Effects& out) {
     if (!emergency.in_progress()) reconciler.on_health(now, e, out);
 }
 
+void Node::Impl::on(Now now, event::CopyObserved const& e, Effects& out) {
+    if (!emergency.in_progress()) copies.on_observed(now, e, out);
+}
+void Node::Impl::on(Now now, event::CopyCallEnded const& e, Effects& out) {
+    if (!emergency.in_progress()) copies.on_call_ended(now, e, out);
+}
+
 void Node::Impl::on(Now, event::NetworkState const& e, Effects& out) {
     if (e.network < 0 || static_cast<std::size_t>(e.network) >= networks.size()) return;
     auto const network = static_cast<std::size_t>(e.network);
@@ -334,6 +356,7 @@ void Node::Impl::on(Now, event::CommandAbandoned const& e, Effects&) { operation
 void Node::Impl::on(Now now, event::EmergencyStopped const& e, Effects& out) {
     emergency.finish(e.proven);
     step_down.release_disk_if_leftovers(out);
+    copies.forget_states();
     reconciler.forget_states(now, e.proven, e.proven ? text_of(reasons::stopped_for_permit()) : e.message, out);
     if (e.proven) out.push_back(record_of(Severity::warning, EventKind::all_stopped, reasons::emergency_stop_complete()));
     else out.push_back(record_of(Severity::critical, EventKind::not_all_stopped, reasons::emergency_stop_incomplete(e.message)));
@@ -382,6 +405,7 @@ Instant Node::next_wakeup() const {
         if (t > i.last.mono) at = std::min(at, t);
     };
     later(i.replication.next_wakeup());
+    later(i.copies.next_wakeup(i.last));
     if (i.reconciler.anything_running()) later(i.membership.permit_end() - i.spec().timing.kill);
     later(i.leader.next_wakeup());
     later(i.fencing.next_wakeup());

@@ -111,11 +111,13 @@ void Node::Impl::look_at_timelines(Now now, Effects& out) {
 void Node::Impl::go_over(Now now, Effects& out) {
     DecisionPtr const& acting = replication.acting();
     if (!acting || !acting->config || acting->config->hash == config->hash || emergency.in_progress() || !reconciler.quiet(making_way)) return;
+    if (!copies.quiet(making_way)) return;
     bool const other_networks = acting->config->spec.networks != spec().networks;
     bool const other_quorum = acting->config->spec.quorum_disk != spec().quorum_disk || acting->config->spec.witness != spec().witness;
     config = acting->config;
     named = groups_by_name(spec());
     reconciler.configure(shared_spec(), now);
+    copies.configure(shared_spec(), now);
     told.all = true;
     if (other_networks) networks.reset(spec().networks.size());
     if (other_quorum) membership.disk_elsewhere(now);

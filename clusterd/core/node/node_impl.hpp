@@ -32,6 +32,7 @@ struct Node::Impl {
     Membership membership;
     Replication replication;
     Reconciler reconciler;
+    Copies copies{start.self, start.incarnation, reconciler};
     Timelines timelines;
     Fencing fencing;
     Operations operations;
@@ -41,7 +42,7 @@ struct Node::Impl {
     PeerLoss peer_loss;
     std::optional<Report> peer_report;
 
-    NodeView const view{start, last, config, named, membership, replication, reconciler, channel, emergency, peer_report};
+    NodeView const view{start, last, config, named, membership, replication, reconciler, copies, channel, emergency, peer_report};
     StepDown step_down{view, membership, emergency};
     CleanLeave leave{view, membership};
     Handover handover{view, reconciler};
@@ -74,6 +75,7 @@ struct Node::Impl {
     void surround();
     void settle(Now now, Effects& out);
     bool run_round(Now now, Effects& out);
+    bool reconcile(Now now, Effects& out);
     void fence_if_needed(Now now, Effects& out);
     void enforce_permit(Now now, Effects& out, std::size_t from);
     void adopt(Now now, Effects& out);
@@ -108,6 +110,8 @@ struct Node::Impl {
     void on(Now now, event::HealthResult const& e, Effects& out);
     void on(Now now, event::NetworkState const& e, Effects& out);
     void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
+    void on(Now now, event::CopyObserved const& e, Effects& out);
+    void on(Now now, event::CopyCallEnded const& e, Effects& out);
     void on(Now now, event::CommandGiven const& e, Effects& out);
     void on(Now now, event::CommandAbandoned const& e, Effects& out);
     void on(Now now, event::EmergencyStopped const& e, Effects& out);

@@ -3,7 +3,9 @@
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/copy_status.hpp"
 #include "clusterd/core/node/node_impl.hpp"
+#include "clusterd/core/model/warm.hpp"
 
 #include <algorithm>
 
@@ -220,6 +222,7 @@ Status Node::status(Now now) const {
         s.quorum.slots[at(n.peer())] = m.peer_slot();
     }
     fill_groups(n, now, s);
+    add_copies_to_status(n.view, s);
     if (m.worst_margin() != Duration::max()) s.worst_margin_ms = to_ms(m.worst_margin());
     warn_of_departure(n, s);
     warn_of_votes(n, s);
@@ -273,6 +276,8 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             } else {
                 e.report.message = "no report from its node";
             }
+            if (Report const* const standby = d && is_clone(spec) ? reports[at(other(d->owner))] : nullptr; standby && standby->resources.contains(spec.name))
+                e.on_standby = standby->resources.at(spec.name);
             group.resources.push_back(std::move(e));
         }
         group.state = d ? state_of(g, d->owner, r) : GroupState::offline;

@@ -4,6 +4,7 @@
 // rest of the node through this view.
 #pragma once
 
+#include "clusterd/core/copies/copies.hpp"
 #include "clusterd/core/membership/membership.hpp"
 #include "clusterd/core/membership/replication.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -22,6 +23,7 @@ struct NodeView {
     Membership const& membership;
     Replication const& replication;
     Reconciler const& reconciler;
+    Copies const& copies;
     SyncHealth const& channel;
     Emergency const& emergency;
     std::optional<Report> const& peer_report;  // The last one received. It may be from an earlier incarnation.

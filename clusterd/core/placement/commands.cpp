@@ -5,6 +5,8 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/warm.hpp"
+#include "clusterd/core/placement/copy_rules.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 
 namespace clusterd {
@@ -24,6 +26,7 @@ public:
         if (c_.verb == Verb::maintenance) return maintenance();
         if (c_.verb == Verb::confirm) return confirm();
         if (c_.verb == Verb::outdate) return outdate();
+        if (c_.verb == Verb::accept_loss || c_.verb == Verb::discard) return apply_copy_command(view_, c_, d_);
         Found const f = find_by_name(view_.spec, c_.target);
         if (!f.group) return refuse(reasons::no_such_group_or_resource(c_.target));
         auto const it = d_.groups.find(f.group->name);
@@ -66,6 +69,7 @@ private:
     CommandVerdict outdate() {
         auto const old = d_.old_copies.find(c_.target);
         if (!c_.on) {
+            if (d_.copies.contains(c_.target)) return refuse(reasons::no_such_mirror_or_node(c_.target, c_.to));
             if (old == d_.old_copies.end() || old->second.mark != c_.to) return nothing(reasons::outdated_mark_not_current(c_.target));
             d_.old_copies.erase(old);
             return changed();
@@ -107,6 +111,8 @@ private:
         case Verb::apply:        // reconfiguration.cpp
         case Verb::maintenance:
         case Verb::confirm:
+        case Verb::accept_loss:
+        case Verb::discard:
         case Verb::outdate: break;
         }
         return refuse(reasons::command_not_for_groups());
@@ -151,6 +157,8 @@ private:
         }
         if (!g.possible[at(to)]) return refuse(reasons::move_not_possible(g.name, name(to)));
         if (old_copy(g, d_, to)) return refuse_old_copy(g, to);
+        if (!g.follows_replica.empty()) return refuse(reasons::move_of_following_group(g.name, g.follows_replica));
+        if (ResourceSpec const* r = failed_clone(g, view_.reports[at(to)])) return refuse(reasons::move_to_failed_clone(g.name, name(to), r->name));
         if (!view_.member(to)) return refuse(reasons::move_target_down(name(to)));
         if (d_.paused[at(to)]) return refuse(reasons::move_target_paused(name(to)));
         if (ResourceSpec const* r = d.draining_to ? nullptr : blocked_only_on(view_.spec, g, d, view_.facts(to), view_.facts(d.owner)))

@@ -39,6 +39,8 @@ constexpr StoredCauseForm stored_cause_forms[] = {
     {GroupCause::Kind::resource_failed_counted, "%r failed on %n (failover %f of %l)"},
     {GroupCause::Kind::node_drained, "%n is paused and drained"},
     {GroupCause::Kind::node_resumed, "%n is resumed: the group goes back"},
+    {GroupCause::Kind::follows_replica, "follows the replica of %r to %n"},
+    {GroupCause::Kind::follows_primary, "follows the primary of %r to %n"},
     {GroupCause::Kind::unknown, "%d"},
 };
 
@@ -148,6 +150,10 @@ Reason reason_for(GroupCause const& cause) {
             return reasons::cause_node_drained(cause.node);
         case Kind::node_resumed:
             return reasons::cause_node_resumed(cause.node);
+        case Kind::follows_replica:
+            return reasons::cause_follows_replica(cause.subject, cause.node);
+        case Kind::follows_primary:
+            return reasons::cause_follows_primary(cause.subject, cause.node);
     }
     return {};
 }

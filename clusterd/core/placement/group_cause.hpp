@@ -34,6 +34,8 @@ struct GroupCause {
         moved_by_user,  // subject: the user
         node_drained,   // node
         node_resumed,   // node
+        follows_replica,  // node; subject: the replicated resource
+        follows_primary,  // node; subject: the replicated resource
     };
 
     Kind kind = Kind::unknown;

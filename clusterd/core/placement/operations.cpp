@@ -64,6 +64,14 @@ struct Looked {
     Reason held_back{};              // why its owner starts nothing of it, and it stays there; empty: no reason
 };
 
+// A server that is only now starting may turn out to be current, or be chosen by accept-loss="auto".
+bool copy_may_return(GroupSpec const& group, Report const* owner) {
+    ResourceSpec const* const replicated = replicated_resource(group);
+    if (!replicated || !owner || !owner->copies.contains(replicated->name)) return false;
+    CopyState const& state = owner->copies.at(replicated->name).state;
+    return state.role != CopyRole::replica && !state.cannot_start && !state.needs_rebuild;
+}
+
 Looked look(Operations::View const& v, Found const& f) {
     Looked l{f.group, f.resource, nullptr, nullptr};
     if (!f.group) return l;
@@ -81,7 +89,7 @@ Looked look(Operations::View const& v, Found const& f) {
         bool const moves = r.affects_group && l.could_move && !is_blocked(v.spec, r, {there});
         if (waits && !moves) l.held_back = reasons::command_resource_waiting(r.name, name_of(v.spec, it->second.owner), e->second.message);
     }
-    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move)
+    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && !copy_may_return(*f.group, l.report))
         l.held_back = reasons::command_replica_outdated(f.group->name, *mirror, name_of(v.spec, it->second.owner), name_of(v.spec, elsewhere));
     return l;
 }
@@ -269,6 +277,8 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
     case Verb::resume: return judge_drained(view, o);
     case Verb::apply: return judge_applied(view, o);
     case Verb::confirm: return {Outcome::done, reasons::confirm_done()};
+    case Verb::accept_loss: return {Outcome::done, reasons::accept_loss_done(o.command.target, o.command.to)};
+    case Verb::discard: return {Outcome::done, reasons::discard_done(o.command.target, o.command.to)};
     case Verb::outdate:
         if (o.command.on) return {Outcome::done, reasons::outdate_done(o.command.target, o.command.to)};
         return {Outcome::done, reasons::outdate_clear_done(o.command.target)};
@@ -282,7 +292,7 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
 
 void Operations::tell_progress(View const& view, Open& o, Effects& out) const {
     Verb const verb = o.command.verb;
-    if (verb == Verb::apply || verb == Verb::confirm || verb == Verb::outdate || verb == Verb::pause || verb == Verb::resume) return;  // of no group or resource
+    if (verb == Verb::apply || verb == Verb::confirm || verb == Verb::outdate || verb == Verb::accept_loss || verb == Verb::discard || verb == Verb::pause || verb == Verb::resume) return;  // of no group or resource
     Looked const l = look(view, o.command.target);
     if (!l.group || !l.decision) return;
     for (auto n : {NodeIndex::a, NodeIndex::b}) {

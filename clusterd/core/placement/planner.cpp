@@ -1,5 +1,6 @@
 #include "clusterd/core/placement/planner.hpp"
 
+#include "clusterd/core/placement/copy_rules.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/membership/fencing.hpp"
@@ -49,6 +50,7 @@ public:
 
     Plan run() {
         drop_unknown_groups();
+        drop_unknown_copies();
         prune_losses();
         for (auto const& g : view_.spec.groups) {
             auto const found = decision().groups.find(g.name);
@@ -56,6 +58,7 @@ public:
             if (!d) d = &place(g, edit(g));
             if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
             if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
+            if (ResourceSpec const* const replicated = replicated_resource(g)) d = &update_copies(g, *replicated);
             consider(g, *d);
         }
         return std::move(plan_);
@@ -85,6 +88,30 @@ private:
     void drop_unknown_groups() {
         auto const known = static_cast<std::size_t>(std::count_if(view_.spec.groups.begin(), view_.spec.groups.end(), [this](GroupSpec const& g) { return current_.groups.contains(g.name); }));
         if (known < current_.groups.size()) std::erase_if(edit().groups, [this](auto const& e) { return !find_group(view_.spec, e.first); });
+    }
+
+    // A resource that returns to the configuration begins with a first start, because anything may have happened to its data.
+    void drop_unknown_copies() {
+        for (auto const& [name, record] : current_.copies)
+            if (ResourceSpec const* const r = find_by_name(view_.spec, name).resource; !r || !r->traits.replicated) set_copy_entries(edit(), name, {});
+    }
+
+    GroupDecision const& update_copies(GroupSpec const& g, ResourceSpec const& r) {
+        CopyEntries next = plan_copies(view_, decision(), g, r, plan_.reasons);
+        if (next != copy_entries(decision(), r.name)) set_copy_entries(edit(), r.name, std::move(next));
+        return decision().groups.at(g.name);
+    }
+
+    // follows-replica: the group belongs beside a current replica, and otherwise beside the primary.
+    std::optional<GroupCause> cause_to_follow(GroupSpec const& g, NodeIndex to) const {
+        GroupSpec const* const followed = g.follows_replica.empty() ? nullptr : find_by_name(view_.spec, g.follows_replica).group;
+        auto const placed = followed ? decision().groups.find(followed->name) : decision().groups.end();
+        if (placed == decision().groups.end() || placed->second.draining_to || !placed->second.wanted_online) return std::nullopt;
+        NodeIndex const standby = other(placed->second.owner);
+        auto const record = decision().copies.find(g.follows_replica);
+        bool const has_replica = record != decision().copies.end() && record->second.is_current(standby) && view_.member(standby);
+        if (to != (has_replica ? standby : placed->second.owner)) return std::nullopt;
+        return GroupCause{has_replica ? Why::follows_replica : Why::follows_primary, name(to), g.follows_replica};
     }
 
     // A group that is to be kept apart from `g` has its home on `n`: it lives there, moves there, or is to be placed there.
@@ -199,7 +226,8 @@ private:
             .kind = Why::newest_replica_lost, .node = name(seen.owner), .subject = mirror, .survivor = name(view_.self)};
         if (decode_cause(seen.cause) == cause) return;
         edit(g).cause = encode_cause(cause);
-        Reason const reason = reasons::takeover_needs_newest_replica(reason_for(cause), cause.node, mirror);
+        auto const needs = replicated_resource(g) ? reasons::takeover_needs_current_copy : reasons::takeover_needs_newest_replica;
+        Reason const reason = needs(reason_for(cause), cause.node, mirror);
         because(Severity::critical, g, reason, EventKind::old_copy);
     }
 
@@ -264,6 +292,9 @@ private:
             if (!may_fail_over(g, seen, report, view_.now.wall_ms) || !can_run(g, seen, to)) return;  // it stays; the owner retries
             if (leaves_for_obstacle(report, g)) leave_obstacle(g, seen, to);
             else fail_over(g, edit(g), to);
+        } else if (!g.follows_replica.empty()) {
+            auto const cause = cause_to_follow(g, to);
+            if (cause && peer_ready(g, to) && can_run(g, seen, to) && !failed_there(seen, to)) drain(g, edit(g), to, Severity::info, *cause);
         } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
                    view_.failback_hold(g) == Duration{0} && !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
             GroupCause const cause{g.preferred ? Why::failback_to_preferred : Why::failback_to_keep_apart, name(to)};
@@ -287,7 +318,9 @@ private:
         return std::any_of(d.failovers.begin(), d.failovers.end(), [n](LedgerEntry const& e) { return e.from == n; });
     }
 
-    bool can_run(GroupSpec const& g, GroupDecision const& d, NodeIndex n) const { return !blocked_only_on(view_.spec, g, d, view_.facts(n), view_.facts(other(n))); }
+    bool can_run(GroupSpec const& g, GroupDecision const& d, NodeIndex n) const {
+        return !blocked_only_on(view_.spec, g, d, view_.facts(n), view_.facts(other(n))) && !failed_clone(g, view_.reports[at(n)]);
+    }
 
     // A node that has just joined is given nothing back before it has said what it runs, and has probed the group.
     bool peer_ready(GroupSpec const& g, NodeIndex n) const {

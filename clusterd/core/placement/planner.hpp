@@ -22,6 +22,8 @@ struct PlanView {
     std::set<std::string> const *let_go = nullptr, *released = nullptr;
     std::array<std::uint32_t, 2> networks{~0U, ~0U};  // a bit for each that is well there, as the file lists them
     FailbackHolds const* failback_holds = nullptr;
+    bool forced = false;     // An operator has forced quorum.
+    Duration alone_for{0};
     Duration failback_hold(GroupSpec const& g) const { return failback_holds ? failback_holds->remaining(g.name, now.mono) : Duration{0}; }
     NodeFacts facts(NodeIndex n) const { return {reports[at(n)], networks[at(n)]}; }
     // Can `n` be given a group now?

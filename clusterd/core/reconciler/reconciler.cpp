@@ -41,16 +41,19 @@ bool Reconciler::group_is_mine(GroupSpec const& g, Rights const& rights, Decisio
 
 void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way) {
     bool const mine = group_is_mine(*g.spec, rights, decision, d), stays = stays_yet(now, g, rights, d);
-    bool const soon = comes(*g.spec, rights, decision, d);
+    bool const soon = comes(*g.spec, rights, decision, d), clones = clones_run_here(rights, d);
+    bool any_clone = false;
     for (Local* l : g.members) {
         bool const serves = l->state == ResourceState::online || l->state == ResourceState::unknown;
-        if (soon) l->warm.group_is_arriving();
+        any_clone = any_clone || l->clone;
+        if (l->clone) l->warm.follow_group();
+        else if (soon) l->warm.group_is_arriving();
         else if (stays && serves) l->warm.stay_for_peer();
         else l->warm.follow_group();
-        l->wanted = (mine || l->warm.ahead() || l->warm.staying()) && l->spec->possible[at(self_)] && !l->restarts.gave_up() && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
+        l->wanted = (mine || l->warm.ahead() || l->warm.staying() || (l->clone && (clones || stays))) && l->spec->possible[at(self_)] && !l->restarts.gave_up() && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
     }
     // What needs something that isn't wanted isn't wanted either.
-    for (bool shrank = mine || soon || stays; shrank;) {
+    for (bool shrank = mine || soon || stays || any_clone; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
             if (!l->wanted || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
@@ -80,13 +83,26 @@ void Reconciler::count_time(Now now, Local& l, GroupDecision const* d, Effects& 
     ResourceSpec const& r = *l.spec;
     l.restarts.expire(now.mono, r.restart, l.state == ResourceState::online);
     if (!l.restarts.gave_up()) return;
-    bool const asked_for = d && owns(l.group->name, *d) && d->wanted_online && !d->held_offline.contains(r.name);
+    bool const asked_for = d && (owns(l.group->name, *d) || l.clone) && d->wanted_online && !d->held_offline.contains(r.name);
     if (!asked_for) {  // another's now, or ordered offline: a fresh start if it comes back
         l.restarts.cancel_retry();
         if (l.state == ResourceState::offline) l.message.clear();
     } else if (now.mono >= l.restarts.retry_at()) {
         if (l.restarts.retry()) out.push_back(record_of(Severity::info, EventKind::retried, reasons::resource_retried(), subject(l)));
     }
+}
+
+bool Reconciler::hold_start(Now now, std::string const& resource, Reason const& why) {
+    Local& l = locals_.at(resource);
+    if (std::exchange(l.held, why) == why) return false;
+    touched(now, l);
+    return true;
+}
+
+void Reconciler::fail_held_start(Now now, std::string const& resource, std::string const& why, Effects& out) {
+    Local& l = locals_.at(resource);
+    failed(now, l, why, true, out);
+    touched(now, l);
 }
 
 void Reconciler::look_at_all() { agenda_.mark_all_changed(); }
@@ -100,7 +116,7 @@ void Reconciler::let_go(std::set<std::string> const& groups) {
 }
 
 void Reconciler::follow(Decision const& before, Decision const& next) {
-    if (under_.decision != &before || under_.id != before.id || before.making_way != next.making_way || before.old_copies != next.old_copies || before.config != next.config) return;  // then all are looked at
+    if (under_.decision != &before || under_.id != before.id || before.making_way != next.making_way || before.old_copies != next.old_copies || before.copies != next.copies || before.config != next.config) return;  // then all are looked at
     for (std::size_t i = 0; i < groups_.size(); ++i) {
         auto const was = before.groups.find(groups_[i].spec->name), is = next.groups.find(groups_[i].spec->name);
         bool const both = was != before.groups.end() && is != next.groups.end();
@@ -134,7 +150,7 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         }
         mark_wanted(now, g, rights, decision, d, making_way);
         bool const staying = g.stays_until != forever && g.stays_until != long_ago;
-        for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, self_);
+        for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, l->clone && d ? d->owner : self_);
         bool const blocked = weigh_obstacles(now, g, rights, d, out);
         agenda_.set_watched(i, staying || blocked);
         if (ordered_) look_over(now, i);
@@ -204,6 +220,7 @@ bool Reconciler::bears_what_is_to_go(Local const& l) const {
 
 // One resource, one step towards what is wanted.
 void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
+    l.start_due = false;
     if (l.action != 0) return;
     if (l.repair.pending()) drive_repair(now, l, rights, out);
     if (l.repair.pending()) return;
@@ -222,8 +239,9 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
         break;
     case ResourceState::offline:
         l.waiting.holds_start = l.waiting.holds_start && needs_met(l);
-        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.warm.ahead() || !l.waits) && needs_met(l) && rights.may_start && now.mono >= l.restarts.start_after() && !bears_what_is_to_go(l)) act(now, l, ActionKind::start, out);
-        else recheck_if_due(now, l, rights, out);
+        if (l.wanted && !l.maintained && !l.waiting.holds_start && (l.warm.ahead() || !l.waits) && needs_met(l) && rights.may_start && now.mono >= l.restarts.start_after() && !bears_what_is_to_go(l)) l.start_due = true;
+        if (!l.start_due) recheck_if_due(now, l, rights, out);
+        else if (!l.held) act(now, l, ActionKind::start, out);
         break;
     case ResourceState::online_pending:
     case ResourceState::offline_pending: break;  // never without an action under way
@@ -232,6 +250,7 @@ void Reconciler::drive(Now now, Local& l, Rights const& rights, Effects& out) {
 
 void Reconciler::act(Now now, Local& l, ActionKind kind, Effects& out) {
     l.action = next_action_++;
+    l.start_due = false;
     l.kind = kind;
     Duration timeout{};
     switch (kind) {
@@ -264,6 +283,7 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
         l.health.begin_start_periods(now.mono, l.spec->health);
     if (s == ResourceState::online || s == ResourceState::offline) l.attempts.forget_failed_stops();  // it is known again, whoever did it
     l.was_used = l.was_used || s == ResourceState::online || s == ResourceState::online_pending;
+    l.start_due = l.start_due && s == ResourceState::offline;
     l.state = s;
     l.message = std::move(message);
 }

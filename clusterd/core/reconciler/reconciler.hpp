@@ -66,6 +66,12 @@ public:
     void recheck(Now now, std::string const& resource);  // Its obstacle may have changed.
     void hear(Report const& news);  // What is new in the peer's report.
 
+    // For Copies (core/copies), which holds back the start of a replicated resource until its promotion is safe.
+    bool hold_start(Now now, std::string const& resource, Reason const& why);  // An empty reason allows the start. True: it changed.
+    bool start_is_due(std::string const& resource) const { return locals_.at(resource).start_due; }
+    void fail_held_start(Now now, std::string const& resource, std::string const& why, Effects& out);
+    bool report_copy(std::string const& resource, CopyReport report) { return report_.set_copy(resource, std::move(report)); }
+
     bool anything_running() const { return sum_.running != 0; }  // or being started, stopped, or not known
     bool anything_online() const { return sum_.known != 0; }     // or being started or stopped, as far as known
     // As anything_online(), and what isn't found out counts, too, where something may have been started since all was last proven to be stopped.
@@ -112,6 +118,9 @@ private:
         bool maintained = false;  // its group is in maintenance: it isn't started
         bool hands_off = false;   // and here, and it may stay: it is looked at and left alone
         Reason waits;  // for which group its own waits; none: it doesn't
+        Reason held;             // Why it must not be started yet, although that may be due. See hold_start().
+        bool start_due = false;  // Only `held` keeps it from being started.
+        bool clone = false;      // It runs on both nodes.
         bool was_used = false;      // It has been started or found online since everything was last proven stopped.
         RestartPolicy restarts;
         HealthCounter health;
@@ -178,6 +187,7 @@ private:
     // reconciler_warm.cpp
     bool stays_yet(Now now, Group& g, Rights const& rights, GroupDecision const* d);
     bool comes(GroupSpec const& g, Rights const& rights, Decision const* decision, GroupDecision const* d) const;
+    static bool clones_run_here(Rights const& rights, GroupDecision const* d);
     bool outlives(Local const& l) const;
     static bool is_to_be_checked(Local const& l);
 

@@ -63,6 +63,7 @@ Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec
     }
     l.spec = &r;
     l.warm.configure(is_warm(r));
+    l.clone = is_clone(r);
     l.dependents.clear();
     return l;
 }

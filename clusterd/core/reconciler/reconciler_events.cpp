@@ -158,7 +158,7 @@ void Reconciler::forget_states(Now now, bool proven, std::string const& why, Eff
         l.since_wall_ms = now.wall_ms;
         l.message = why;
         l.attempts = {};
-        l.waiting.rechecking = l.was_used = false;
+        l.waiting.rechecking = l.was_used = l.start_due = false;
         l.repair.cause.clear();
     }
     look_at_all();

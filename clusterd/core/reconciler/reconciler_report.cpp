@@ -25,7 +25,7 @@ void Reconciler::look_over(Now now, std::size_t place) {
     sum_.take(glance.sum);
     glance.sum = {.running = any([](Local const* l) { return active(l->state) || !is_idle(*l); }),
                   .known = any([](Local const* l) { return active(l->state) && l->state != ResourceState::unknown; }),
-                  .online = any([](Local const* l) { return l->state == ResourceState::online && !l->warm.ahead(); }),
+                  .online = any([](Local const* l) { return l->state == ResourceState::online && !l->warm.ahead() && !l->clone; }),
                   .unstoppable = any([](Local const* l) { return l->attempts.unstoppable(); })};
     sum_.add(glance.sum);
     glance.goes = on_its_way(g);
@@ -89,7 +89,7 @@ ResourceReport Reconciler::report_of(Local const& l) {
             .since_wall_ms = l.since_wall_ms,
             .restarts_in_window = l.restarts.used(),
             .retry_wall_ms = l.restarts.retry_wall_ms(),
-            .message = obstacle ? *obstacle : l.repair.pending() ? l.repair.cause : l.waits ? text_of(l.waits) : own_message,
+            .message = obstacle ? *obstacle : l.repair.pending() ? l.repair.cause : l.waits ? text_of(l.waits) : l.start_due ? text_of(l.held) : own_message,
             .blocked = obstacle != nullptr};
 }
 

@@ -38,6 +38,11 @@ bool Reconciler::comes(GroupSpec const& g, Rights const& rights, Decision const*
     return rights.may_run && !rights.leaving_now && !rights.peer_takes && !old_copy(g, *decision, self_);
 }
 
+// On a node that is being stopped, a clone stays only as long as its group does.
+bool Reconciler::clones_run_here(Rights const& rights, GroupDecision const* d) {
+    return d && d->wanted_online && rights.may_run && !rights.leaving_now && !rights.peer_takes;
+}
+
 // It serves as long as the address is there that clients have for it.
 bool Reconciler::outlives(Local const& l) const {
     if (!l.warm.is_warm()) return false;

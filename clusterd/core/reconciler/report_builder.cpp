@@ -7,17 +7,28 @@ namespace clusterd {
 
 ReportBuilder::Entry ReportBuilder::add_resource(std::string const& name) {
     reshaped_ = true;
+    report_.copies.erase(name);
     return Entry(report_.resources[name] = {});
 }
 
 void ReportBuilder::remove_resource(std::string const& name) {
     reshaped_ = true;
     report_.resources.erase(name);
+    report_.copies.erase(name);
+}
+
+bool ReportBuilder::set_copy(std::string const& name, CopyReport value) {
+    auto const [entry, added] = report_.copies.try_emplace(name);
+    if (!added && entry->second == value) return false;
+    entry->second = std::move(value);
+    copies_changed_ = true;
+    return true;
 }
 
 void ReportBuilder::begin_update(DecisionId under, bool leaving, bool giving_up) {
     changed_ = std::exchange(reshaped_, false);
     news_ = {.whole = changed_, .after = report_.sequence, .resources = {}};
+    if (std::exchange(copies_changed_, false)) changed_ = true;
     assign(report_.node, self_);
     assign(report_.incarnation, incarnation_);
     assign(report_.under, under);
@@ -55,7 +66,8 @@ SyncMessage ReportBuilder::message_for_peer() const {
                                  .leaving = report_.leaving,
                                  .giving_up = report_.giving_up,
                                  .resources = {},
-                                 .failed_groups = report_.failed_groups}};
+                                 .failed_groups = report_.failed_groups,
+                                 .copies = report_.copies}};
     for (std::string const* name : news_.resources) change.news.resources.emplace(*name, report_.resources.at(*name));
     return change;
 }

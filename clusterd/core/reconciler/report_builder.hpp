@@ -42,6 +42,9 @@ public:
         std::erase_if(report_.failed_groups, [&](auto const& failed) { return !exists(failed.first); });
     }
 
+    // This takes effect with the next update. It returns whether the entry has changed.
+    bool set_copy(std::string const& name, CopyReport value);
+
     void begin_update(DecisionId under, bool leaving, bool giving_up);
     // news() keeps a pointer to `name`.
     void set_resource(Entry entry, std::string const& name, ResourceReport value);
@@ -69,6 +72,7 @@ private:
     Report report_;
     ReportNews news_;
     bool reshaped_ = false;  // Resources were added or removed since the latest update.
+    bool copies_changed_ = false;
     bool changed_ = false;   // The update in progress has changed something.
 };
 

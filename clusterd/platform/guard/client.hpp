@@ -76,6 +76,11 @@ public:
     virtual Result<Done> own_mount(std::string const& resource, std::string const& point, unsigned major, unsigned minor, bool to_start);
     virtual Result<Done> disown_mount(std::string const& resource);
 
+    // A process of the role "server" and all its descendants need no permit and survive an emergency stop, unless the resource is
+    // armed. Arming is refused without a permit. The guard remembers it until the resource is disarmed, even if the server ends.
+    virtual Result<Done> set_armed(std::string const& resource, bool armed);
+    virtual Result<bool> is_armed(std::string const& resource);
+
     // ---- for the worker
     virtual Result<int> host(std::string const& name);  // starts it if need be; returns a connected SOCK_SEQPACKET fd to it
     virtual Result<Done> kill_host(std::string const& name);

@@ -237,6 +237,11 @@ void AgentHost::on(host::PeerMacs const& m) {
     peer_macs_ = m.macs;
 }
 
+void AgentHost::on(host::CopyViewed const& m) {
+    std::lock_guard lock(mutex_);
+    copy_views_[m.resource] = m.view;
+}
+
 DriverContext AgentHost::context(std::string const& name, std::uint64_t generation) {
     return {.guard = guard_,
             .events = events_,
@@ -247,7 +252,17 @@ DriverContext AgentHost::context(std::string const& name, std::uint64_t generati
                 std::lock_guard lock(mutex_);
                 return peer_macs_;
             },
-            .report_stray = [this, name](std::string const& message) { post([=, this] { outbox_.send(worker_fd_, host::Stray{name, message}); }); }};
+            .report_stray = [this, name](std::string const& message) { post([=, this] { outbox_.send(worker_fd_, host::Stray{name, message}); }); },
+            .copy_observed = [this, name, generation](Instant sampled, CopyState const& state) {
+                post([=, this] {
+                    auto const it = resources_.find(name);
+                    if (it != resources_.end() && it->second.generation == generation) outbox_.send(worker_fd_, host::CopySeen{name, sampled, state});
+                });
+            },
+            .copy_view = [this, name] {
+                std::lock_guard lock(mutex_);
+                return copy_views_[name];
+            }};
 }
 
 void AgentHost::begin_next(std::string const& name, Resource& r) {
@@ -276,6 +291,9 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
                 case ActionKind::prepare:
                     driver->prepare(deadline);
                     break;
+                default:  // In the answer to a copy call, `online` stands for success.
+                    auto const done = driver->copy_call(action.kind, deadline);
+                    outcome = done ? DriverOutcome{ResourceState::online, {}} : DriverOutcome{ResourceState::failed, done.error()};
             }
         } catch (std::exception const& e) {
             outcome = {ResourceState::unknown, fmt::format("resource {}: the driver failed with an internal error: {}", spec->name, e.what()), true};
@@ -292,14 +310,14 @@ void AgentHost::action_done(std::string const& name, std::uint64_t generation, s
         Resource& r = it->second;
         if (r.generation == generation) {
             r.driver = driver;
-            if (action.kind != ActionKind::prepare) r.known = state_of(outcome);
+            if (action.kind < ActionKind::prepare) r.known = state_of(outcome);
         }
         if (r.running && r.running->action.ticket == action.ticket)
             r.running.reset();  // not that of a resource forgotten and named anew
     }
     outbox_.send(worker_fd_, host::ActionDone{action.ticket, name, state_of(outcome)});
     if (it != resources_.end() && !it->second.running)
-        if (auto const newer = std::exchange(it->second.overtook, {}); newer && outcome.state == ResourceState::online && it->second.generation == generation) {
+        if (auto const newer = std::exchange(it->second.overtook, {}); newer && (outcome.state == ResourceState::online || is_copy_call(action.kind)) && it->second.generation == generation) {
             it->second.known = *newer;
             outbox_.send(worker_fd_, host::Changed{name, *newer});
         }

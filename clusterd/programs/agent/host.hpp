@@ -88,6 +88,7 @@ private:
     void on(host::Look const& m);
     void on(host::Alert const& m);
     void on(host::PeerMacs const& m);
+    void on(host::CopyViewed const& m);
     template <class T>
     void on(T const&) {}  // frames of the other direction
 
@@ -128,6 +129,7 @@ private:
     std::mutex mutex_;
     std::vector<std::function<void()>> posted_;  // mutex_
     std::vector<std::array<std::uint8_t, 6>> peer_macs_;  // mutex_
+    std::map<std::string, CopyView> copy_views_;          // mutex_
     std::unique_ptr<Pool> pool_;                 // last: ends first, while all it uses is there
 };
 

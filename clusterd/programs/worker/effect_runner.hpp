@@ -60,6 +60,8 @@ private:
     void perform(effect::CommandUpdate const& update) { uses_.api.command_update(update); }
     void perform(effect::RecordEvent const& event) { uses_.recorder.record(event); }
     void perform(effect::RecordFailover const& failover);
+    void perform(effect::CopyAccess const& access) { uses_.enforcement.set_copy_access(access); }
+    void perform(effect::ShowCopyView const& show) { uses_.hosts.perform(show); }
     void perform(effect::Left const&);
 
     Uses uses_;

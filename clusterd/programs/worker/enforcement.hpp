@@ -52,6 +52,7 @@ public:
     std::string const& address_refusal() const { return address_refusal_; }
     Gate const& gate() const { return gate_; }
 
+    void set_copy_access(effect::CopyAccess const& access);
     void begin_emergency_stop();
     // The guard reports the end of every emergency stop, also of one that it began itself.
     void guard_reported_stop(bool proven, std::string const& message);

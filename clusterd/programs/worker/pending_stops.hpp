@@ -12,7 +12,7 @@ namespace clusterd {
 class PendingStops {
 public:
     void begun(effect::ResourceAction const& action, Instant now) {
-        if (action.kind != ActionKind::stop) return;
+        if (action.kind != ActionKind::stop && action.kind != ActionKind::stop_copy) return;
         auto const deadline = (now + action.timeout - Instant{}) / std::chrono::seconds(1) + 1;
         by_action_[action.action] = deadlines_.insert(static_cast<std::uint32_t>(deadline));
     }

@@ -56,6 +56,7 @@ void Worker::observe(Now now, Event const& event) {
         if (changed->state != ResourceState::unknown) addresses_->resource_changed(changed->resource, changed->state);
         guard_state_->action_ended(changed->action);
     }
+    if (auto const* call = std::get_if<event::CopyCallEnded>(&event)) guard_state_->action_ended(call->action);
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_.spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok)
         counts_.disk_cycles.add(now.mono - cycle->started);

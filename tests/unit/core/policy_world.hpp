@@ -125,7 +125,7 @@ struct Bench {
             if (immortal.contains(action.resource)) message = "is still there";
             else really = result = ResourceState::offline;
             break;
-        case ActionKind::prepare: return;
+        default: return;
         }
         tell(action.resource, action.action, result, message);
     }

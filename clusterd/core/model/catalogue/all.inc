@@ -6,6 +6,7 @@
 // that was released. The three texts may be reworded at any time, because no logic depends on them.
 #include "clusterd/core/model/catalogue/adapters.inc"
 #include "clusterd/core/model/catalogue/commands.inc"
+#include "clusterd/core/model/catalogue/copies.inc"
 #include "clusterd/core/model/catalogue/membership.inc"
 #include "clusterd/core/model/catalogue/node.inc"
 #include "clusterd/core/model/catalogue/placement.inc"

@@ -1,0 +1,114 @@
+#include "clusterd/core/copies/copies.hpp"
+
+#include "clusterd/core/model/change.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+template <class Map>
+typename Map::mapped_type const* copy_entry(Map const& map, std::string const& key) {
+    auto const found = map.find(key);
+    return found == map.end() ? nullptr : &found->second;
+}
+
+}  // namespace
+
+void Copies::configure(std::shared_ptr<Spec const> spec, Now now) {
+    auto const previous_spec = std::exchange(spec_, std::move(spec));
+    auto previous = std::exchange(controls_, {});
+    for (GroupSpec const& group : spec_->groups) {
+        for (ResourceSpec const& resource : group.resources) {
+            if (!resource.traits.replicated) continue;
+            auto old = previous.extract(resource.name);
+            if (old && old.mapped().group().name == group.name && goes_on_as(old.mapped().resource(), resource))
+                controls_.insert(std::move(old));
+            CopyControl& control = controls_.try_emplace(resource.name, group, resource, incarnation_).first->second;
+            control.configure(group, resource);
+            reconciler_.hold_start(now, resource.name, control.hold());
+        }
+    }
+    for (auto const& [name, control] : previous) last_problems_.erase(name);
+}
+
+CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights const& rights, Round const& round) const {
+    std::string const& name = control.resource().name;
+    CopySituation s{.now = now, .self = self_, .resource = control.resource(), .own = control.state()};
+    if (CopyReport const* const peer = rights.peer != nullptr ? copy_entry(rights.peer->copies, name) : nullptr)
+        s.peer = &peer->state;
+    s.state = reconciler_.state_of(name);
+    s.promotion_due = reconciler_.start_is_due(name);
+    s.joined = rights.joined;
+    s.may_run = rights.may_run;
+    s.may_start = rights.may_start;
+    s.must_stop = round.leaving || !control.resource().possible[at(self_)];
+    bool const makes_way = round.making_way.contains(name);
+    GroupDecision const* const group = round.decision != nullptr ? copy_entry(round.decision->groups, control.group().name) : nullptr;
+    if (group == nullptr) {
+        s.must_stop = s.must_stop || makes_way;
+        return s;
+    }
+    s.record = copy_entry(round.decision->copies, name);
+    s.mark = copy_entry(round.decision->old_copies, name);
+    s.owns = group->owner == self_;
+    s.peer_owns = !s.owns;
+    s.wanted = group->wanted_online && !group->held_offline.contains(name) && !makes_way;
+    s.maintenance = group->maintenance_until != 0 && !makes_way;
+    return s;
+}
+
+bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects& out) {
+    bool changed = false;
+    for (auto& [name, control] : controls_) {
+        control.advance(situation_of(control, now, rights, round), spec_->timing.permit, next_action_, out);
+        if (reconciler_.hold_start(now, name, control.hold())) changed = true;
+        if (reconciler_.report_copy(name, control.report())) changed = true;
+    }
+    return changed;
+}
+
+void Copies::on_observed(Now now, event::CopyObserved const& observed, Effects& out) {
+    auto const found = controls_.find(observed.resource);
+    if (found == controls_.end()) return;
+    if (auto const problem = found->second.observe(now, observed)) report_problem(now, found->second, *problem, out);
+    if (observed.state.streaming || observed.state.role == CopyRole::primary) last_problems_.erase(observed.resource);
+}
+
+void Copies::on_call_ended(Now now, event::CopyCallEnded const& ended, Effects& out) {
+    auto const found = controls_.find(ended.resource);
+    if (found == controls_.end()) return;
+    if (auto const problem = found->second.call_ended(now, ended)) report_problem(now, found->second, *problem, out);
+}
+
+// On the owner, a server that cannot start is a failure of the resource, so that the group fails over.
+void Copies::report_problem(Now now, CopyControl const& control, CopyControl::Problem const& problem, Effects& out) {
+    std::string const& name = control.resource().name;
+    if (problem.prevents_start && reconciler_.start_is_due(name))
+        return reconciler_.fail_held_start(now, name, text_of(problem.reason), out);
+    if (std::exchange(last_problems_[name], problem.reason) == problem.reason) return;
+    out.push_back(record_of(Severity::warning, EventKind::replica_problem, problem.reason, {control.group().name, name}));
+}
+
+void Copies::forget_states() {
+    for (auto& [name, control] : controls_) control.forget();
+}
+
+bool Copies::any_server_may_run() const {
+    return std::any_of(controls_.begin(), controls_.end(), [](auto const& entry) { return entry.second.server_may_run(); });
+}
+
+bool Copies::quiet(std::set<std::string> const& resources) const {
+    auto const in_the_way = [&](auto const& entry) { return resources.contains(entry.first) && entry.second.server_may_run(); };
+    return std::none_of(controls_.begin(), controls_.end(), in_the_way);
+}
+
+Instant Copies::next_wakeup(Now now) const {
+    Instant wakeup = forever;
+    for (auto const& [name, control] : controls_)
+        if (control.next_wakeup() > now.mono) wakeup = std::min(wakeup, control.next_wakeup());
+    return wakeup;
+}
+
+}  // namespace clusterd

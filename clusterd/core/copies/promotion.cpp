@@ -1,0 +1,48 @@
+#include "clusterd/core/copies/promotion.hpp"
+
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration final_position_patience = std::chrono::seconds(5);
+
+bool own_copy_is_current(CopySituation const& s) {
+    if (s.record == nullptr || s.is_marked()) return false;
+    return s.own.id != 0 && s.own.id == s.record->ids[at(s.self)];
+}
+
+}  // namespace
+
+void Promotion::advance(CopySituation const& situation, bool call_in_progress, MarkNames& names) {
+    step_ = step_before_mark(situation, call_in_progress);
+    if (step_ == Step::idle) patient_until_ = forever;
+    if (step_ != Step::needs_mark) return request_.reset();
+    if (situation.resource.traits.agent_replicates) {
+        step_ = Step::ready;
+        return;
+    }
+    if (!request_) request_ = MarkRequest{names.next(situation.now.mono), MarkCause::promotion};
+    if (situation.peer_is_marked() && situation.mark->mark == request_->mark) step_ = Step::ready;
+}
+
+Promotion::Step Promotion::step_before_mark(CopySituation const& s, bool call_in_progress) {
+    if (!s.promotion_due || !s.may_start || !s.owns) return Step::idle;
+    if (s.own.role != CopyRole::replica) return Step::needs_server;
+    if (!own_copy_is_current(s)) return Step::needs_current_copy;
+    // A report from before the demotion does not have the final position yet.
+    bool const peer_undecided = s.peer == nullptr || s.peer->role == CopyRole::unknown || s.peer_is_primary();
+    bool const switchover = s.joined && s.record->last_primary != s.self && s.record->is_current(other(s.self));
+    if (switchover && peer_undecided && is_patient(s)) return Step::needs_final_position;
+    if (switchover && s.lacks_final_position()) return is_patient(s) ? Step::needs_final_position : Step::falls_short;
+    return s.own.following || call_in_progress ? Step::needs_unfollow : Step::needs_mark;
+}
+
+// The wait lasts as long as the replica makes progress.
+bool Promotion::is_patient(CopySituation const& s) {
+    if (std::exchange(offset_seen_, s.own.position.offset) != s.own.position.offset || patient_until_ == forever)
+        patient_until_ = s.now.mono + final_position_patience;
+    return s.now.mono < patient_until_;
+}
+
+}  // namespace clusterd

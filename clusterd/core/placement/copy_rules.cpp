@@ -1,0 +1,284 @@
+#include "clusterd/core/placement/copy_rules.hpp"
+
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/names.hpp"
+
+namespace clusterd {
+namespace {
+
+// A peer whose copy may be current gets this long to return before the cluster accepts a loss.
+constexpr Duration wait_for_current_peer = std::chrono::seconds(10);
+constexpr std::array<NodeIndex, 2> both_copy_nodes{NodeIndex::a, NodeIndex::b};
+
+CopyReport const* copy_report_in(Report const* report, std::string const& resource) {
+    if (report == nullptr) return nullptr;
+    auto const found = report->copies.find(resource);
+    return found == report->copies.end() || found->second.state.role == CopyRole::unknown ? nullptr : &found->second;
+}
+
+bool can_become_current(CopyReport const* copy) {
+    return copy != nullptr && copy->state.role == CopyRole::replica && copy->state.id != 0;
+}
+
+// Makes the copy on `node` the only current one.
+void make_only_current(CopyEntries& entries, NodeIndex node, CopyId id, std::string mark, std::int64_t wall_ms) {
+    CopyRecord& record = entries.record ? *entries.record : entries.record.emplace();
+    record.ids = {};
+    record.ids[at(node)] = id;
+    record.missing = {};
+    if (record.kept == node) record.kept.reset();
+    bool const was_marked = entries.mark && entries.mark->node == other(node);
+    entries.mark = OldCopy{other(node), was_marked ? entries.mark->since_wall_ms : wall_ms, std::move(mark)};
+}
+
+Reason reason_to_mark(MarkCause cause) {
+    switch (cause) {
+        case MarkCause::promotion:
+            return reasons::mark_for_promotion();
+        case MarkCause::peer_lost:
+            return reasons::mark_for_lost_node();
+        case MarkCause::replica_disconnected:
+            return reasons::mark_for_disconnection();
+        case MarkCause::replica_behind:
+            return reasons::mark_for_lag();
+        case MarkCause::replica_changed:
+            return reasons::mark_for_changed_replica();
+        case MarkCause::unconfirmed:
+            break;
+    }
+    return reasons::mark_for_unknown_setting();
+}
+
+class CopyPlanning {
+public:
+    CopyPlanning(PlanView const& view, Decision const& decision, GroupSpec const& group, ResourceSpec const& resource,
+                 std::vector<PlannedEvent>& events)
+        : view_(view), decision_(decision), group_(group), resource_(resource), events_(events),
+          entries_(copy_entries(decision, resource.name)) {}
+
+    CopyEntries run() {
+        if (resource_.traits.agent_replicates) {
+            follow_agent();
+            return entries_;
+        }
+        if (!entries_.record) choose_first_copy();
+        if (!entries_.record) return entries_;
+        compare_ids();
+        take_owner_requests();
+        release_empty_kept_copy();
+        if (resource_.replication.accepts_loss) accept_loss();
+        return entries_;
+    }
+
+private:
+    // A report from an earlier term may be older than the ids that another leader has recorded since.
+    CopyReport const* copy(NodeIndex node) const {
+        Report const* const report = view_.reports[at(node)];
+        if (node != view_.self && report != nullptr && report->under.term != decision_.id.term) return nullptr;
+        return copy_report_in(report, resource_.name);
+    }
+    // The node's server has finished starting, or has failed to start.
+    bool has_settled(NodeIndex node) const {
+        if (!resource_.possible[at(node)]) return true;
+        CopyReport const* const report = copy(node);
+        if (report == nullptr) return false;
+        CopyState const& state = report->state;
+        return state.role == CopyRole::replica || (state.role == CopyRole::stopped && (state.needs_rebuild || state.cannot_start));
+    }
+    bool has_data(NodeIndex node) const { return copy(node) != nullptr && copy(node)->state.has_data; }
+    NodeIndex owner() const { return decision_.groups.at(group_.name).owner; }
+    std::string const& name(NodeIndex node) const { return name_of(view_.spec, node); }
+    std::string own_mark() const { return std::to_string(decision_.id.term) + "/" + std::to_string(decision_.id.index); }
+    void explain(Severity severity, EventKind kind, Reason const& reason) {
+        events_.push_back({severity, group_.name, text_of(reason), kind, {}, false, reason.code});
+    }
+    void choose(NodeIndex node) {
+        make_only_current(entries_, node, copy(node)->state.id, own_mark(), view_.now.wall_ms);
+        entries_.record->last_primary = node;
+    }
+
+    // The agent reports the id 1 while it allows a promotion.
+    void follow_agent() {
+        if (!entries_.record) entries_.record.emplace().ids = {1, 1};
+        compare_ids();
+        for (NodeIndex const node : both_copy_nodes) {
+            if (copy(node) == nullptr) continue;
+            for (auto const& [key, value] : copy(node)->state.properties) {
+                if (value.empty())
+                    entries_.record->properties.erase(key);
+                else
+                    entries_.record->properties[key] = value;
+            }
+        }
+    }
+
+    void choose_first_copy() {
+        NodeIndex chosen = view_.self;
+        if (view_.joined) {
+            if (!has_settled(NodeIndex::a) || !has_settled(NodeIndex::b)) return;
+            if (has_data(NodeIndex::a) && has_data(NodeIndex::b)) return;
+            bool const peer_is_better = has_data(other(owner())) || (!has_data(owner()) && !can_become_current(copy(owner())));
+            chosen = peer_is_better ? other(owner()) : owner();
+        } else if (view_.forced || !has_data(chosen)) {
+            return;
+        }
+        if (!can_become_current(copy(chosen))) return;
+        choose(chosen);
+        if (!view_.joined) entries_.record->kept = other(chosen);
+        explain(Severity::info, EventKind::copy_current, reasons::first_copy_chosen(resource_.name, name(chosen)));
+    }
+
+    void compare_ids() {
+        CopyRecord& record = *entries_.record;
+        for (NodeIndex const node : both_copy_nodes)
+            if (copy(node) != nullptr) record.missing[at(node)] = record.ids[at(node)] != 0 && copy(node)->state.id != record.ids[at(node)];
+    }
+
+    void take_owner_requests() {
+        GroupDecision const& placed = decision_.groups.at(group_.name);
+        CopyReport const* const asked = copy(placed.owner);
+        if (asked == nullptr || !entries_.record->is_current(placed.owner)) return;
+        // Once the owner has released the group, the other node may already be relying on its own copy.
+        if (placed.draining_to && !may_stay(view_, group_, placed)) return;
+        if (asked->request)
+            mark_peer(*asked->request);
+        else if (asked->target)
+            withdraw_mark(*asked->target);
+        else if (asked->falls_short)
+            give_back();
+    }
+
+    void mark_peer(MarkRequest const& request) {
+        if (entries_.mark && entries_.mark->mark == request.mark) return;
+        bool const news = !entries_.mark;
+        make_only_current(entries_, owner(), copy(owner())->state.id, request.mark, view_.now.wall_ms);
+        entries_.record->last_primary = owner();
+        if (!news) return;
+        explain(request.cause == MarkCause::promotion ? Severity::info : Severity::warning, EventKind::copy_outdated,
+                reasons::copy_marked_outdated(resource_.name, name(other(owner())), reason_to_mark(request.cause)));
+    }
+
+    void withdraw_mark(SyncTarget const& target) {
+        NodeIndex const standby = other(owner());
+        if (!entries_.mark || entries_.mark->mark != target.mark || !can_become_current(copy(standby))) return;
+        CopyState const& replica = copy(standby)->state;
+        if (replica.id != target.replica || !replica.position.reaches(target.position)) return;
+        entries_.mark.reset();
+        entries_.record->ids[at(standby)] = replica.id;
+        entries_.record->missing[at(standby)] = false;
+        explain(Severity::info, EventKind::copy_current, reasons::copy_became_current(resource_.name, name(standby)));
+    }
+
+    // The demoted primary is still current, because the new owner has not had its mark committed.
+    void give_back() {
+        NodeIndex const previous = other(owner());
+        if (!entries_.record->is_current(previous)) return;
+        make_only_current(entries_, previous, entries_.record->ids[at(previous)], own_mark(), view_.now.wall_ms);
+        explain(Severity::warning, EventKind::copy_outdated,
+                reasons::copy_marked_outdated(resource_.name, name(owner()), reasons::mark_for_short_replica()));
+    }
+
+    void release_empty_kept_copy() {
+        std::optional<NodeIndex>& kept = entries_.record->kept;
+        if (kept && copy(*kept) != nullptr && has_settled(*kept) && !has_data(*kept)) kept.reset();
+    }
+
+    // The last primary has the newest data, unless it has lost everything.
+    void accept_loss() {
+        CopyRecord const& record = *entries_.record;
+        NodeIndex chosen = record.last_primary;
+        if (view_.joined) {
+            if (record.is_current(NodeIndex::a) || record.is_current(NodeIndex::b)) return;
+            if (!has_settled(NodeIndex::a) || !has_settled(NodeIndex::b)) return;
+            if (!has_data(chosen) && (has_data(other(chosen)) || !can_become_current(copy(chosen)))) chosen = other(chosen);
+        } else {
+            if (chosen != view_.self || record.is_current(chosen) || !has_data(chosen) || !view_.may_take_over) return;
+            if (record.is_current(other(chosen)) && view_.alone_for < wait_for_current_peer) return;
+        }
+        if (!can_become_current(copy(chosen))) return;
+        choose(chosen);
+        explain(Severity::critical, EventKind::loss_accepted, reasons::loss_accepted_automatically(resource_.name, name(chosen)));
+    }
+
+    PlanView const& view_;
+    Decision const& decision_;
+    GroupSpec const& group_;
+    ResourceSpec const& resource_;
+    std::vector<PlannedEvent>& events_;
+    CopyEntries entries_;
+};
+
+CommandVerdict copy_refusal(Reason const& why) {
+    return {false, false, text_of(why), why.code};
+}
+
+CommandVerdict accept_loss_on(PlanView const& view, Command const& command, NodeIndex node, CopyEntries& entries) {
+    std::string const& peer = name_of(view.spec, other(node));
+    if (entries.record && entries.record->is_current(node))
+        return copy_refusal(reasons::copy_is_current(command.target, command.to));
+    if (entries.record && entries.record->is_current(other(node)) && view.member(other(node)))
+        return copy_refusal(reasons::copy_is_current(command.target, peer));
+    CopyReport const* const copy = copy_report_in(view.reports[at(node)], command.target);
+    if (!can_become_current(copy)) return copy_refusal(reasons::copy_is_not_usable(command.target, command.to));
+    make_only_current(entries, node, copy->state.id, command.id, view.now.wall_ms);
+    entries.record->last_primary = node;
+    entries.record->kept = other(node);
+    return {true, true, {}};
+}
+
+}  // namespace
+
+CopyEntries copy_entries(Decision const& decision, std::string const& resource) {
+    CopyEntries entries;
+    if (auto const found = decision.copies.find(resource); found != decision.copies.end()) entries.record = found->second;
+    if (auto const found = decision.old_copies.find(resource); found != decision.old_copies.end()) entries.mark = found->second;
+    return entries;
+}
+
+void set_copy_entries(Decision& decision, std::string const& resource, CopyEntries entries) {
+    if (entries.record)
+        decision.copies[resource] = std::move(*entries.record);
+    else
+        decision.copies.erase(resource);
+    if (entries.mark)
+        decision.old_copies[resource] = std::move(*entries.mark);
+    else
+        decision.old_copies.erase(resource);
+}
+
+CopyEntries plan_copies(PlanView const& view, Decision const& decision, GroupSpec const& group, ResourceSpec const& resource,
+                        std::vector<PlannedEvent>& events) {
+    return CopyPlanning(view, decision, group, resource, events).run();
+}
+
+bool forget_current_copies(Spec const& spec, Decision& decision) {
+    bool changed = false;
+    for (auto& [name, record] : decision.copies) {
+        ResourceSpec const* const resource = find_by_name(spec, name).resource;
+        if (resource != nullptr && resource->traits.agent_replicates) continue;
+        changed = changed || record.ids != std::array<CopyId, 2>{};
+        record.ids = {};
+        record.missing = {};
+    }
+    return changed;
+}
+
+CommandVerdict apply_copy_command(PlanView const& view, Command const& command, Decision& decision) {
+    ResourceSpec const* const resource = find_by_name(view.spec, command.target).resource;
+    if (resource == nullptr || !resource->traits.replicated || resource->traits.agent_replicates)
+        return copy_refusal(reasons::no_such_replicated_resource(command.target));
+    std::optional<NodeIndex> const node = find_node(view.spec, command.to);
+    if (!node)
+        return copy_refusal(reasons::no_such_node(command.to, name_of(view.spec, NodeIndex::a), name_of(view.spec, NodeIndex::b)));
+    CopyEntries entries = copy_entries(decision, command.target);
+    if (command.verb == Verb::accept_loss) {
+        if (CommandVerdict verdict = accept_loss_on(view, command, *node, entries); !verdict.accepted) return verdict;
+    } else {
+        if (!entries.record || entries.record->kept != node) return copy_refusal(reasons::copy_is_not_kept(command.target, command.to));
+        entries.record->kept.reset();
+    }
+    set_copy_entries(decision, command.target, std::move(entries));
+    return {true, true, {}};
+}
+
+}  // namespace clusterd

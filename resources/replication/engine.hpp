@@ -1,0 +1,48 @@
+// What clusterd needs from one kind of replicating server. ReplicatedDriver calls these methods one at a time.
+//
+// The core decides when each call is safe (docs/internals/replication.md). An engine only has to keep the promises stated here.
+// A new agent host creates a new engine beside a server that is already running, so an engine must be able to find everything
+// out again. Before its first change of a setting, it ends whatever its predecessor may still have pending in the server.
+#pragma once
+
+#include "clusterd/core/model/copies.hpp"
+#include "clusterd/core/model/result.hpp"
+
+namespace clusterd {
+
+class Engine {
+public:
+    virtual ~Engine() = default;
+
+    // Reads the state, about ten times a second. It fills in everything except `final_position`, and gives the id and `has_data`
+    // even while the server is stopped. It fails only if a server that has finished starting does not answer.
+    virtual Result<CopyState> look(Instant deadline) = 0;
+
+    // Starts the server read-only and following nobody. It returns at once; look() reports the progress.
+    virtual Result<Done> start(Instant deadline) = 0;
+    // Stops a server that is not the primary, or a rebuild. A clean stop keeps the copy's id.
+    virtual Result<Done> stop(Instant deadline) = 0;
+    // Makes the replica follow the peer. If that would need a change of the data, look() sets `needs_rebuild` instead.
+    virtual Result<Done> follow(Instant deadline) = 0;
+    // When this returns, nothing more is received from the peer. Everything that was received is kept.
+    virtual Result<Done> unfollow(Instant deadline) = 0;
+    // Begins to rewind or replace the data, and returns at once. The id is dropped first, and a new one is drawn last. The old
+    // data stays beside the new data until the rebuild has succeeded.
+    virtual Result<Done> rejoin(Instant deadline) = 0;
+
+    // Applies everything that was received, and makes the server writable. From the first write on, commits wait for the replica
+    // if and only if `waiting` is set.
+    virtual Result<Done> promote(bool waiting, Instant deadline) = 0;
+    // Returns only when the setting is in effect for every later commit. Turning it off releases the commits that wait.
+    virtual Result<Done> set_waiting(bool waiting, Instant deadline) = 0;
+    // Ends all writes, lets the replica receive them, and returns the position that the replica must reach. Afterwards the server
+    // is stopped, or is a replica that follows nobody. It is also called after a promotion that failed or was interrupted.
+    virtual Result<LogPosition> demote(Instant deadline) = 0;
+
+    // Somebody else made the server writable, and the server has been killed. The copy must lose its id.
+    virtual void distrust_copy() = 0;
+    // All processes of the resource are about to be killed. The engine ends its own background work.
+    virtual void abandon() {}
+};
+
+}  // namespace clusterd

@@ -1,0 +1,241 @@
+#include "resources/replication/replicated_driver.hpp"
+
+#include "config/attributes.hpp"
+#include "config/values.hpp"
+#include "resources/common/status_watch.hpp"
+#include "resources/replication/server_process.hpp"
+
+#include <atomic>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration copy_look_timeout = std::chrono::seconds(2);
+constexpr Duration usual_look_pace = std::chrono::milliseconds(100);
+constexpr Duration quick_look_pace = std::chrono::milliseconds(20);  // For a second after each call.
+constexpr Duration stopped_look_pace = std::chrono::seconds(1);
+
+class ReplicatedDriver final : public Driver {
+public:
+    ReplicatedDriver(ResourceSpec const& resource, DriverContext context, std::unique_ptr<Engine> engine)
+        : name_(resource.name),
+          mode_(replication_settings(resource).mode),
+          hang_timeout_(Attributes(resource.attributes).duration("hang-timeout", std::chrono::seconds(10))),
+          context_(std::move(context)),
+          engine_(std::move(engine)),
+          exits_(context_.events.subscribe(name_, [this](GuardEvent const&) { wake_watcher(); })),
+          watcher_([this] { watch(); }) {}
+    ReplicatedDriver(ReplicatedDriver const&) = delete;
+    ReplicatedDriver& operator=(ReplicatedDriver const&) = delete;
+    ~ReplicatedDriver() override {
+        ending_ = true;
+        wake_watcher();
+        watcher_.join();
+    }
+
+    DriverOutcome probe(Instant /*deadline*/) override {
+        std::lock_guard const lock(engine_mutex_);
+        if (auto const known = adopt_server(); !known) return {ResourceState::unknown, known.error()};
+        if (auto const looked = look(true); !looked) return {ResourceState::unknown, looked.error()};
+        serving_ = state_.role == CopyRole::primary;
+        if (serving_) return {ResourceState::online, {}};
+        if (armed_ && state_.role != CopyRole::stopped) return {ResourceState::failed, "a promotion or demotion was interrupted"};
+        return armed_ ? kill_server() : DriverOutcome{ResourceState::offline, {}};
+    }
+
+    DriverOutcome start(Instant deadline) override {
+        std::lock_guard const lock(engine_mutex_);
+        if (auto const known = adopt_server(); !known) return {ResourceState::failed, known.error()};
+        if (auto const armed = context_.guard.set_armed(name_, true); !armed) return {ResourceState::failed, armed.error()};
+        armed_ = true;
+        final_position_.reset();
+        auto const promoted = engine_->promote(mode_ == ReplicationMode::strict, before_deadline(deadline));
+        auto const looked = look(true);
+        if (!promoted) return {ResourceState::failed, "the promotion failed: " + promoted.error()};
+        if (!looked) return {ResourceState::failed, looked.error()};
+        serving_ = state_.role == CopyRole::primary;
+        if (!serving_) return {ResourceState::failed, "the server is not the primary after its promotion"};
+        return {ResourceState::online, {}};
+    }
+
+    DriverOutcome stop(Instant deadline) override {
+        std::lock_guard const lock(engine_mutex_);
+        if (auto const known = adopt_server(); !known) return {ResourceState::failed, known.error()};
+        serving_ = false;
+        if (!armed_) return {ResourceState::offline, {}};
+        if (state_.role == CopyRole::stopped) return kill_server();
+        auto const demoted = engine_->demote(before_deadline(deadline));
+        if (!demoted) return {ResourceState::failed, "the demotion failed: " + demoted.error()};
+        final_position_ = *demoted;
+        if (auto const looked = look(true); !looked) return {ResourceState::failed, looked.error()};
+        if (state_.role == CopyRole::primary) return {ResourceState::failed, "the server is still the primary after its demotion"};
+        return disarm();
+    }
+
+    DriverOutcome kill(Instant /*deadline*/) override {
+        std::lock_guard const lock(engine_mutex_);
+        serving_ = false;
+        return kill_server();
+    }
+
+    Result<Done> copy_call(ActionKind kind, Instant deadline) override {
+        std::lock_guard const lock(engine_mutex_);
+        if (auto const known = adopt_server(); !known) return known.failure();
+        auto const done = perform(kind, before_deadline(deadline));
+        if (!done && kind == ActionKind::stop_copy) kill_server();
+        start_failure_ = kind == ActionKind::start_copy && !done ? done.error() : "";
+        auto const looked = look(true);
+        return done ? looked : done;
+    }
+
+private:
+    // An earlier agent host may have left a server, and any call may be the first one that this driver gets.
+    Result<Done> adopt_server() {
+        if (adopted_) return Done{};
+        auto const armed = context_.guard.is_armed(name_);
+        if (!armed) return armed.failure();
+        armed_ = *armed;
+        adopted_ = true;
+        (void)look(true);
+        serving_ = state_.role == CopyRole::primary;
+        return Done{};
+    }
+
+    Result<Done> perform(ActionKind kind, Instant deadline) {
+        if (kind == ActionKind::follow || kind == ActionKind::rejoin) final_position_.reset();
+        if (kind == ActionKind::start_copy || kind == ActionKind::stop_copy) cannot_start_ = false;
+        bool const sets_waiting = kind == ActionKind::wait_on || kind == ActionKind::wait_off;
+        if (sets_waiting && mode_ != ReplicationMode::async) return engine_->set_waiting(kind == ActionKind::wait_on, deadline);
+        if (sets_waiting || kind == ActionKind::look_at_copy) return Done{};
+        // The core's view is a moment old, and a new worker may not know of a promotion yet.
+        if (armed_) return Error{"the server may be the primary"};
+        if (kind == ActionKind::follow) return engine_->follow(deadline);
+        if (kind == ActionKind::unfollow) return engine_->unfollow(deadline);
+        if (kind == ActionKind::rejoin) return engine_->rejoin(deadline);
+        if (kind == ActionKind::stop_copy) {
+            state_.role = CopyRole::unknown;  // A start that is cancelled has not failed.
+            return engine_->stop(deadline);
+        }
+        if (state_.role != CopyRole::stopped) return Done{};
+        state_.role = CopyRole::starting;
+        return engine_->start(deadline);
+    }
+
+    DriverOutcome kill_server() {
+        engine_->abandon();
+        DriverOutcome const killed = end_processes(context_.guard, name_, [](std::string const& what) { return what; });
+        if (killed.state != ResourceState::offline) return killed;
+        DriverOutcome disarmed = disarm();
+        (void)read_state(true);
+        return disarmed;
+    }
+
+    DriverOutcome disarm() {
+        if (auto const done = context_.guard.set_armed(name_, false); !done) return {ResourceState::failed, done.error()};
+        armed_ = false;
+        return {ResourceState::offline, {}};
+    }
+
+    // Reads the state, and ends a server that hangs or that somebody else has promoted.
+    Result<Done> look(bool always_report) {
+        Result<Done> looked = read_state(always_report);
+        Instant const now = boot_now();
+        silent_since_ = looked ? forever : std::min(silent_since_, now);
+        if (!looked && now - silent_since_ >= hang_timeout_) {
+            kill_for("the server did not answer for " + format_duration(hang_timeout_) + " and was killed: " + looked.error());
+            return state_.role == CopyRole::stopped ? Result<Done>(Done{}) : looked;
+        }
+        if (looked && state_.role == CopyRole::primary && !armed_) {
+            engine_->distrust_copy();
+            kill_for("the replica was made writable by something other than clusterd, and was killed");
+            engine_->distrust_copy();
+            return read_state(true);
+        }
+        return looked;
+    }
+
+    void kill_for(std::string const& cause) {
+        silent_since_ = forever;
+        if (!serving_) context_.report_stray(cause);
+        kill_server();
+        if (std::exchange(serving_, false)) context_.changed({ResourceState::failed, cause});
+    }
+
+    Result<Done> read_state(bool always_report) {
+        Instant const sampled = boot_now();
+        Result<CopyState> found = engine_->look(sampled + copy_look_timeout);
+        if (!found) return found.failure();
+        if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
+        if (found->role == CopyRole::stopped && !start_failure_.empty()) found->message = start_failure_;
+        found->cannot_start = cannot_start_ && found->role == CopyRole::stopped;
+        found->final_position = final_position_;
+        if (always_report) quick_until_ = sampled + std::chrono::seconds(1);
+        bool const news = std::exchange(state_, *found) != *found;
+        // The core measures the replica's lag by the primary's samples, so it gets all of them.
+        bool const primary = state_.role == CopyRole::primary;
+        if (primary ? armed_ : news || always_report) context_.copy_observed(sampled, state_);
+        return Done{};
+    }
+
+    void wake_watcher() {
+        std::lock_guard const lock(wake_mutex_);
+        woken_ = true;
+        wake_.notify_all();
+    }
+
+    // Returns the time until the next look.
+    Duration watch_once() {
+        std::lock_guard const lock(engine_mutex_);
+        if (!adopted_) return usual_look_pace;
+        bool const answered = static_cast<bool>(look(false));
+        if (answered && serving_ && state_.role != CopyRole::primary) {
+            serving_ = false;
+            std::string const what = state_.role == CopyRole::stopped ? "the server has stopped" : "the server is no longer the primary";
+            context_.changed({ResourceState::failed, state_.message.empty() ? what : what + ": " + state_.message});
+        }
+        if (state_.role == CopyRole::stopped) return stopped_look_pace;
+        return boot_now() < quick_until_ ? quick_look_pace : usual_look_pace;
+    }
+
+    void watch() {
+        while (!ending_) {
+            Duration const pause = watch_once();
+            std::unique_lock lock(wake_mutex_);
+            wake_.wait_for(lock, pause, [this] { return woken_; });
+            woken_ = false;
+        }
+    }
+
+    std::string const name_;
+    ReplicationMode const mode_;
+    Duration const hang_timeout_;
+    DriverContext const context_;
+
+    std::mutex engine_mutex_;  // It guards the engine and the members up to the next blank line.
+    std::unique_ptr<Engine> const engine_;
+    CopyState state_;
+    std::optional<LogPosition> final_position_;
+    bool adopted_ = false;
+    bool armed_ = false;
+    bool serving_ = false;  // The core was told that the resource is online.
+    bool cannot_start_ = false;
+    std::string start_failure_;
+    Instant silent_since_ = forever;
+    Instant quick_until_ = long_ago;
+
+    std::mutex wake_mutex_;
+    std::condition_variable wake_;
+    bool woken_ = false;
+    std::atomic<bool> ending_ = false;
+    GuardEvents::SubscriptionPtr const exits_;
+    std::thread watcher_;
+};
+
+}  // namespace
+
+DriverPtr make_replicated_driver(ResourceSpec const& resource, DriverContext context, std::unique_ptr<Engine> engine) {
+    return std::make_unique<ReplicatedDriver>(resource, std::move(context), std::move(engine));
+}
+
+}  // namespace clusterd
