@@ -39,7 +39,8 @@ bool same(Decision const& x, Decision const& y) {
 // The core is asked nothing here: it is what is judged.
 bool Cluster::may_be_on_both(ResourceSpec const& r) {
     auto const it = r.attributes.find("warm");
-    return it != r.attributes.end() && it->second == "yes";
+    auto const runs = r.attributes.find("runs");
+    return (it != r.attributes.end() && it->second == "yes") || (runs != r.attributes.end() && runs->second == "both");
 }
 
 void Cluster::check_two_owners(std::string const& resource) {
@@ -243,6 +244,7 @@ void Cluster::check_start(Machine& m, Running const& r) {
     auto const way = what_makes_way(*m.config, d.get());
     if (way.contains(r.spec->name)) throw Violation("config", what + ", which makes way for another configuration by " + to_string(d->id));
     auto const it = d->groups.find(group.name);
+    if (auto const runs = r.spec->attributes.find("runs"); runs != r.spec->attributes.end() && runs->second == "both") return;  // wherever its group is
     // Named in advance it begins on the other's word; that nothing is left there, check_two_owners sees to.
     bool const named = it != d->groups.end() && it->second.draining_to == m.self && it->second.owner != m.self;
     if (it == d->groups.end() || (it->second.owner != m.self && !named)) throw Violation("1", what + ", which is not its by " + to_string(d->id));

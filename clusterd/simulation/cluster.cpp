@@ -1,5 +1,6 @@
 // Virtual time: the queue of what is to come, the nodes' clocks, and the log.
 #include "clusterd/simulation/cluster.hpp"
+#include "clusterd/simulation/replicated_service.hpp"
 
 #include "clusterd/core/model/names.hpp"
 
@@ -27,6 +28,8 @@ Cluster::Cluster(Setup s) : setup(std::move(s)), random(setup.seed) {
             }
         }
     }
+    for (auto const& [name, running] : machines[0].running)
+        if (running.spec->traits.replicated) services[name] = std::make_unique<ReplicatedService>(*this, *running.spec);
     if (setup.initial_disk) {
         disk.id = 7;
         disk.cluster[0] = 1;

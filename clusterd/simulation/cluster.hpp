@@ -103,6 +103,7 @@ struct Setup {
 enum class Truth : std::uint8_t { off, starting, on, stopping, remains, dying };
 
 struct Cluster;
+class ReplicatedService;
 
 // What a machine really runs for one resource, whatever any node believes.
 struct Running {
@@ -115,6 +116,7 @@ struct Running {
         effect::ResourceAction action;
         std::uint64_t instance = 0;
     };
+    Queued current;            // of a replicated resource, while it is busy
     std::deque<Queued> queue;  // waiting behind it
     bool busy = false;
     bool died_unseen = false;  // off, but nobody was told
@@ -328,6 +330,7 @@ struct Cluster {
     QuorumDisk disk;
     std::map<StoreId, QuorumDisk> former_disks;
     std::map<std::string, Mirror> mirrors;  // by DRBD's name
+    std::map<std::string, std::unique_ptr<ReplicatedService>> services;  // by resource; only those of the first configuration
     SyncChannel sync;
     Memory memory;
     Ns now = 0;
@@ -370,6 +373,7 @@ private:
     void persist_next(Machine& m);
     void store(Machine& m, effect::Persist const& p);
     friend struct Perform;
+    friend class ReplicatedService;
 
     // guard.cpp
     void set_permit(Machine& m, Instant end);

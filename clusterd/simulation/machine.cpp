@@ -1,5 +1,6 @@
 // A machine: power, the worker that may crash or freeze, and the state store. Its guard: guard.cpp.
 #include "clusterd/simulation/cluster.hpp"
+#include "clusterd/simulation/replicated_service.hpp"
 
 #include "clusterd/core/model/fence_kind.hpp"
 #include "clusterd/core/model/protection.hpp"
@@ -34,6 +35,7 @@ void Cluster::power_cut(NodeIndex n) {
     m.permit_end = m.latest_end = long_ago;
     m.emergency = false;
     ++m.emergency_serial;
+    for (auto& [name, service] : services) service->service_ended(n);
     everything_off(m, true);
 }
 
@@ -59,6 +61,7 @@ void Cluster::kill_service(NodeIndex n) {
     m.has_resume = false;
     m.emergency = false;
     ++m.emergency_serial;
+    for (auto& [name, service] : services) service->service_ended(n);
     everything_off(m, false);  // the processes die with their guard; an address stays until the gate closes
 }
 
@@ -85,6 +88,7 @@ void Cluster::follow_worker(NodeIndex n, std::uint64_t incarnation) {
 
 void Cluster::start_worker(Machine& m, bool resume) {
     m.instance = ++next_process_;
+    for (auto& [name, service] : services) service->worker_started();
     if (!resume) {
         m.incarnation = 1000 * (++next_incarnation_) + at(m.self) + 1;
         m.knew = 0;  // it has heard nobody yet, so no clock tells it that the machine stood still
@@ -333,7 +337,7 @@ struct Perform {
         if (c.logging) c.note(std::string(name_of(m.self)) + " records a failover of " + e.record.group + ": " + e.record.cause);
     }
     void operator()(effect::Fence const& e) const { c.fence(m, e); }
-    void operator()(effect::CopyAccess const&) const {}
+    void operator()(effect::CopyAccess const& e) const { c.services.at(e.resource)->set_access(m.self, e); }
     void operator()(effect::ShowCopyView const&) const {}
     void operator()(effect::Left const&) const {
         m.left = true;

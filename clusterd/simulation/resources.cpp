@@ -1,5 +1,6 @@
 // What really runs on a machine: each resource with its host, which does one action after another, slowly, badly or not at all.
 #include "clusterd/simulation/cluster.hpp"
+#include "clusterd/simulation/replicated_service.hpp"
 
 #include "clusterd/core/membership/fencing.hpp"
 
@@ -13,6 +14,7 @@ bool Cluster::active(NodeIndex n, std::string const& resource) const {
     auto const found = m.running.find(resource);
     // What waits for a fence must be safe from whatever a machine does that has power, in whatever state its processes or its clock are.
     if (m.powered && found != m.running.end() && waits_for_fence(*found->second.spec)) return found->second.truth != Truth::off;
+    if (found != m.running.end() && found->second.spec->traits.replicated && !permitted(n)) return false;  // the gate covers its port
     if (!m.powered || excused(n) || found == m.running.end() || found->second.truth == Truth::off || found->second.truth == Truth::dying) return false;
     if (found->second.address) return !found->second.gate_shut && clock(n) < m.permit_end - std::chrono::milliseconds(15);
     return m.guard && !(m.guard_frozen && clock(n) >= m.permit_end);
@@ -28,6 +30,7 @@ void Cluster::set_truth(Machine& m, Running& r, Truth truth) {
     if (r.truth == Truth::on && conditions.nothing_may_stop)
         throw Violation("6", std::string(name_of(m.self)) + " takes " + r.spec->name + " offline, though nothing asked for it but " + conditions.only_fault);
     r.truth = truth;
+    if (r.spec->traits.replicated && truth != Truth::on) services.at(r.spec->name)->armed_server_killed(m.self);
     if (truth != Truth::off && truth != Truth::dying) check_two_owners(r.spec->name);
     if (truth == Truth::on && r.spec->traits.mirrored) promote(m, r);
 }
@@ -86,6 +89,10 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
     if (std::exchange(r.gate_shut, false)) check_two_owners(r.spec->name);  // a start opens it, and so may what a probe finds
     std::uint64_t const serial = ++r.serial;
     std::string const& name = r.spec->name;
+    if (r.spec->traits.replicated && !m.emergency) {
+        r.current = q;
+        return services.at(name)->act(m, r, q);
+    }
     bool const hangs = random.chance(q.action.kind == ActionKind::start ? conditions.start_hangs : conditions.stop_hangs);
     Ns const timeout = q.action.timeout.count() > 0 ? q.action.timeout.count() : 60'000 * ms;
     auto const end = [&](Ns takes, std::function<void(Running&)> what) {

@@ -4,7 +4,7 @@
 // rest of the node through this view.
 #pragma once
 
-#include "clusterd/core/copies/copies.hpp"
+#include "clusterd/core/copies/node_copies.hpp"
 #include "clusterd/core/membership/membership.hpp"
 #include "clusterd/core/membership/replication.hpp"
 #include "clusterd/core/model/names.hpp"

@@ -25,7 +25,7 @@ mutant("report-of-an-older-decision-counts", "a drained report of an older decis
 mutant("moved-before-it-stopped", "a group is given to the other node before it is reported offline",
        (PLANNER, "r->under != plan_.next.id || «!all_stopped(g, *r)») return;", "false"))
 mutant("fails-back-into-a-dead-network", "a group goes home though its addresses can't be reached there",
-       (PLANNER, "peer_ready(g, to) && «can_run(g, seen, to)» &&", "true"))
+       (PLANNER, "peer_ready(g, to) && «can_run(g, seen, to)» && view_", "true"))
 mutant("stays-with-an-old-copy",
        "a group stays where the copy of its mirrored disk is old, though the other node has the newer one",
        (PLANNER,

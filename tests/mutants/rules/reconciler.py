@@ -43,7 +43,7 @@ mutant("started-in-maintenance", "what is offline in maintenance is started as e
 mutant("fails-over-in-maintenance", "what fails in maintenance counts as a failure",
        (HAPPENED, "if («!l.wanted || l.hands_off» || l.warm.staying() || !l.founded) return;", "!l.wanted"))
 mutant("started-under-what-stands", "what is offline is started while something still stands on an earlier run of it",
-       (RECONCILER, "now.mono >= l.restarts.start_after() && «!bears_what_is_to_go(l)») act(", "true"))
+       (RECONCILER, "now.mono >= l.restarts.start_after() && «!bears_what_is_to_go(l)») l.start_due", "true"))
 mutant("blamed-for-its-ground", "what fails because something it needs did counts as a failure of its own",
        (HAPPENED, "l.warm.staying() || «!l.founded») return;", "false"))
 mutant("killed-in-vain-for-ever", "what couldn't be killed, and runs well again, still counts as what can't be stopped",
@@ -54,7 +54,7 @@ mutant("warm-group-started-again", "a node that waits for what is warm to start 
 mutant("warm-not-waited-for", "a group that moves is stopped before what is warm of it runs on the next owner",
        (AHEAD, "bool const ready = «rights.joined && rights.peer && known && warmed_up(*g.spec, report(), *rights.peer)»;", "true"))
 mutant("all-is-warm", "everything is taken for warm",
-       (WARM, "return «it != resource.attributes.end() && it->second == \"yes\"»;", "true"))
+       (WARM, "return («it != resource.attributes.end() && it->second == \"yes\"») ||", "true"))
 
 # ---- a step costs what it touches ----------------------------------------------------------------------------------------------
 

@@ -1,4 +1,4 @@
-#include "clusterd/core/copies/copies.hpp"
+#include "clusterd/core/copies/node_copies.hpp"
 
 #include "clusterd/core/model/change.hpp"
 
