@@ -67,6 +67,12 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(loop clusterd/platform/loop os Boost::headers Threads::Threads)
   room(net clusterd/platform/net os PkgConfig::NLROUTE resolv ${CMAKE_DL_LIBS})   # libcurl is loaded when it is first needed
   room(guardclient clusterd/platform/guard os)
+  room(databases clusterd/platform/databases net ${CMAKE_DL_LIBS})   # the client libraries are loaded when they are first needed
+  target_include_directories(databases SYSTEM INTERFACE ${PQ_INCLUDE_DIRS})
+  get_target_property(databases_type databases TYPE)
+  if(NOT databases_type STREQUAL INTERFACE_LIBRARY)
+    target_include_directories(databases SYSTEM PRIVATE ${PQ_INCLUDE_DIRS})
+  endif()
 
   # Adapters, resources and agents. None of them uses another.
   room(link clusterd/adapters/link wire net)
@@ -76,9 +82,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(hosts clusterd/adapters/hosts wire guardclient)
   room(metrics clusterd/adapters/metrics wire os Boost::headers PkgConfig::PROMETHEUS)
   room(api clusterd/adapters/api wire os Boost::headers)
-  room(resources resources guardclient net ${SGUTILS})
-  room(agents agents wire guardclient net)
-  target_include_directories(agents SYSTEM PUBLIC ${PQ_INCLUDE_DIRS})   # libpq is loaded when it is first needed
+  room(resources resources guardclient net databases ${SGUTILS})
+  room(agents agents wire guardclient net databases)
 
   # Programs.
   room(agenthost clusterd/programs/agent resources agents wire)

@@ -16,6 +16,7 @@ LAYERS = [
     ["clusterd/wire", "clusterd/simulation", "config"],
     ["clusterd/platform/os"],
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard"],
+    ["clusterd/platform/databases"],
     ["clusterd/adapters/" + name for name in ("api", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["resources", "agents"],
     ["clusterd/programs/" + name for name in ("agent", "clusterctl", "disk", "guard", "remote", "worker")],
