@@ -30,6 +30,7 @@ struct Answer {
     std::string error;
     std::vector<char> payload;
     int fd = -1;
+    bool from_guard = false;  // Otherwise the guard could not be reached.
 };
 
 struct Waiting {
@@ -116,6 +117,7 @@ struct GuardClient::Impl {
     void take_answer(Header const& header, Unpacker& u, int passed) {
         Answer answer;
         answer.fd = passed;
+        answer.from_guard = true;
         answer.failed = header.result != 0;
         if (answer.failed)
             answer.error = u.text();
@@ -236,6 +238,13 @@ Result<int> number_or_error(Answer const& answer) {
     std::uint32_t const n = u.number();
     if (!u.complete()) return Error{"the response of the main clusterd process is malformed"};
     return static_cast<int>(n);
+}
+
+// A guard that knows the requests about arming never answers them with an error.
+Error arming_error(Answer const& answer) {
+    if (!answer.from_guard) return Error{answer.error};
+    return Error{"the running clusterd is older than the installed version and does not support replicated resources; "
+                 "restart clusterd on this node"};
 }
 
 void put_strings(Packer& p, std::vector<std::string> const& strings) {
@@ -370,6 +379,27 @@ Result<Done> GuardClient::own_mount(std::string const& resource, std::string con
 
 Result<Done> GuardClient::disown_mount(std::string const& resource) {
     return done_or_error(impl_->ask(Message::disown_mount, [&](Packer& p) { p.text(resource.c_str()); }));
+}
+
+Result<Done> GuardClient::set_armed(std::string const& resource, bool armed) {
+    Answer const answer = impl_->ask(Message::set_armed, [&](Packer& p) {
+        p.text(resource.c_str());
+        p.number(armed ? 1 : 0);
+    });
+    if (answer.failed) return arming_error(answer);
+    Unpacker u{answer.payload.data(), answer.payload.size()};
+    std::string const refusal = u.text();
+    if (!u.complete()) return Error{"the response of the main clusterd process is malformed"};
+    if (!refusal.empty()) return Error{refusal};
+    return Done{};
+}
+
+Result<bool> GuardClient::is_armed(std::string const& resource) {
+    Answer const answer = impl_->ask(Message::is_armed, [&](Packer& p) { p.text(resource.c_str()); });
+    if (answer.failed) return arming_error(answer);
+    auto const armed = number_or_error(answer);
+    if (!armed) return armed.failure();
+    return *armed != 0;
 }
 
 Result<int> GuardClient::host(std::string const& name) {

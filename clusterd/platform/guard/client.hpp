@@ -18,7 +18,7 @@ namespace clusterd {
 struct SpawnRequest {
     std::string resource;  // whose cgroup (or process group) it joins
     std::string role;      // "main": the resource's own long-running process; else a one-shot's name ("start", "stop", "status",
-                           // "check", "check:2"). stop, status and check also run without a permit
+                           // "check", "check:2"). stop, status, check and copy also run without a permit. "server": see set_armed()
     std::vector<std::string> argv;  // argv[0]: a path, or a name looked up in PATH
     std::vector<std::string> env;   // NAME=value, on top of a minimal PATH, LANG, HOME
     std::string working_directory;  // empty: /
@@ -78,6 +78,7 @@ public:
 
     // A process of the role "server" and all its descendants need no permit and survive an emergency stop, unless the resource is
     // armed. Arming is refused without a permit. The guard remembers it until the resource is disarmed, even if the server ends.
+    // Both arming and disarming are refused during an emergency stop.
     virtual Result<Done> set_armed(std::string const& resource, bool armed);
     virtual Result<bool> is_armed(std::string const& resource);
 

@@ -30,6 +30,8 @@ enum class Message : std::uint16_t {
     disown_cgroup,   // resource path                                                         -> (nothing)
     own_mount,       // resource mount-point major minor to-start(u32)                        -> (nothing)
     disown_mount,    // resource                                                              -> (nothing)
+    set_armed,       // resource armed(u32)                                                   -> why it is refused, or ""
+    is_armed,        // resource                                                              -> armed(u32)
     // of the worker
     host = 32,       // name                                                                  -> (nothing) + fd
     kill_host,       // name                                                                  -> (nothing)
@@ -133,8 +135,17 @@ inline bool role_is(char const* role, char const* kind) {
     std::size_t const n = std::strlen(kind);
     return std::strncmp(role, kind, n) == 0 && (role[n] == 0 || role[n] == ':');
 }
+// The server of a replicated resource. It needs a permit only while the resource is armed.
+inline bool role_is_server(char const* role) {
+    return std::strcmp(role, "server") == 0;
+}
 inline bool role_needs_permit(char const* role) {
-    return !role_is(role, "stop") && !role_is(role, "status") && !role_is(role, "check");
+    return !role_is(role, "stop") && !role_is(role, "status") && !role_is(role, "check") && !role_is(role, "copy") &&
+           !role_is_server(role);
+}
+// A resource has at most one process of such a role. Only that process is signalled, and its exit status is kept.
+inline bool role_is_daemon(char const* role) {
+    return std::strcmp(role, "main") == 0 || role_is_server(role);
 }
 
 }  // namespace clusterd::guard

@@ -55,6 +55,14 @@ void send_to(int slot, char const* data, std::size_t size, int fd) {
     }
 }
 
+void answer_text(ClientRef client, std::uint64_t id, char const* text) {
+    if (!current(client) || id == 0) return;
+    Packer p{out, sizeof out};
+    p.header(Message::answer, id);
+    p.text(text);
+    send_to(client.slot, out, p.size);
+}
+
 void answer_number(ClientRef client, std::uint64_t id, std::uint32_t number) {
     if (!current(client) || id == 0) return;
     Packer p{out, sizeof out};
@@ -167,7 +175,7 @@ void pay_owed(std::int64_t now) {
                 owed = {};
                 if (left == 0) {
                     forget_ended(due.name.s);
-                    if (!g.cgroup.empty()) remove_cgroup(cgroup_path(g.cgroup, "res", due.name.s).s);  // also where only a look ran in it
+                    remove_cgroups_of(due.name.s);  // also where only a look ran in it
                 }
                 answer_number(due.client, due.id, static_cast<std::uint32_t>(left));
                 continue;

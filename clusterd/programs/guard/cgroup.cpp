@@ -202,6 +202,31 @@ int cgroup_count(char const* path) {
     return n > 0 ? n : 1;  // populated, deeper than we look or just between: not none
 }
 
+bool cgroup_contains(Path const& base, char const* kind, char const* name, int pid) {
+    char file[32];
+    char text[4096];
+    std::snprintf(file, sizeof file, "/proc/%d/cgroup", pid);
+    if (read_file(file, text, sizeof text) <= 0) return false;
+    Path tail;  // The base's own name is unique on this machine.
+    tail.add("%s/%s-%s", std::strrchr(base.s, '/'), kind, name);
+    char const* found = std::strstr(text, tail.s);
+    char const next = found ? found[std::strlen(tail.s)] : '\0';
+    return next == '\n' || next == '/';
+}
+
+void kill_cgroup_except(char const* path, bool (*skip)(char const* child)) {
+    for_each_child(path, [skip](char const* child) {
+        if (!skip(child)) kill_cgroup(child);
+    });
+    kill_one_by_one(path, max_depth);
+}
+
+bool cgroup_populated_except(char const* path, bool (*skip)(char const* child)) {
+    bool populated = count_below(path, max_depth) > 0;
+    for_each_child(path, [&populated, skip](char const* child) { populated = populated || (!skip(child) && cgroup_populated(child)); });
+    return populated;
+}
+
 void remove_cgroup(char const* path) {
     remove_below(path, 0);
 }

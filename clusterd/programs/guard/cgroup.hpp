@@ -7,6 +7,9 @@
 
 namespace clusterd::guard {
 
+// The kind of group for the server of a replicated resource. The resource's other processes are in a group of the kind "res".
+inline constexpr char server_cgroup[] = "server";
+
 // Finds our own cgroup and makes `base` in it, named after the node and `id`. False: none (the reason is put into `why`).
 bool make_cgroup_base(char const* node, std::uint64_t id, Path& base, Line& why);
 
@@ -20,6 +23,10 @@ bool unit_cgroup(char const* group, Path& path, Line& why);
 bool kill_cgroup(char const* path);  // SIGKILL to everything in it and below it; false: could not be written
 bool cgroup_populated(char const* path);
 int cgroup_count(char const* path);    // processes in it and below it
+bool cgroup_contains(Path const& base, char const* kind, char const* name, int pid);  // also in a group below it
+// The same as kill_cgroup() and cgroup_populated(), without those groups directly below `path` for which `skip` returns true.
+void kill_cgroup_except(char const* path, bool (*skip)(char const* child));
+bool cgroup_populated_except(char const* path, bool (*skip)(char const* child));
 void remove_cgroup(char const* path);  // with what is below it; stays where something still runs in it
 
 }  // namespace clusterd::guard

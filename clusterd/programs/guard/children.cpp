@@ -127,7 +127,7 @@ void process_died(Process& process, int status) {
     process.wait_status = status;
     Name const resource = process.resource;
     // Kept: the main process's end until the resource is over (forget_ended), and what no host could be told.
-    if (process.failed_start || (send_exited(process) && !(process.role == "main"))) process = {};
+    if (process.failed_start || (send_exited(process) && !role_is_daemon(process.role.s))) process = {};
     record(resource.s);
 }
 
@@ -314,11 +314,16 @@ Process* free_process() {
     return oldest;
 }
 
+void remove_cgroups_of(char const* resource) {
+    if (g.cgroup.empty()) return;
+    for (char const* kind : {"res", server_cgroup}) remove_cgroup(cgroup_path(g.cgroup, kind, resource).s);
+}
+
 void forget_ended(char const* resource) {
     for (Process& process : g.processes) {
         if (!process.pid || process.running || (resource && !(process.resource == resource))) continue;
         // Nothing stays behind of a resource that isn't here; its next start makes the group anew.
-        if (!g.cgroup.empty()) remove_cgroup(cgroup_path(g.cgroup, "res", process.resource.s).s);
+        remove_cgroups_of(process.resource.s);
         process = {};
     }
 }
@@ -378,15 +383,18 @@ int alive_of(char const* resource) {
     Path unit;
     int const in_unit = unit_of(resource, unit) ? cgroup_count(unit.s) : 0;
     if (g.cgroup.empty()) return known + in_unit + marked_of(resource, false);
-    int const inside = cgroup_count(cgroup_path(g.cgroup, "res", resource).s);
+    int const inside = cgroup_count(cgroup_path(g.cgroup, "res", resource).s) +
+                       cgroup_count(cgroup_path(g.cgroup, server_cgroup, resource).s);
     return (inside > known ? inside : known) + in_unit;
 }
 
 void kill_resource(char const* resource) {
     if (!g.cgroup.empty()) kill_cgroup(cgroup_path(g.cgroup, "res", resource).s);
+    if (!g.cgroup.empty()) kill_cgroup(cgroup_path(g.cgroup, server_cgroup, resource).s);
     if (Path unit; unit_of(resource, unit) && cgroup_populated(unit.s)) kill_cgroup(unit.s);
     for (Process const& process : g.processes) {
         if (process.pid == 0 || !process.running || !(process.resource == resource)) continue;
+        if (g.cgroup.empty() && role_is_server(process.role.s)) kill_server_tree(process);
         kill(-process.pid, SIGKILL);
         kill(process.pid, SIGKILL);
     }

@@ -19,22 +19,22 @@ std::int64_t kill_budget() {
     return k < 0 ? 0 : (k > 600 * second ? 600 * second : k);  // the most that the configuration allows
 }
 
-namespace {
-
 void kill_everything() {
     for (Host& host : g.hosts) {
         if (host.pid == 0) continue;
         host.dying = true;
         kill(host.pid, SIGKILL);  // not reaped yet, so the number is still its own
     }
-    if (!g.cgroup.empty()) kill_cgroup(g.cgroup.s);
+    kill_unspared_cgroups();
     kill_units();
     for (Process const& process : g.processes) {
-        if (process.pid == 0 || !process.running) continue;
+        if (process.pid == 0 || !process.running || is_spared(process)) continue;
         kill(-process.pid, SIGKILL);
         kill(process.pid, SIGKILL);
     }
 }
+
+namespace {
 
 // Two that have nothing to do with resources, end by themselves, and can't be ended while their device hangs: who touches the quorum disk (a worker that
 // is gone leaves it to us), and who feeds the watchdog.
@@ -56,7 +56,7 @@ int kill_descendants() {
             signal_exactly(process, SIGKILL);
             ++*static_cast<int*>(context);
         },
-        &n);
+        &n, is_spared_child);
     return n;
 }
 
@@ -89,9 +89,9 @@ Line what_is_left() {
     for (Host const& host : g.hosts)
         if (host.pid) left.add("%sagent host %s (pid %d)", left.empty() ? "" : ", ", host.name.s, host.pid);
     for (Process const& process : g.processes)
-        if (process.pid && process.running)
+        if (process.pid && process.running && !is_spared(process))
             left.add("%s%s of %s (pid %d)", left.empty() ? "" : ", ", process.role.s, process.resource.s, process.pid);
-    if (left.empty() && !g.cgroup.empty() && cgroup_populated(g.cgroup.s)) left.add("processes in %s", g.cgroup.s);
+    if (left.empty() && unspared_cgroups_populated()) left.add("processes in %s", g.cgroup.s);
     name_running_units(left);
     // After the processes: one of them may just have mounted it. It leaves mountinfo before the kernel is done with it: the child tells.
     for (OwnedMount const& owned : g.mounts)
@@ -140,7 +140,7 @@ void stop_is_done(std::int64_t now) {
 // A standby's permit ends each time its peer dies, just before it is to take over: its agent hosts, which have looked ahead, must
 // not be killed then, nor what only looks. Only where both the worker and our own records say that nothing was ever begun.
 bool nothing_to_stop() {
-    if (g.shared->idle.load(std::memory_order_acquire) != 1) return false;
+    if (g.shared->idle.load(std::memory_order_acquire) != 1 || any_armed()) return false;
     for (Process const& process : g.processes)
         if (process.pid && role_needs_permit(process.role.s)) return false;
     for (OwnedAddress const& owned : g.addresses)

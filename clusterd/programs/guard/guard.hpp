@@ -6,10 +6,12 @@
 //
 // The promise: once the permit's end - K has come, nothing of any resource is left to run and no address of ours is left, whatever
 // worker and hosts do; and without a permit nothing that needs one is started. Tables have fixed sizes: the guard never allocates.
+// The one exception is the server of a replicated resource that is not armed (servers.cpp).
 #pragma once
 
 #include "clusterd/programs/guard/options.hpp"
 #include "clusterd/programs/guard/owned.hpp"
+#include "clusterd/programs/guard/proctree.hpp"
 #include "clusterd/platform/guard/protocol.hpp"
 #include "clusterd/platform/guard/shared.hpp"
 #include "clusterd/programs/guard/util.hpp"
@@ -24,6 +26,7 @@ inline constexpr int max_processes = 512;
 inline constexpr int max_addresses = 256;
 inline constexpr int max_cgroups = 256;
 inline constexpr int max_mounts = 128;
+inline constexpr int max_armed = 256;
 inline constexpr int max_owed = 256;
 std::int64_t kill_budget();  // K, in ns
 inline constexpr std::int64_t kill_limit = 5 * second;  // what SIGKILL hasn't ended by then is reported as not ended
@@ -105,6 +108,7 @@ struct Guard {
     OwnedAddress addresses[max_addresses];
     OwnedCgroup cgroups[max_cgroups];
     OwnedMount mounts[max_mounts];
+    Name armed[max_armed];  // resources; empty = a free entry
     Owed owed[max_owed];
     Worker worker;
     Stop stop;
@@ -138,6 +142,7 @@ void begin_finish(int exit_code);  // stop what is left, then end
 // ---- emergency.cpp
 bool permit_holds(std::int64_t now);  // there is a permit and its last K hasn't begun
 void enforce_permit(std::int64_t now);
+void kill_everything();  // but spared servers
 void begin_stop(char const* reason);
 void look_at_stop(std::int64_t now);  // has everything ended?
 
@@ -152,6 +157,7 @@ void reap_children();
 Process* free_process();
 bool record(char const* resource);        // write_owned with what the tables say
 void forget_ended(char const* resource);  // its ended processes; nullptr: everyone's
+void remove_cgroups_of(char const* resource);
 int alive_of(char const* resource);
 void kill_resource(char const* resource);
 void client_closed(int slot);
@@ -163,6 +169,18 @@ bool any_unit_runs();                            // in a cgroup that a resource 
 void name_running_units(Line& names);
 void kill_units();
 void end_late_units(std::int64_t now);  // those that run without a permit
+
+// ---- servers.cpp
+void do_set_armed(int slot, std::uint64_t id, Unpacker& u);
+void do_is_armed(int slot, std::uint64_t id, Unpacker& u);
+bool arm(char const* resource);  // false: the table is full
+bool is_armed(char const* resource);
+bool any_armed();
+bool is_spared(Process const& process);      // by an emergency stop
+bool is_spared_child(Running const& child);  // a child of the guard, with everything below it
+void kill_unspared_cgroups();
+bool unspared_cgroups_populated();
+void kill_server_tree(Process const& server);
 
 // ---- requests.cpp
 // Is it refused (why)? What `needs_permit` is without one, and everything during an emergency stop.
@@ -182,6 +200,7 @@ void forget_mounts();
 // ---- answers.cpp
 ClientRef ref(int slot);
 void send_to(int slot, char const* data, std::size_t size, int fd = -1);  // a client that never reads is killed
+void answer_text(ClientRef client, std::uint64_t id, char const* text);
 void answer_number(ClientRef client, std::uint64_t id, std::uint32_t number);
 // An answer to be given once what it waits for has come about, or `limit` is over.
 bool owe(Message message, ClientRef client, std::uint64_t id, char const* name, std::int64_t limit);

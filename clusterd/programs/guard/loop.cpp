@@ -213,6 +213,7 @@ void begin_finish(int exit_code) {
     g.reload_wanted = false;
     g.exit_code = exit_code;
     kill_worker();
+    if (g.stop.active) kill_everything();  // That stop has spared servers so far.
     begin_stop("clusterd is exiting");
 }
 

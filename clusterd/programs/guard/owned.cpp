@@ -115,7 +115,19 @@ void end_if_ours(Running const& process, void*) {
     }
 }
 
+// Some servers' children overwrite their environment. They can be found only while their recorded ancestor lives.
+void end_unmarked_descendants() {
+    auto const end_if_unmarked = [](Running const& process, void*) {
+        if (process.pid != getpid() && has_variable(process.pid, swept.mark) == Has::no && signal_exactly(process, SIGKILL)) ++swept.killed;
+    };
+    for (int i = 0; i < swept.n_recorded; ++i) {
+        Running now;
+        if (look_up(swept.recorded[i].pid, now) && now.start == swept.recorded[i].start) for_each_descendant(now.pid, 0, end_if_unmarked, nullptr);
+    }
+}
+
 bool end_processes(char const* cgroup_base) {
+    if (!cgroup_base[0]) end_unmarked_descendants();
     std::int64_t const began = boot_now(), until = began + sweep_limit;
     for (;;) {
         swept.alive = swept.unsure = 0;

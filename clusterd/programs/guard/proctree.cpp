@@ -81,16 +81,18 @@ void for_each_running(void (*visit)(Running const&, void*), void* context) {
         if (!is_dead(table[i])) visit(table[i], context);
 }
 
-void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context) {
+void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context,
+                         bool (*skip)(Running const&)) {
     int const n = scan();
     ask_orphans_again(n);
     std::memset(below, 0, sizeof below);
+    for (int i = 0; i < n; ++i) below[i] = table[i].parent == root && table[i].pid != except && !(skip && skip(table[i]));
     for (bool more = true; more;) {  // parents mostly have lower numbers: one pass finds nearly all
         more = false;
         for (int i = 0; i < n; ++i) {
             if (below[i] || table[i].pid == except) continue;
-            int const parent = table[i].parent == root ? -2 : find(table[i].parent, n);
-            if (parent == -2 || (parent >= 0 && below[parent])) {
+            int const parent = find(table[i].parent, n);
+            if (parent >= 0 && below[parent]) {
                 below[i] = true;
                 more = true;
             }

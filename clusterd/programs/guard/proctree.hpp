@@ -20,7 +20,9 @@ inline bool is_dead(Running const& process) {
 }
 
 // Calls visit for every living process below `root`, but not for `except` and what is below it. 0 = no exception.
-void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context);
+// A child of `root` for which `skip` returns true is left out in the same way.
+void for_each_descendant(pid_t root, pid_t except, void (*visit)(Running const&, void*), void* context,
+                         bool (*skip)(Running const&) = nullptr);
 void for_each_running(void (*visit)(Running const&, void*), void* context);
 
 // "NAME=value" stands among the first variables of its environment (ours are always put first). Unknown: it is amid an exec, or dying.

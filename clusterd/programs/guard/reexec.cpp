@@ -53,6 +53,8 @@ bool write_state(FILE* file) {
         if (!c.resource.empty()) std::fprintf(file, "cgroup %s %s\n", c.resource.s, c.path.s);
     for (OwnedMount const& m : g.mounts)
         if (!m.point.empty()) std::fprintf(file, "mount %s %s %u %u\n", m.resource.s, m.point.s, m.device.major, m.device.minor);
+    for (Name const& resource : g.armed)
+        if (!resource.empty()) std::fprintf(file, "armed %s\n", resource.s);
     std::fputs("end\n", file);
     return std::fflush(file) == 0;
 }
@@ -142,6 +144,10 @@ bool read_line(char const* line, Read& r) {
     if (std::strncmp(line, "address ", 8) == 0) return read_address(line, r);
     if (std::strncmp(line, "cgroup ", 7) == 0) return read_cgroup(line, r);
     if (std::strncmp(line, "mount ", 6) == 0) return read_mount(line, r);
+    if (std::strncmp(line, "armed ", 6) == 0) {
+        char resource[128];
+        return std::sscanf(line, "armed %127s", resource) == 1 && arm(resource);
+    }
     if (std::strcmp(line, "stopping\n") == 0) {  // looked after from the first turn of the loop on
         g.stop.active = true;
         g.stop.begun = boot_now();

@@ -119,8 +119,8 @@ Process* room_for(char const* resource, char const* role, Line& why) {
         if (process.pid == 0 || !(process.resource == resource) || !(process.role == role)) continue;
         if (!process.running)
             process = {};
-        else if (std::strcmp(role, "main") == 0 && !process.failed_start) {
-            why.add("the main process of %s is already running (pid %d)", resource, process.pid);
+        else if (role_is_daemon(role) && !process.failed_start) {
+            why.add("the %s process of %s is already running (pid %d)", role, resource, process.pid);
             return nullptr;
         }
     }
@@ -137,7 +137,8 @@ Launched launch_for_resource(int output) {
     launch.directory = fields.directory[0] ? fields.directory : "/";
     launch.output_fd = output;
     if (!g.cgroup.empty()) {
-        launch.cgroup_fd = open_cgroup(g.cgroup, "res", fields.resource, launch.cgroup_fresh);
+        char const* kind = role_is_server(fields.role) ? server_cgroup : "res";
+        launch.cgroup_fd = open_cgroup(g.cgroup, kind, fields.resource, launch.cgroup_fresh);
         if (launch.cgroup_fd < 0)
             log(Level::warning, "resource %s: cannot create the resource's cgroup: %s. clusterd tracks the resource by process group instead", fields.resource, strerror(errno));
     }
@@ -148,10 +149,14 @@ Launched launch_for_resource(int output) {
     return started;
 }
 
+bool spawn_needs_permit() {
+    return role_needs_permit(fields.role) || (role_is_server(fields.role) && is_armed(fields.resource));
+}
+
 void do_spawn(int slot, std::uint64_t id, Unpacker& u, int fd) {
     Line why;
     Process* process = nullptr;
-    if (take_spawn(u, fd, why) && !refused(fields.role, fields.resource, role_needs_permit(fields.role), why))
+    if (take_spawn(u, fd, why) && !refused(fields.role, fields.resource, spawn_needs_permit(), why))
         process = room_for(fields.resource, fields.role, why);
     if (!process) {
         answer(ref(slot), id, why.s);
@@ -192,7 +197,7 @@ void do_signal(int slot, std::uint64_t id, Unpacker& u) {
             continue;
         found = true;
         // A one-shot is what its shell started, too; a daemon's main process knows its own children.
-        pid_t const to = process.role == "main" ? process.pid : -process.pid;
+        pid_t const to = role_is_daemon(process.role.s) ? process.pid : -process.pid;
         if (kill(to, number) != 0 && kill(process.pid, number) != 0)
             why.add("signal %d to %s of %s: %s", number, role, resource, strerror(errno));
     }
@@ -382,6 +387,12 @@ void handle_request(int slot, Header const& header, Unpacker& u, int fd) {
             return;
         case Message::disown_mount:
             do_disown_mount(slot, header.id, u);
+            return;
+        case Message::set_armed:
+            do_set_armed(slot, header.id, u);
+            return;
+        case Message::is_armed:
+            do_is_armed(slot, header.id, u);
             return;
         default:
             break;

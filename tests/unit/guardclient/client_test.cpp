@@ -66,6 +66,21 @@ struct Client : testing::Test {
     }
 };
 
+TEST_F(Client, AGuardThatDoesNotKnowArmingMustBeRestarted) {
+    std::jthread const old_guard([&] {
+        for (int i = 0; i < 2; ++i) {
+            Unpacker u{nullptr, 0};
+            say(Message::answer, next(u).id, [](Packer& p) { p.text("a cluster-agent process may not make this request"); }, 1);
+        }
+    });
+    auto const known = client->is_armed("pg");
+    auto const armed = client->set_armed("pg", true);
+    ASSERT_FALSE(known);
+    ASSERT_FALSE(armed);
+    EXPECT_NE(known.error().find("restart clusterd"), std::string::npos) << known.error();
+    EXPECT_EQ(armed.error(), known.error());
+}
+
 TEST_F(Client, PutsASpawnRequestIntoBytes) {
     std::thread guard([&] {
         Unpacker u{nullptr, 0};
