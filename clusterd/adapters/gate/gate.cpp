@@ -1,6 +1,7 @@
 // See gate.hpp.
 #include "clusterd/adapters/gate/gate.hpp"
 
+#include "clusterd/adapters/gate/in_time.hpp"
 #include "clusterd/adapters/gate/netlink.hpp"
 #include "clusterd/adapters/gate/nft.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
@@ -16,22 +17,19 @@
 #include <map>
 #include <net/if.h>
 #include <set>
-#include <thread>
 
 namespace clusterd {
 
 using gate::Address;
 using gate::ElementChange;
+using gate::tell_in_time;
 
 namespace {
 
 // Times are read with boot_now(), not taken from the loop: a timeout counted from an instant that has passed would end too late.
 
-constexpr Duration slow_batch = std::chrono::milliseconds(5);
-constexpr std::uint64_t longest_timeout_ms = 24 * 3600 * 1000;
 constexpr Duration quiet_moment = std::chrono::seconds(10);
 constexpr Duration first_retry = std::chrono::milliseconds(50), longest_retry = std::chrono::seconds(5);
-constexpr int tries_in_time = 5;
 
 std::vector<std::string> those_that_exist(std::vector<std::string> all) {
     std::erase_if(all, [](std::string const& interface) { return if_nametoindex(interface.c_str()) == 0; });
@@ -45,24 +43,6 @@ bool fits_into_a_ruleset(std::string const& interface) {
 std::string zone_of(std::string const& address) {
     std::size_t const percent = address.find('%');
     return percent == std::string::npos ? std::string() : address.substr(percent + 1);
-}
-
-// Tells the kernel by `send(open, timeout_ms)` how long addresses may be heard, and returns the end it was told; long_ago: they are closed. Where we were
-// stopped between the clock and the commit, or something else was before us, the elements would live too long by that time: so the batch is repeated,
-// and twice what it took is taken off (a large one always takes its time). Held up ever longer, it closes them: the next renewal opens them again.
-template <class End, class Send>
-Instant tell_in_time(End end, Duration margin, Send send) {
-    Duration allowed{0};
-    for (int attempt = 1;; ++attempt) {
-        Instant const before = boot_now(), until = end();
-        std::int64_t const left_ms = until <= before || attempt > tries_in_time ? 0 : to_ms(until - before - margin - allowed);
-        bool const open = left_ms > 0;
-        bool const sent = send(open, std::min<std::uint64_t>(open ? static_cast<std::uint64_t>(left_ms) : 0, longest_timeout_ms));
-        Duration const took = boot_now() - before;
-        if (!open || !sent || took < allowed + slow_batch) return open ? until : long_ago;
-        allowed = 2 * took;
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));  // a real-time thread that never sleeps is ended
-    }
 }
 
 // What the thread that renews has of its own; it may outlive the gate.

@@ -39,7 +39,8 @@ void put_element(nlmsghdr* header, std::string const& table, ElementChange const
     nlattr* list = mnl_attr_nest_start(header, NFTA_SET_ELEM_LIST_ELEMENTS);
     nlattr* element = mnl_attr_nest_start(header, NFTA_LIST_ELEM);
     nlattr* key = mnl_attr_nest_start(header, NFTA_SET_ELEM_KEY);
-    mnl_attr_put(header, NFTA_DATA_VALUE, change.address.v6 ? 16 : 4, change.address.bytes.data());
+    if (change.port != 0) mnl_attr_put_u16(header, NFTA_DATA_VALUE, htons(change.port));
+    else mnl_attr_put(header, NFTA_DATA_VALUE, change.address.v6 ? 16 : 4, change.address.bytes.data());
     mnl_attr_nest_end(header, key);
     if (with_timeout) mnl_attr_put_u64(header, NFTA_SET_ELEM_TIMEOUT, htobe64(change.timeout_ms));
     mnl_attr_nest_end(header, element);
@@ -64,6 +65,16 @@ void for_each_attribute(nlmsghdr const* header, Each each) {
     if (mnl_nlmsg_get_payload_len(header) < sizeof(nfgenmsg)) return;
     auto const* payload = static_cast<char const*>(mnl_nlmsg_get_payload(header));
     for_each_attribute(payload + NLMSG_ALIGN(sizeof(nfgenmsg)), mnl_nlmsg_get_payload_len(header) - sizeof(nfgenmsg), each);
+}
+
+// Null if `outer` is null or has no such attribute.
+nlattr const* nested(nlattr const* outer, int type) {
+    nlattr const* found = nullptr;
+    if (!outer) return found;
+    for_each_attribute(mnl_attr_get_payload(outer), mnl_attr_get_payload_len(outer), [&](nlattr const* attribute) {
+        if (mnl_attr_get_type(attribute) == type) found = attribute;
+    });
+    return found;
 }
 
 std::string text_of(nlattr const* attribute) {
@@ -169,19 +180,31 @@ int Netlink::rules(std::uint8_t family, std::string const& table) {
     return error ? -1 : count;
 }
 
-int Netlink::elements(std::uint8_t family, std::string const& table, std::string const& set) {
+int Netlink::each_element(std::uint8_t family, std::string const& table, std::string const& set, std::function<void(void const*)> const& each) {
     alignas(nlmsghdr) char room[512];
     nlmsghdr* header = put_header(room, nft_type(NFT_MSG_GETSETELEM), NLM_F_DUMP, sequence_++, family, 0);
     mnl_attr_put_strz(header, NFTA_SET_ELEM_LIST_TABLE, table.c_str());
     mnl_attr_put_strz(header, NFTA_SET_ELEM_LIST_SET, set.c_str());
-    int count = 0;
-    int const error = exchange(room, header->nlmsg_len, [&](void const* message) {
+    return exchange(room, header->nlmsg_len, [&](void const* message) {
         for_each_attribute(static_cast<nlmsghdr const*>(message), [&](nlattr const* attribute) {
             if (mnl_attr_get_type(attribute) == NFTA_SET_ELEM_LIST_ELEMENTS)
-                for_each_attribute(mnl_attr_get_payload(attribute), mnl_attr_get_payload_len(attribute), [&](nlattr const*) { ++count; });
+                for_each_attribute(mnl_attr_get_payload(attribute), mnl_attr_get_payload_len(attribute), each);
         });
     });
-    return error ? -1 : count;
+}
+
+int Netlink::elements(std::uint8_t family, std::string const& table, std::string const& set) {
+    int count = 0;
+    return each_element(family, table, set, [&](void const*) { ++count; }) ? -1 : count;
+}
+
+std::set<std::uint16_t> Netlink::ports(std::string const& table, std::string const& set) {
+    std::set<std::uint16_t> all;
+    (void)each_element(NFPROTO_INET, table, set, [&](void const* element) {
+        nlattr const* value = nested(nested(static_cast<nlattr const*>(element), NFTA_SET_ELEM_KEY), NFTA_DATA_VALUE);
+        if (value && mnl_attr_get_payload_len(value) == sizeof(std::uint16_t)) all.insert(ntohs(mnl_attr_get_u16(value)));
+    });
+    return all;
 }
 
 bool Netlink::notices(std::function<void(Notice const&)> const& each) {

@@ -1,5 +1,5 @@
 // The nftables netlink messages the gate needs, made with libmnl: change elements of sets in one atomic batch, count what stands,
-// and read notifications. Called by gate.cpp only. Nothing here waits: the kernel works within sendmsg.
+// and read notifications. Nothing here waits: the kernel works within sendmsg.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,6 +31,7 @@ struct ElementChange {
     Address address;
     bool present = false;
     std::uint64_t timeout_ms = 0;  // present: 0 = lives for ever
+    std::uint16_t port = 0;        // if not 0, this is the key instead of the address
 };
 
 // An nftables netlink socket. An error number is returned as errno's (0: done).
@@ -49,6 +51,8 @@ public:
     int rules(std::uint8_t family, std::string const& table);
     // How many elements the set has; -1 if there is no such set.
     int elements(std::uint8_t family, std::string const& table, std::string const& set);
+    // The elements of a set of ports in an inet table; none if there is no such set.
+    std::set<std::uint16_t> ports(std::string const& table, std::string const& set);
 
     struct Notice {
         std::uint16_t type = 0;   // NFT_MSG_*
@@ -60,6 +64,7 @@ public:
 
 private:
     int exchange(void* data, std::size_t size, std::function<void(void const* message)> const& each);
+    int each_element(std::uint8_t family, std::string const& table, std::string const& set, std::function<void(void const* attribute)> const& each);
     mnl_socket* socket_ = nullptr;
     std::uint32_t sequence_ = 1;
 };

@@ -1,4 +1,4 @@
-// One run of nft(8) with a ruleset on its standard input, and the rulesets of the gate. Called by gate.cpp only.
+// One run of nft(8) with a ruleset on its standard input, and the rulesets of the gate.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

@@ -25,6 +25,10 @@ Enforcement::Enforcement(Loop& loop, GuardClient& guard, guard::Shared* shared, 
       callbacks_(std::move(callbacks)),
       watchdog_(guard, [this](Reason const& why) { callbacks_.record(record_of(Severity::warning, EventKind::watchdog, why)); }),
       emergency_thread_(std::make_unique<IoThread>("emergency", loop)),
+      port_gate_(loop,
+                 with_notices(gate, [this](std::string const& text) {
+                     record_gate_event(Severity::warning, reasons::gate_notice(text));
+                 })),
       gate_(loop, with_notices(std::move(gate), [this](std::string const& text) {
                 record_gate_event(Severity::warning, reasons::gate_notice(text));
             })) {}
@@ -38,6 +42,7 @@ void Enforcement::set_permit(Instant end) {
         if (wake_guard && end > loop_.now().mono) guard_.permit_began();
     }
     gate_.permit(end);
+    port_gate_.permit(end);
     callbacks_.permit_to_hosts(effect::Permit{end});
 }
 
@@ -81,9 +86,28 @@ void Enforcement::set_address_open(std::string const& address, bool open) {
         record_gate_event(Severity::error, reasons::gate_update_failed(changed.error()));
 }
 
+void Enforcement::configure_ports(Spec const& spec, NodeIndex self) {
+    std::set<std::string> resources;
+    for (GroupSpec const& group : spec.groups) {
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.traits.replicated) resources.insert(resource.name);
+    }
+    std::vector<std::string> peer_addresses;
+    for (LinkSpec const& link : spec.nodes[at(other(self))].links) peer_addresses.push_back(link.address);
+    port_gate_.configure(std::move(resources), peer_addresses);
+}
+
+void Enforcement::set_copy_access(effect::CopyAccess const& access) {
+    if (!access.armed)
+        port_gate_.disarm(access.resource, access.port);
+    else if (!is_stopping())  // Nothing may reopen what the emergency stop has closed.
+        port_gate_.arm(access.resource, access.port, access.admit_until);
+}
+
 void Enforcement::close_everything() {
     callbacks_.cancel_waiting_starts();
     gate_.disallow_all();
+    port_gate_.close_all();
     callbacks_.addresses_closed();
 }
 

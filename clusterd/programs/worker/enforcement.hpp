@@ -8,6 +8,7 @@
 #pragma once
 
 #include "clusterd/adapters/gate/gate.hpp"
+#include "clusterd/adapters/gate/port_gate.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/guard/shared.hpp"
@@ -52,7 +53,11 @@ public:
     std::string const& address_refusal() const { return address_refusal_; }
     Gate const& gate() const { return gate_; }
 
+    // Installs the port gate in the background if the configuration has a replicated resource.
+    void configure_ports(Spec const& spec, NodeIndex self);
     void set_copy_access(effect::CopyAccess const& access);
+    PortGate const& port_gate() const { return port_gate_; }
+
     void begin_emergency_stop();
     // The guard reports the end of every emergency stop, also of one that it began itself.
     void guard_reported_stop(bool proven, std::string const& message);
@@ -90,6 +95,7 @@ private:
     StopResult last_stop_;
     Watchdog watchdog_;
     std::unique_ptr<IoThread> emergency_thread_;
+    PortGate port_gate_;
     Gate gate_;
 };
 

@@ -1,0 +1,53 @@
+// The nftables table of the port gate: its rules, and the elements of its three sets.
+//
+// A port in `armed` is blocked unless it is in `permitted`. For hosts other than the peer it must also be in `admitted`.
+#pragma once
+
+#include "clusterd/adapters/gate/netlink.hpp"
+#include "clusterd/core/model/time.hpp"
+
+#include <map>
+#include <mutex>
+#include <optional>
+
+namespace clusterd::gate {
+
+struct ArmedPort {
+    bool open = true;                    // It is false after an emergency stop, whatever the permit says.
+    std::optional<Instant> admit_until;  // Without a value, the limit that an earlier worker has set stays.
+};
+using ArmedPorts = std::map<std::uint16_t, ArmedPort>;
+
+// Thread-safe. Each write uses the newest wanted state, so a renewal that was delayed cannot undo a later change.
+class PortTable {
+public:
+    PortTable(std::string name, Duration margin) : name_(std::move(name)), margin_(margin) {}
+
+    Result<Done> open() { return writer_.open(false); }
+    [[nodiscard]] std::string const& name() const { return name_; }
+
+    // Input for nft that creates or corrects the table. It changes no element, so it neither opens nor closes a port.
+    [[nodiscard]] std::string ruleset(std::set<Address> const& peer) const;
+    static constexpr int rule_count = 10;
+
+    // These two never wait for the kernel.
+    void want_ports(ArmedPorts ports);
+    void want_permit(Instant end);
+
+    // Both write one atomic batch, and return an error number or 0. renew() leaves the set `armed` as it is.
+    int write_all();
+    int renew();
+
+private:
+    int write(bool with_armed);
+
+    std::string const name_;
+    Duration const margin_;
+    std::mutex wanted_mutex_;
+    ArmedPorts ports_;
+    std::optional<Instant> permit_end_;  // Until it is known, the timeouts that an earlier worker has set stay.
+    std::mutex writer_mutex_;
+    Netlink writer_;
+};
+
+}  // namespace clusterd::gate
