@@ -74,6 +74,7 @@ void Worker::activate_configuration() {
     clients_->configure(spec);
     addresses_->configure();
     if (!addresses_->empty()) enforcement_->require_gate(spec.timing.permit);
+    enforcement_->configure_ports(spec, self_);
     guard_state_->publish_timing(spec.timing);
     enforcement_->watchdog().configure(spec.watchdog);
     quorum_->configure(key_change_->ring());
