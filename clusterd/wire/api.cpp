@@ -3,7 +3,7 @@
 
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/disk.hpp"
-#include "clusterd/wire/json_fields.hpp"
+#include "clusterd/wire/json_struct.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
@@ -12,6 +12,9 @@
 #include <array>
 
 namespace clusterd {
+
+BOOST_DESCRIBE_STRUCT(Phase, (), (name, ms))
+
 namespace {
 
 using namespace json_fields;
@@ -110,15 +113,13 @@ std::int64_t read_time(Fields const& in, std::string_view name) {
 }
 
 json::object failover_object(FailoverRecord const& f) {
-    json::array phases;
-    for (auto const& p : f.phases) phases.push_back(json::object{{"name", p.name}, {"ms", p.ms}});
     return {{"id", f.id},
             {"group", f.group},
             {"from", text_or_null(f.from)},
             {"to", text_or_null(f.to)},
             {"cause", f.cause},
             {"start", rfc3339(f.start_wall_ms)},
-            {"phases", std::move(phases)},
+            {"phases", value_of(f.phases)},
             {"client_ms", f.client_ms < 0 ? json::value(nullptr) : json::value(f.client_ms)}};
 }
 
@@ -130,7 +131,7 @@ FailoverRecord read_failover(Fields const& in) {
     f.to = in.text_or_null("to");
     f.cause = in.text("cause");
     f.start_wall_ms = read_time(in, "start");
-    in.each("phases", [&](Fields const& p) { f.phases.push_back({p.text("name"), p.integer("ms")}); });
+    read_value(in.at("phases"), in.path("phases"), f.phases);
     if (in.has("client_ms")) f.client_ms = in.integer("client_ms");
     return f;
 }
