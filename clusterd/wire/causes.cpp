@@ -98,7 +98,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "Bring both nodes up, so that DRBD can resynchronise the replica."},
     {Cause::no_current_copy, "no-current-copy", Severity::error, "no available copy of a replicated resource is current",
      "No running node has a copy that is known to contain every acknowledged write, so no server is promoted.",
-     "Bring the other node back. To continue without the missing writes, run 'clusterctl copy accept-loss RESOURCE'."},
+     "Bring the other node back. 'clusterctl why GROUP' says which copy is needed."},
     {Cause::network_down, "network-down", Severity::warning, "a network is down on this node",
      "The interface of a <network> has no carrier, or the network's ping target does not respond.",
      "Check the cable, the switch port, and the address that <network> pings."},
