@@ -98,7 +98,7 @@ private:
             return "The resource is started again when you run: clusterctl maintenance off " + group_.name;
         std::int64_t const retry = resource.report.retry_wall_ms;
         return (retry > 0 ? "The next attempt to start the resource is at " + found_.time(retry) + ". " : "") +
-               "After fixing the cause, you can start the resource at once: clusterctl reset " + resource.name;
+               "After fixing the cause, start the resource: clusterctl reset " + resource.name;
     }
 
     void examine_state(ResourceStatus const& resource) {
