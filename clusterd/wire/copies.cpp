@@ -104,12 +104,13 @@ void read_copy(Reader& in, CopyReport& report) {
 }
 
 void write_copy(Writer& out, CopyRecord const& record) {
-    auto const& [ids, missing, last_primary, kept, properties] = record;
+    auto const& [ids, missing, last_primary, kept, kept_id, properties] = record;
     for (CopyId const id : ids) out.u64(id);
     for (bool const flag : missing) out.boolean(flag);
     out.enumeration(last_primary);
     out.boolean(kept.has_value());
     if (kept) out.enumeration(*kept);
+    out.u64(kept_id);
     write_copy_texts(out, properties);
 }
 
@@ -118,6 +119,7 @@ void read_copy(Reader& in, CopyRecord& record) {
     for (bool& flag : record.missing) flag = in.boolean();
     record.last_primary = in.node();
     if (in.boolean()) record.kept = in.node();
+    record.kept_id = in.u64();
     record.properties = read_copy_texts(in);
 }
 

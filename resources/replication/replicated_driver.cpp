@@ -16,6 +16,12 @@ constexpr Duration usual_look_pace = std::chrono::milliseconds(100);
 constexpr Duration quick_look_pace = std::chrono::milliseconds(20);  // For a second after each call.
 constexpr Duration stopped_look_pace = std::chrono::seconds(1);
 
+// A call that overruns its deadline gets the agent host killed, so time is left for reading the state afterwards.
+Instant engine_deadline(Instant deadline) {
+    Instant const now = boot_now();
+    return std::max(before_deadline(deadline) - copy_look_timeout, now + (deadline - now) / 2);
+}
+
 class ReplicatedDriver final : public Driver {
 public:
     ReplicatedDriver(ResourceSpec const& resource, DriverContext context, std::unique_ptr<Engine> engine)
@@ -50,7 +56,7 @@ public:
         if (auto const armed = context_.guard.set_armed(name_, true); !armed) return {ResourceState::failed, armed.error()};
         armed_ = true;
         final_position_.reset();
-        auto const promoted = engine_->promote(mode_ == ReplicationMode::strict, before_deadline(deadline));
+        auto const promoted = engine_->promote(mode_ == ReplicationMode::strict, engine_deadline(deadline));
         auto const looked = look(true);
         if (!promoted) return {ResourceState::failed, "the promotion failed: " + promoted.error()};
         if (!looked) return {ResourceState::failed, looked.error()};
@@ -65,7 +71,7 @@ public:
         serving_ = false;
         if (!armed_) return {ResourceState::offline, {}};
         if (state_.role == CopyRole::stopped) return kill_server();
-        auto const demoted = engine_->demote(before_deadline(deadline));
+        auto const demoted = engine_->demote(engine_deadline(deadline));
         if (!demoted) return {ResourceState::failed, "the demotion failed: " + demoted.error()};
         final_position_ = *demoted;
         if (auto const looked = look(true); !looked) return {ResourceState::failed, looked.error()};
@@ -82,7 +88,9 @@ public:
     Result<Done> copy_call(ActionKind kind, Instant deadline) override {
         std::lock_guard const lock(engine_mutex_);
         if (auto const known = adopt_server(); !known) return known.failure();
-        auto const done = perform(kind, before_deadline(deadline));
+        // Nothing watches the server during a call, so a call that should be quick must not hide a hang.
+        bool const may_be_slow = kind == ActionKind::start_copy || kind == ActionKind::stop_copy || kind == ActionKind::rejoin;
+        auto const done = perform(kind, std::min(engine_deadline(deadline), may_be_slow ? forever : boot_now() + hang_timeout_));
         if (!done && kind == ActionKind::stop_copy) kill_server();
         start_failure_ = kind == ActionKind::start_copy && !done ? done.error() : "";
         auto const looked = look(true);

@@ -347,7 +347,7 @@ void Connection::look_at_deadlines(Instant now) {
         for (auto const& [t, late] : in_flight_)
             if (late.sent && late.deadline <= now) overdue_.push_back(late.resource);
         hung(fmt::format("cluster-agent process {} was killed: {} of {} did not return in {:.3g}s", name_,
-                         names[static_cast<std::size_t>(action.kind)], action.resource,
+                         is_copy_call(action.kind) ? "a replication step" : names[static_cast<std::size_t>(action.kind)], action.resource,
                          std::chrono::duration<double>(action.timeout + grace).count()));
         return;
     }

@@ -182,7 +182,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         bool const watched_offline = r.spec->type == "service" || r.spec->traits.replicated;  // a unit, or a replica
         if (r.known->state == ResourceState::offline && !watched_offline) return;
         if (hanging.contains(name)) return;
-        if (c.busy_with(name)) return;  // that will tell
+        if (c.busy_with(name) && !r.spec->traits.replicated) return;  // that will tell, unless it is a copy call
         c.ask(++last_ticket, {name, ActionKind::probe, 0, own_probe_timeout, {}, false});
     }
 

@@ -64,7 +64,10 @@ void CopyControl::update_access(CopySituation const& situation, Effects& out) {
     if (situation.state == ResourceState::unknown || state_.role == CopyRole::unknown) return;
     bool const armed = situation.state != ResourceState::offline || promotion_.step() == Promotion::Step::ready;
     bool const limited = armed && !resource_->traits.agent_replicates;
-    effect::CopyAccess const next{resource_->name, state_.port, armed, limited ? synchrony_.admit_until(*resource_) : forever};
+    effect::CopyAccess next{resource_->name, state_.port, armed, limited ? synchrony_.admit_until(*resource_) : forever};
+    // A server that has failed or is being demoted may still accept writes, so its limit stays.
+    bool const ending = situation.state == ResourceState::failed || situation.state == ResourceState::offline_pending;
+    if (ending && access_) next.admit_until = access_->admit_until;
     if (access_ && access_->port == next.port && access_->armed == next.armed) {
         // Each renewal costs a transaction in the kernel, so small extensions are left out.
         bool const small_extension = next.admit_until != forever && next.admit_until >= access_->admit_until &&

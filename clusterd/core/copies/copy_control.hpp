@@ -37,6 +37,7 @@ public:
     [[nodiscard]] CopyReport report() const;
     // Why the resource must not be started now. It is empty if the promotion may begin.
     [[nodiscard]] Reason hold() const;
+    [[nodiscard]] bool promotion_is_overdue(Instant now) const { return promotion_.is_overdue(now); }
     [[nodiscard]] bool server_may_run() const;
     [[nodiscard]] Instant next_wakeup() const { return std::min(replica_.next_wakeup(), promotion_.next_wakeup()); }
 

@@ -1,5 +1,6 @@
 #include "clusterd/core/copies/node_copies.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
 
 #include <algorithm>
@@ -63,6 +64,8 @@ bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects&
     bool changed = false;
     for (auto& [name, control] : controls_) {
         control.advance(situation_of(control, now, rights, round), spec_->timing.permit, next_action_, out);
+        if (control.promotion_is_overdue(now.mono))
+            reconciler_.fail_held_start(now, name, text_of(reasons::promotion_overdue()), false, out);
         if (reconciler_.hold_start(now, name, control.hold())) changed = true;
         if (reconciler_.report_copy(name, control.report())) changed = true;
     }
@@ -86,7 +89,7 @@ void Copies::on_call_ended(Now now, event::CopyCallEnded const& ended, Effects& 
 void Copies::report_problem(Now now, CopyControl const& control, CopyControl::Problem const& problem, Effects& out) {
     std::string const& name = control.resource().name;
     if (problem.prevents_start && reconciler_.start_is_due(name))
-        return reconciler_.fail_held_start(now, name, text_of(problem.reason), out);
+        return reconciler_.fail_held_start(now, name, text_of(problem.reason), true, out);
     if (std::exchange(last_problems_[name], problem.reason) == problem.reason) return;
     out.push_back(record_of(Severity::warning, EventKind::replica_problem, problem.reason, {control.group().name, name}));
 }

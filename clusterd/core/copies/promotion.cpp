@@ -17,6 +17,8 @@ bool own_copy_is_current(CopySituation const& s) {
 void Promotion::advance(CopySituation const& situation, bool call_in_progress, MarkNames& names) {
     step_ = step_before_mark(situation, call_in_progress);
     if (step_ == Step::idle) patient_until_ = forever;
+    bool const waits_for_server = step_ == Step::needs_server || step_ == Step::needs_unfollow;
+    server_due_ = waits_for_server ? std::min(server_due_, situation.now.mono + situation.resource.online_timeout) : forever;
     if (step_ != Step::needs_mark) return request_.reset();
     if (situation.resource.traits.agent_replicates) {
         step_ = Step::ready;

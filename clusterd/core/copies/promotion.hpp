@@ -45,7 +45,9 @@ public:
 
     [[nodiscard]] Step step() const { return step_; }
     [[nodiscard]] std::optional<MarkRequest> const& request() const { return request_; }
-    [[nodiscard]] Instant next_wakeup() const { return step_ == Step::needs_final_position ? patient_until_ : forever; }
+    [[nodiscard]] Instant next_wakeup() const { return step_ == Step::needs_final_position ? patient_until_ : server_due_; }
+    // The server has not become ready for its promotion within the resource's online-timeout.
+    [[nodiscard]] bool is_overdue(Instant now) const { return now >= server_due_; }
 
 private:
     Step step_before_mark(CopySituation const& situation, bool call_in_progress);
@@ -54,6 +56,7 @@ private:
     Step step_ = Step::idle;
     std::optional<MarkRequest> request_;
     Instant patient_until_ = forever;
+    Instant server_due_ = forever;
     std::uint64_t offset_seen_ = 0;
 };
 

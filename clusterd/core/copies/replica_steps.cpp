@@ -36,7 +36,9 @@ std::optional<ActionKind> due_replica_call(CopySituation const& s, bool before_p
         if (before_promotion || must_stop_following(s)) return ActionKind::unfollow;
         if (s.lacks_final_position()) return ActionKind::look_at_copy;  // Clients wait, so the next regular look is too late.
     }
-    if (!s.wanted || s.maintenance || role == CopyRole::starting || role == CopyRole::rebuilding) return std::nullopt;
+    if (!s.wanted || role == CopyRole::starting || role == CopyRole::rebuilding) return std::nullopt;
+    // In maintenance mode an operator may have stopped the server, or may be working on its data.
+    if (s.maintenance && (role == CopyRole::stopped || s.own.needs_rebuild)) return std::nullopt;
     bool const replaceable = s.is_marked() || s.resource.traits.agent_replicates;
     if (s.own.needs_rebuild && replaceable && may_follow_peer(s)) return ActionKind::rejoin;
     if (role == CopyRole::stopped) {

@@ -104,6 +104,7 @@ struct CopyRecord {
     std::array<bool, 2> missing{};  // The node last reported a different id, or none.
     NodeIndex last_primary = NodeIndex::a;
     std::optional<NodeIndex> kept;  // This node's copy may have data that exists nowhere else, so nothing may overwrite it.
+    CopyId kept_id = 0;             // If it is not 0, the copy is kept only while it has this id.
     std::map<std::string, std::string> properties;  // Stored for an agent that manages replication itself.
 
     bool is_current(NodeIndex node) const { return ids[at(node)] != 0 && !missing[at(node)]; }

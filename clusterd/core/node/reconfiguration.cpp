@@ -120,6 +120,8 @@ bool reports_way_free(Report const* report, Decision const& base) {
     if (!report || report->under != base.id) return false;
     return std::all_of(base.making_way.begin(), base.making_way.end(), [&](std::string const& name) {
         auto const found = report->resources.find(name);
+        auto const copy = report->copies.find(name);
+        if (copy != report->copies.end() && copy->second.state.role != CopyRole::stopped) return false;
         return found != report->resources.end() && found->second.stopped;
     });
 }

@@ -8,6 +8,7 @@ namespace {
 
 // A peer whose copy may be current gets this long to return before the cluster accepts a loss.
 constexpr Duration wait_for_current_peer = std::chrono::seconds(10);
+constexpr std::array<CopyId, 2> agent_ids{1, 1};  // No real id is 1.
 constexpr std::array<NodeIndex, 2> both_copy_nodes{NodeIndex::a, NodeIndex::b};
 
 CopyReport const* copy_report_in(Report const* report, std::string const& resource) {
@@ -29,6 +30,11 @@ void make_only_current(CopyEntries& entries, NodeIndex node, CopyId id, std::str
     if (record.kept == node) record.kept.reset();
     bool const was_marked = entries.mark && entries.mark->node == other(node);
     entries.mark = OldCopy{other(node), was_marked ? entries.mark->since_wall_ms : wall_ms, std::move(mark)};
+}
+
+void keep_copy(CopyRecord& record, NodeIndex node, CopyId only_with_id = 0) {
+    record.kept = node;
+    record.kept_id = only_with_id;
 }
 
 Reason reason_to_mark(MarkCause cause) {
@@ -57,6 +63,8 @@ public:
           entries_(copy_entries(decision, resource.name)) {}
 
     CopyEntries run() {
+        // The entries of a resource that had another type under the same name say nothing about this one.
+        if (entries_.record && (entries_.record->ids == agent_ids) != resource_.traits.agent_replicates) entries_ = {};
         if (resource_.traits.agent_replicates) {
             follow_agent();
             return entries_;
@@ -65,7 +73,7 @@ public:
         if (!entries_.record) return entries_;
         compare_ids();
         take_owner_requests();
-        release_empty_kept_copy();
+        release_kept_copy();
         if (resource_.replication.accepts_loss) accept_loss();
         return entries_;
     }
@@ -86,6 +94,10 @@ private:
         return state.role == CopyRole::replica || (state.role == CopyRole::stopped && (state.needs_rebuild || state.cannot_start));
     }
     bool has_data(NodeIndex node) const { return copy(node) != nullptr && copy(node)->state.has_data; }
+    // A server that cannot start may have its data on a filesystem that is not mounted.
+    bool is_known_to_be_empty(NodeIndex node) const {
+        return copy(node) != nullptr && copy(node)->state.role == CopyRole::replica && !has_data(node);
+    }
     NodeIndex owner() const { return decision_.groups.at(group_.name).owner; }
     std::string const& name(NodeIndex node) const { return name_of(view_.spec, node); }
     std::string own_mark() const { return std::to_string(decision_.id.term) + "/" + std::to_string(decision_.id.index); }
@@ -99,7 +111,7 @@ private:
 
     // The agent reports the id 1 while it allows a promotion.
     void follow_agent() {
-        if (!entries_.record) entries_.record.emplace().ids = {1, 1};
+        if (!entries_.record) entries_.record.emplace().ids = agent_ids;
         compare_ids();
         for (NodeIndex const node : both_copy_nodes) {
             if (copy(node) == nullptr) continue;
@@ -124,7 +136,7 @@ private:
         }
         if (!can_become_current(copy(chosen))) return;
         choose(chosen);
-        if (!view_.joined) entries_.record->kept = other(chosen);
+        if (!is_known_to_be_empty(other(chosen))) keep_copy(*entries_.record, other(chosen));
         explain(Severity::info, EventKind::copy_current, reasons::first_copy_chosen(resource_.name, name(chosen)));
     }
 
@@ -178,9 +190,11 @@ private:
                 reasons::copy_marked_outdated(resource_.name, name(owner()), reasons::mark_for_short_replica()));
     }
 
-    void release_empty_kept_copy() {
+    void release_kept_copy() {
         std::optional<NodeIndex>& kept = entries_.record->kept;
-        if (kept && copy(*kept) != nullptr && has_settled(*kept) && !has_data(*kept)) kept.reset();
+        if (!kept || !can_become_current(copy(*kept))) return;
+        CopyId const kept_id = entries_.record->kept_id;
+        if (!has_data(*kept) || (kept_id != 0 && copy(*kept)->state.id != kept_id)) kept.reset();
     }
 
     // The last primary has the newest data, unless it has lost everything.
@@ -196,6 +210,8 @@ private:
             if (record.is_current(other(chosen)) && view_.alone_for < wait_for_current_peer) return;
         }
         if (!can_become_current(copy(chosen))) return;
+        // An absent copy that turns out to have been current is the only one with every acknowledged write.
+        if (view_.forced || record.is_current(other(chosen))) keep_copy(*entries_.record, other(chosen), record.ids[at(other(chosen))]);
         choose(chosen);
         explain(Severity::critical, EventKind::loss_accepted, reasons::loss_accepted_automatically(resource_.name, name(chosen)));
     }
@@ -222,7 +238,7 @@ CommandVerdict accept_loss_on(PlanView const& view, Command const& command, Node
     if (!can_become_current(copy)) return copy_refusal(reasons::copy_is_not_usable(command.target, command.to));
     make_only_current(entries, node, copy->state.id, command.id, view.now.wall_ms);
     entries.record->last_primary = node;
-    entries.record->kept = other(node);
+    keep_copy(*entries.record, other(node));
     return {true, true, {}};
 }
 

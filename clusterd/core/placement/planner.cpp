@@ -92,8 +92,10 @@ private:
 
     // A resource that returns to the configuration begins with a first start, because anything may have happened to its data.
     void drop_unknown_copies() {
+        if (current_.unconfirmed.until_wall_ms != 0) return;  // A rollback may bring the resource back.
+        Spec const& spec = current_.config ? current_.config->spec : view_.spec;  // The draft may be that rollback.
         for (auto const& [name, record] : current_.copies)
-            if (ResourceSpec const* const r = find_by_name(view_.spec, name).resource; !r || !r->traits.replicated) set_copy_entries(edit(), name, {});
+            if (ResourceSpec const* const r = find_by_name(spec, name).resource; !r || !r->traits.replicated) set_copy_entries(edit(), name, {});
     }
 
     GroupDecision const& update_copies(GroupSpec const& g, ResourceSpec const& r) {

@@ -99,9 +99,9 @@ bool Reconciler::hold_start(Now now, std::string const& resource, Reason const& 
     return true;
 }
 
-void Reconciler::fail_held_start(Now now, std::string const& resource, std::string const& why, Effects& out) {
+void Reconciler::fail_held_start(Now now, std::string const& resource, std::string const& why, bool restart_here, Effects& out) {
     Local& l = locals_.at(resource);
-    failed(now, l, why, true, out);
+    failed(now, l, why, restart_here, out);
     touched(now, l);
 }
 

@@ -69,7 +69,7 @@ public:
     // For Copies (core/copies), which holds back the start of a replicated resource until its promotion is safe.
     bool hold_start(Now now, std::string const& resource, Reason const& why);  // An empty reason allows the start. True: it changed.
     bool start_is_due(std::string const& resource) const { return locals_.at(resource).start_due; }
-    void fail_held_start(Now now, std::string const& resource, std::string const& why, Effects& out);
+    void fail_held_start(Now now, std::string const& resource, std::string const& why, bool restart_here, Effects& out);
     bool report_copy(std::string const& resource, CopyReport report) { return report_.set_copy(resource, std::move(report)); }
 
     bool anything_running() const { return sum_.running != 0; }  // or being started, stopped, or not known

@@ -170,6 +170,52 @@ TEST(Replicated, AutomaticLossPrefersTheLastPrimaryButNeverAnEmptyCopy) {
     }
 }
 
+TEST(Replicated, AutomaticLossKeepsAnAbsentCopyOnlyIfThatCopyWasCurrent) {
+    for (bool const replica_survives : {true, false}) {
+        SyncedPair pair({.accepts_loss = true}, true);
+        pair.service.behaviour.id_survives_crash = replica_survives;
+        std::vector<LoggedWrite> const saved = pair.server(alpha).log;
+        for (NodeIndex const node : {alpha, beta}) pair.cluster.power_cut(node);
+        pair.server(alpha).id = 0;
+        pair.server(alpha).log = {saved.front()};
+        pair.server(beta).log = saved;
+        pair.cluster.power_on(alpha);
+        EXPECT_TRUE(pair.becomes_primary(alpha));
+        pair.cluster.power_on(beta);
+        EXPECT_EQ(pair.becomes_synced(), !replica_survives);
+        EXPECT_EQ(LogPrefix::of(saved, saved.size()).is_in(pair.server(beta).log), replica_survives);
+    }
+}
+
+TEST(Replicated, AServerThatNeverFinishesStartingFailsOver) {
+    SyncedPair pair;
+    pair.service.behaviour.start = {3600 * second, 3600 * second};
+    pair.service.crash_server(alpha, false);
+    EXPECT_FALSE(pair.becomes_primary(beta, 170 * second));
+    EXPECT_TRUE(pair.becomes_primary(beta));
+}
+
+TEST(Replicated, AReplicaReconnectsInMaintenanceMode) {
+    SyncedPair pair({.mode = ReplicationMode::strict});
+    EXPECT_EQ(pair.order(alpha, Verb::maintenance, "db"), Outcome::done);
+    pair.server(beta).following = false;
+    pair.run(second);
+    EXPECT_TRUE(pair.acknowledges_within(5 * second));
+}
+
+TEST(Replicated, RemovingTheResourceStopsBothServersAndARollbackBringsItBack) {
+    SyncedPair pair;
+    auto without = std::make_shared<Config>(*pair.cluster.setup.config);
+    without->hash[0] = 2;
+    without->xml = "<cluster without/>";
+    without->spec.groups[0].resources.erase(without->spec.groups[0].resources.begin());
+    without->spec.groups[0].resources[0].depends = {};
+    pair.cluster.command(alpha, {.id = "remove", .verb = Verb::apply, .config = without, .confirm_ms = 10'000});
+    ASSERT_TRUE(pair.run_until([&] { return pair.cluster.machine(alpha).node->decision()->config == without; }));
+    for (NodeIndex const node : {alpha, beta}) EXPECT_EQ(pair.server(node).role, CopyRole::stopped);
+    EXPECT_TRUE(pair.becomes_primary(alpha));
+}
+
 TEST(Replicated, AReplicaSurvivesALossOfQuorum) {
     SyncedPair pair({}, true);
     for (NodeIndex const node : {alpha, beta}) {
@@ -262,13 +308,14 @@ protected:
         primary.target = SyncTarget{"mark", 20, {"history", 100}};
         replica.state = {.role = CopyRole::replica, .id = 20, .position = {"history", 100}};
     }
-    bool replica_becomes_current() {
+    bool replica_becomes_current() { return planned_record().is_current(beta); }
+    CopyRecord planned_record() {
         PlanView view{config->spec};
         view.reports = {reports.data(), &reports[1]};
         view.joined = true;
         std::vector<PlannedEvent> events;
         GroupSpec const& group = config->spec.groups[0];
-        return plan_copies(view, decision, group, group.resources[0], events).record.value().is_current(beta);
+        return plan_copies(view, decision, group, group.resources[0], events).record.value();
     }
 
     ConfigPtr config = replicated_config({}, false);
@@ -282,6 +329,14 @@ TEST_F(ReplicaTarget, CountsOnlyWhenItIsReached) {
     EXPECT_TRUE(replica_becomes_current());
     replica.state.position.offset = 99;
     EXPECT_FALSE(replica_becomes_current());
+}
+
+TEST_F(ReplicaTarget, ACopyWhoseServerCannotStartIsKeptAtTheFirstStart) {
+    decision.copies.clear();
+    decision.old_copies.clear();
+    primary = {.state = {.role = CopyRole::replica, .id = 10}};
+    replica.state = {.role = CopyRole::stopped, .cannot_start = true};
+    EXPECT_EQ(planned_record().kept, beta);
 }
 
 TEST_F(ReplicaTarget, CountsOnlyUnderItsOwnMark) {

@@ -24,6 +24,12 @@ REASON(promotion_needs_final_position, "",
        "progress for 5 s, the group returns to the old primary.",
        "No action is needed.")
 
+REASON(promotion_overdue, "",
+       "the server was not ready for its promotion within the time that the attribute 'online-timeout' allows",
+       "The server is still starting, or does not stop following the old primary. The group fails over if the other copy is "
+       "current.",
+       "Read the server's own log. If a recovery only needs more time, increase `online-timeout`.")
+
 // Problems of a server that is not the primary.
 
 REASON(replica_server_did_not_start, "cause",
