@@ -1,37 +1,32 @@
-// Takes requests over TLS and passes them on to the daemon's socket in the name of the client's certificate. Made and run by main.cpp.
+// The requests that clusterd-remote serves: the web console, and the API for clients with a certificate.
 //
-// It promises: nobody without a certificate of the clients' authority gets further than the handshake; a client looks, unless it is named as an
-// operator; sizes, times and connections are bounded, so that it takes no more than a few of the daemon's connections.
+// An API request is passed on to the daemon's socket in the name of the client's certificate. The client has read-only access
+// unless it is named as an operator.
 #pragma once
 
-#include <cstdint>
-#include <memory>
+#include "clusterd/programs/console/api/console.hpp"
+
+#include <atomic>
 #include <string>
 #include <vector>
 
 namespace clusterd::remote {
 
-struct Settings {
-    std::string address = "0.0.0.0";
-    std::uint16_t port = 7781;  // 0: any free one
-    std::string certificate, key, clients_ca;
-    std::string revoked;                 // empty: none is
-    std::vector<std::string> operators;  // common names
-    std::string socket = "/run/clusterd/clusterd.sock";
-};
-
-class Server {
+class Server final : public console::HttpService {
 public:
-    explicit Server(Settings settings);  // listens; throws what is wrong, naming file or address
-    ~Server();
-    Server(Server const&) = delete;
-    Server& operator=(Server const&) = delete;
-    std::uint16_t port() const;
-    void run();  // until SIGTERM or SIGINT
+    Server(console::Console& web, std::string socket, std::vector<std::string> operators)
+        : console_(web), socket_(std::move(socket)), operators_(std::move(operators)) {}
+
+    std::size_t body_limit(console::HttpRequest const& head) override;
+    console::HttpResponse respond(console::HttpRequest const& request) override;
 
 private:
-    struct Impl;
-    std::unique_ptr<Impl> impl_;
+    console::HttpResponse pass_on(console::HttpRequest const& request, std::string const& name) const;
+
+    console::Console& console_;
+    std::string const socket_;
+    std::vector<std::string> const operators_;  // common names
+    std::atomic<int> api_requests_ = 0;
 };
 
 }  // namespace clusterd::remote

@@ -1,0 +1,56 @@
+#include "clusterd/programs/clusterctl/change_text.hpp"
+#include "clusterd/programs/clusterctl/console/console_verb.hpp"
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/failure.hpp"
+#include "clusterd/programs/clusterctl/input_file.hpp"
+#include "clusterd/programs/clusterctl/output.hpp"
+#include "clusterd/wire/status.hpp"
+#include "config/advice.hpp"
+#include "config/parse.hpp"
+#include "config/redact.hpp"
+#include "config/standard_text.hpp"
+
+#include <fmt/format.h>
+
+#include <cstdio>
+
+namespace clusterd::tool {
+namespace {
+
+constexpr char const* edited_text_name = "the configuration";
+
+// JSON's null if one of the texts cannot be read.
+std::string plan_between(std::string const& active, std::string const& proposed) {
+    auto before = parse_config(active, "", Standing::counts);
+    auto after = parse_config(proposed, "", Standing::counts);
+    if (!before.spec || !after.spec) return "null";
+    return change_json({std::move(*before.spec), std::move(before.telling)}, {std::move(*after.spec), std::move(after.telling)});
+}
+
+}  // namespace
+
+int check_console_input(Options const& options) {
+    expect_json_on_stdout();
+    std::string xml = standard_text(read_input("-"));
+    auto checked = parse_config(xml, edited_text_name);
+    if (!checked.rewritten.empty()) xml = std::move(checked.rewritten);
+    if (checked.spec)
+        for (Problem& advice : advice_on(*checked.spec)) checked.problems.push_back(std::move(advice));
+
+    // The revision is read first. If the configuration changes in between, an apply with this revision is refused.
+    Daemon daemon(options.socket);
+    auto const status = parse_status(daemon.get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error()};
+    std::string const active = daemon.get("/v1/config");
+    // A read-only user gets the active configuration without its secrets, so the proposed one is compared without them too.
+    bool const redacted = active.find(redaction_mark) != std::string::npos;
+    if (redacted && checked.spec) xml = Redactor().configuration(xml);
+    std::string const result =
+        fmt::format(R"({{"valid":{},"problems":{},"revision":{},"unchanged":{},"redacted":{},"plan":{}}})",
+                    checked.spec.has_value(), problems_json(checked.problems, edited_text_name), status->origin.revision,
+                    xml == active, redacted, checked.spec ? plan_between(active, xml) : "null");
+    std::puts(result.c_str());
+    return exit_done;
+}
+
+}  // namespace clusterd::tool

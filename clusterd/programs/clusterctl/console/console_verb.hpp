@@ -1,0 +1,14 @@
+// `clusterctl console`: the web console, with the caller's rights.
+#pragma once
+
+#include "clusterd/programs/clusterctl/tool.hpp"
+
+namespace clusterd::tool {
+
+void add_console(Syntax const& app, Options const& options, Chosen& chosen);
+
+// Prints the problems and the plan of the configuration on standard input, as JSON. Unlike `check` and `plan apply`, it runs no
+// agent and looks at no file, because the text may come from a user who must not run programs on this node.
+int check_console_input(Options const& options);
+
+}  // namespace clusterd::tool

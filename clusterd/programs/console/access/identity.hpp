@@ -1,0 +1,24 @@
+// Who has logged in, and what that user may do.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace clusterd::console {
+
+// Each role includes the roles before it. The API calls the first two `look` and `operate` too.
+enum class Role : std::uint8_t { look, operate, apply };
+enum class LoginMethod : std::uint8_t { token, certificate, password };
+
+struct Identity {
+    std::string user;
+    Role role = Role::look;
+    LoginMethod method = LoginMethod::token;
+    std::string credential = {};  // After a token login, the privileged process requires this secret with every call.
+};
+
+inline char const* api_role(Role role) {
+    return role == Role::look ? "look" : "operate";
+}
+
+}  // namespace clusterd::console

@@ -1,0 +1,128 @@
+#include "clusterd/programs/console/api/logins.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/console/access/password_request.hpp"
+#include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/api/json.hpp"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <algorithm>
+#include <cstdio>
+
+namespace clusterd::console {
+namespace {
+
+Result<std::string> ask_verifier(std::string const& path, std::string const& request) {
+    sockaddr_un address{};
+    address.sun_family = AF_UNIX;
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    UniqueFd const verifier(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    timeval const timeout{.tv_sec = 30, .tv_usec = 0};
+    for (int const option : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(verifier.get(), SOL_SOCKET, option, &timeout, sizeof timeout);
+    if (connect(verifier.get(), reinterpret_cast<sockaddr const*>(&address), sizeof address) != 0) return Error{errno_text()};
+    if (auto const written = os::write_all(verifier.get(), request); !written) return written.failure();
+    shutdown(verifier.get(), SHUT_WR);
+    auto verdict = os::read_up_to(verifier.get(), 16);
+    if (verdict && verdict->empty()) return Error{"it closed the connection"};
+    return verdict;
+}
+
+HttpResponse login_failure(std::string const& message) {
+    return error_response(401, "login-failed", message);
+}
+
+}  // namespace
+
+void log_line(std::string const& text) {
+    std::fprintf(stderr, "%s\n", printable_ascii(text).c_str());
+}
+
+Logins::Logins(Cluster& cluster, LoginSettings settings)
+    : cluster_(cluster), settings_(std::move(settings)), sessions_(settings_.limits) {}
+
+std::vector<std::string> Logins::methods_for(HttpRequest const& request) const {
+    std::vector<std::string> methods;
+    if (settings_.tokens) methods.emplace_back("token");
+    if (request.certificate_name) methods.emplace_back("certificate");
+    if (!settings_.password_socket.empty()) methods.emplace_back("password");
+    return methods;
+}
+
+Logins::Verdict Logins::check_token(std::string const& token) {
+    if (!settings_.tokens) return login_failure("this server does not use one-time tokens");
+    Answer const answer = cluster_.call({}, {Call::Kind::login, token.substr(0, 100)});
+    if (!answer.ok())
+        return login_failure(
+            "this link has expired or was already used. To get a new link, press Enter in the terminal that runs "
+            "'clusterctl console'");
+    json::value const granted = parse_json(answer.body);
+    return Identity{text_member(granted, "user"), static_cast<Role>(number_member(granted, "role")), LoginMethod::token,
+                    text_member(granted, "credential")};
+}
+
+Logins::Verdict Logins::check_certificate(HttpRequest const& request) const {
+    if (!request.certificate_name) return login_failure("your browser did not present a client certificate");
+    if (request.certificate_name->empty()) return login_failure("your certificate has no common name, which the history needs");
+    auto const& operators = settings_.operators;
+    bool const operates = std::find(operators.begin(), operators.end(), *request.certificate_name) != operators.end();
+    Role const role = std::min(operates ? Role::operate : Role::look, settings_.highest_role);
+    return Identity{*request.certificate_name, role, LoginMethod::certificate};
+}
+
+Logins::Verdict Logins::check_password(std::string const& user, std::string const& password, std::string const& address) const {
+    if (settings_.password_socket.empty()) return login_failure("logins with a password are not enabled on this server");
+    std::string const request = encode_password_request({user, password, address});
+    auto const verdict = parse_password_request(request) ? ask_verifier(settings_.password_socket, request) : std::string("denied");
+    if (!verdict) {
+        log_line("cannot reach clusterd-login at " + settings_.password_socket + ": " + verdict.error() +
+                 ". Check that clusterd-login.socket is active, and that clusterd-remote is in the group clusterd-login");
+        return error_response(503, "busy", "passwords cannot be checked at the moment. See 'journalctl -u clusterd-remote'");
+    }
+    if (*verdict != "look" && *verdict != "operate")
+        return login_failure("the user name or the password is wrong, or the user is not in the group clusterd or clusterd-admin");
+    return Identity{user, std::min(*verdict == "look" ? Role::look : Role::operate, settings_.highest_role), LoginMethod::password};
+}
+
+std::variant<std::string, HttpResponse> Logins::log_in(HttpRequest const& request) {
+    json::value const body = parse_json(request.body);
+    bool const by_certificate = flag_member(body, "certificate");
+    bool const by_token = member(body, "token").is_string();
+    if (!by_certificate && !by_token && !member(body, "password").is_string())
+        return error_response(400, "bad-request", "a login needs the member 'token', 'certificate', or 'user' and 'password'");
+    std::string const user = by_token ? "" : text_member(body, "user");
+    if (!by_certificate && !throttle_.admit(request.client_address, user, Clock::now())) {
+        HttpResponse refusal = error_response(429, "too-many-attempts", "too many logins have failed. Try again in a minute");
+        refusal.headers.emplace_back("Retry-After", "60");
+        return refusal;
+    }
+    Verdict verdict = by_certificate ? check_certificate(request)
+                      : by_token     ? check_token(text_member(body, "token"))
+                                     : check_password(user, text_member(body, "password"), request.client_address);
+    if (auto* const refusal = std::get_if<HttpResponse>(&verdict)) {
+        // The name is left out, because users sometimes type their password there.
+        if (!by_certificate) log_line("a login from " + request.client_address + " failed");
+        return std::move(*refusal);
+    }
+    if (!by_certificate) throttle_.succeeded(request.client_address, user);
+    Identity const& identity = std::get<Identity>(verdict);
+    log_line(identity.user + " logged in from " + request.client_address + (identity.role == Role::look ? " (read-only)" : ""));
+    return sessions_.open(identity, Clock::now());
+}
+
+void Logins::log_out(HttpRequest const& request) {
+    auto const session = sessions_.close(bearer_token(request), Clock::now());
+    if (!session) return;
+    if (settings_.tokens) cluster_.call(session->identity, {Call::Kind::logout});
+    log_line(session->identity.user + " logged out");
+}
+
+std::optional<Session> Logins::session_of(HttpRequest const& request) {
+    auto session = sessions_.find(bearer_token(request), Clock::now());
+    bool const needs_certificate = session && session->identity.method == LoginMethod::certificate;
+    if (needs_certificate && request.certificate_name != session->identity.user) return std::nullopt;
+    return session;
+}
+
+}  // namespace clusterd::console

@@ -1,0 +1,187 @@
+#include "clusterd/programs/console/api/operation_run.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "config/client_address.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+namespace clusterd::console {
+namespace {
+
+constexpr std::size_t most_progress_lines = 200;
+constexpr auto longest_command = std::chrono::hours(1);
+constexpr auto longest_worker_restart = std::chrono::seconds(5);
+constexpr auto longest_measurement = std::chrono::seconds(5);
+
+bool awaits_measurement(Spec const* spec, json::value const& failover) {
+    GroupSpec const* const group = spec != nullptr ? group_named(*spec, text_member(failover, "group")) : nullptr;
+    return group != nullptr && client_address(*group) && member(failover, "client_ms").is_null();
+}
+
+}  // namespace
+
+OperationRun::OperationRun(Cluster& cluster, ActiveConfig& config, Identity identity, Action action, std::string const& id)
+    : cluster_(cluster), config_(config), identity_(std::move(identity)), action_(std::move(action)) {
+    auto const now = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+    document_ = {{"id", id},
+                 {"action", action_.name},
+                 {"target", action_.target},
+                 {"user", identity_.user},
+                 {"reason", action_.reason},
+                 {"started_ms", now.count()},
+                 {"state", "running"},
+                 {"message", ""}};
+    for (char const* const list : {"progress", "failovers", "gaps", "problems"}) document_[list].emplace_array();
+}
+
+void OperationRun::run(Listener changed) {
+    changed_ = std::move(changed);
+    if (action_.name == "restart")
+        run_tool({Call::Kind::restart, action_.target});
+    else if (action_.name == "drill")
+        run_tool({Call::Kind::drill, action_.target});
+    else if (action_.name == "confirm")
+        run_tool({Call::Kind::confirm});
+    else if (action_.name == "rollback")
+        roll_back();
+    else if (action_.name == "apply")
+        run_tool({.kind = Call::Kind::apply,
+                  .body = action_.xml,
+                  .revision = static_cast<std::uint64_t>(action_.revision),
+                  .confirm_ms = static_cast<std::uint64_t>(action_.confirm_ms)});
+    else
+        run_command();
+    changed_(document());
+}
+
+void OperationRun::run_command() {
+    bool const moves_groups = action_.name == "move" || action_.drain || action_.failback;
+    std::set<std::string> const known = moves_groups ? known_failovers() : std::set<std::string>();
+    Answer const accepted = cluster_.call(identity_, {Call::Kind::post, "/v1/commands", command_body(action_, identity_.user)});
+    if (!accepted.ok()) return set_failure(accepted);
+    if (follow_command(text_member(parse_json(accepted.body), "id")) && moves_groups) collect_failovers(known);
+}
+
+// Returns whether the command succeeded.
+bool OperationRun::follow_command(std::string const& id) {
+    auto const started = std::chrono::steady_clock::now();
+    auto answered = started;
+    std::int64_t seen = 0;
+    while (answered - started < longest_command) {
+        Answer const answer = cluster_.get(identity_, "/v1/commands/" + id + "?wait_ms=1000&after=" + std::to_string(seen));
+        if (answer.status == 502 && std::chrono::steady_clock::now() - answered < longest_worker_restart) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(100));
+            continue;
+        }
+        json::value const progress = parse_json(answer.body);
+        if (!answer.ok()) {
+            set_result("failed", "the result is unknown, so check the status. Cause: " + text_member(progress, "error"));
+            return false;
+        }
+        answered = std::chrono::steady_clock::now();
+        std::string message;
+        for (json::value const& update : array_member(progress, "updates")) {
+            seen = std::max(seen, number_member(update, "n"));
+            message = text_member(update, "message");
+            if (text_member(update, "outcome") == "running") add_progress(message);
+        }
+        std::string const outcome = text_member(progress, "outcome");
+        if (outcome == "running") continue;
+        set_result(outcome, message);
+        return outcome == "done";
+    }
+    set_result("failed", "the command did not finish within an hour, but it is still running. Check the status");
+    return false;
+}
+
+void OperationRun::run_tool(Call call) {
+    call.reason = action_.reason;
+    Answer const answer = cluster_.call(identity_, call);
+    if (!answer.ok()) return set_failure(answer);
+    for (std::string_view const line : split_lines(answer.warnings)) add_progress(line);
+    json::value const result = parse_json(answer.body);
+    for (json::value const& leg : array_member(result, "legs")) add_gap(leg, member(leg, "failover"));
+    bool const is_drill = call.kind == Call::Kind::drill;
+    set_result("done", is_drill ? action_.target + " moved to the other node and back" : text_member(result, "message"));
+}
+
+void OperationRun::roll_back() {
+    Answer const answer = cluster_.get(identity_, "/v1/status");
+    if (!answer.ok()) return set_failure(answer);
+    json::value const status = parse_json(answer.body);
+    if (member(status, "confirm_until").is_null()) return set_result("refused", "no configuration is waiting for a confirmation");
+    std::int64_t const active = number_member(status, "revision");
+    Answer previous = cluster_.get(identity_, "/v1/config/revisions/" + std::to_string(active - 1));
+    if (!previous.ok()) return set_failure(previous);
+    run_tool({.kind = Call::Kind::apply, .body = std::move(previous.body), .revision = static_cast<std::uint64_t>(active)});
+}
+
+std::set<std::string> OperationRun::known_failovers() {
+    json::value const all = parse_json(cluster_.get(identity_, "/v1/failovers").body);
+    std::set<std::string> ids;
+    for (json::value const& failover : array_member(all, "failovers")) ids.insert(text_member(failover, "id"));
+    return ids;
+}
+
+// The timeline and the client's measurement arrive shortly after the command has ended.
+void OperationRun::collect_failovers(std::set<std::string> const& known) {
+    auto const spec = config_.spec(identity_);
+    auto const started = std::chrono::steady_clock::now();
+    json::array fresh;
+    while (true) {
+        json::value const all = parse_json(cluster_.get(identity_, "/v1/failovers").body);
+        fresh.clear();
+        for (json::value const& failover : array_member(all, "failovers")) {
+            bool const is_meant = action_.name != "move" || text_member(failover, "group") == action_.target;
+            if (is_meant && !known.contains(text_member(failover, "id"))) fresh.push_back(failover);
+        }
+        auto const waited = std::chrono::steady_clock::now() - started;
+        auto const is_pending = [&spec](json::value const& failover) { return awaits_measurement(spec.get(), failover); };
+        bool const incomplete =
+            fresh.empty() ? waited < std::chrono::seconds(2) : std::any_of(fresh.begin(), fresh.end(), is_pending);
+        if (!incomplete || waited >= longest_measurement) break;
+        std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    }
+    for (json::value const& failover : fresh) add_gap(failover, failover);
+}
+
+// `move` has the members from, to and client_ms. `failover` is null if no timeline was recorded.
+void OperationRun::add_gap(json::value const& move, json::value const& failover) {
+    std::int64_t total = 0;
+    for (json::value const& phase : array_member(failover, "phases"))
+        total += std::max<std::int64_t>(number_member(phase, "ms"), 0);
+    bool const recorded = failover.is_object();
+    if (recorded) document_["failovers"].as_array().push_back(failover);
+    document_["gaps"].as_array().push_back(json::object{{"group", recorded ? text_member(failover, "group") : action_.target},
+                                                        {"from", member(move, "from")},
+                                                        {"to", member(move, "to")},
+                                                        {"client_ms", member(move, "client_ms")},
+                                                        {"total_ms", recorded ? json::value(total) : json::value()}});
+}
+
+void OperationRun::add_progress(std::string_view line) {
+    json::array& lines = document_["progress"].as_array();
+    if (line.empty() || lines.size() >= most_progress_lines) return;
+    lines.emplace_back(line);
+    changed_(document());
+}
+
+void OperationRun::set_result(std::string_view state, std::string const& message) {
+    document_["state"] = state;
+    document_["message"] = message;
+}
+
+void OperationRun::set_failure(Answer const& answer) {
+    json::value const error = parse_json(answer.body);
+    document_["problems"] = array_member(error, "problems");
+    bool const refused = answer.status == 400 || answer.status == 403 || answer.status == 409;
+    std::string message = text_member(error, "message");
+    if (message.empty()) message = text_member(error, "error");
+    // clusterctl calls the text "standard input", which means nothing to a user of the console.
+    if (!array_member(error, "problems").empty()) message = "the configuration is not valid, so nothing was changed";
+    set_result(refused ? "refused" : "failed", message);
+}
+
+}  // namespace clusterd::console

@@ -1,0 +1,185 @@
+#include "clusterd/programs/console/api/session_routes.hpp"
+
+#include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/api/action_forecast.hpp"
+#include "clusterd/programs/console/api/descriptions.hpp"
+#include "config/parse.hpp"
+
+#include <array>
+
+namespace clusterd::console {
+namespace {
+
+HttpResponse response_of(Answer answer) {
+    bool const is_json = answer.body.starts_with('{');
+    return {answer.status, is_json ? "application/json" : "text/plain; charset=utf-8", std::move(answer.body)};
+}
+
+HttpResponse unknown_route() {
+    return error_response(404, "not-found", "there is no such route");
+}
+
+HttpResponse bad_request(std::string const& message) {
+    return error_response(400, "bad-request", message);
+}
+
+// https://alpha.example.com:7781 becomes https://beta.example.com:7781. With any other host, the peer's name stands alone.
+std::string default_peer_url(std::string const& host, std::string const& node, std::string const& peer) {
+    std::string const name = host_name_of(host);
+    std::string const domain = name.starts_with(host_name_of(node) + ".") ? name.substr(node.size()) : "";
+    std::size_t const colon = host.rfind(':');
+    std::string const port = colon == std::string::npos || host.ends_with(']') ? "" : host.substr(colon);
+    return "https://" + peer + domain + port + "/";
+}
+
+}  // namespace
+
+SessionRoutes::SessionRoutes(Cluster& cluster, Logins& logins, std::string peer_url, FleetPairs fleet)
+    : cluster_(cluster),
+      logins_(logins),
+      peer_url_(std::move(peer_url)),
+      config_(cluster),
+      fleet_(cluster, std::move(fleet)),
+      read_only_feed_(cluster),
+      operator_feed_(cluster),
+      operations_(cluster, config_, [this](std::string const& document) { operator_feed_.broadcast("operation", document); }) {}
+
+HttpResponse SessionRoutes::respond(HttpRequest const& request, Session const& session) {
+    if (request.target.starts_with("/console/v1/")) return daemon_route(request, session.identity);
+    return request.method == "GET" ? get(request, session) : post(request, session.identity);
+}
+
+HttpResponse SessionRoutes::get(HttpRequest const& request, Session const& session) {
+    Identity const& identity = session.identity;
+    auto const path = percent_decoded(path_of(request.target));
+    if (!path) return bad_request("the path has a malformed escape or a control character");
+    std::string const last = path->substr(path->rfind('/') + 1);
+    if (*path == "/console/session") return {.body = json::serialize(session_document(request, session))};
+    if (*path == "/console/stream") return stream(request, identity);
+    if (*path == "/console/types") return {.body = types_document()};
+    if (*path == "/console/glossary") return {.body = glossary_document()};
+    if (*path == "/console/fleet") return {.body = fleet_.document(identity)};
+    if (*path == "/console/groups/" + last) return group(last, identity);
+    if (*path == "/console/why") {
+        auto const name = query_parameter(request.target, "name");
+        if (!name) return bad_request("the name has a malformed escape or a control character");
+        return run_limited(identity, {Call::Kind::why, *name});
+    }
+    // An operation's messages can quote secrets, so read-only users see only the events that the operation causes.
+    bool const operates = identity.role != Role::look;
+    if (*path == "/console/operations") return {.body = operates ? operations_.all() : R"({"operations":[]})"};
+    if (*path != "/console/operations/" + last) return unknown_route();
+    auto const operation = operates ? operations_.find(last) : std::nullopt;
+    return operation ? HttpResponse{.body = *operation} : error_response(404, "not-found", "this operation is not known");
+}
+
+HttpResponse SessionRoutes::post(HttpRequest const& request, Identity const& identity) {
+    std::string_view const path = path_of(request.target);
+    if (path == "/console/operations") return start_operation(request, identity);
+    if (path == "/console/config/check") return check_configuration(request, identity);
+    if (path == "/console/logout") {
+        logins_.log_out(request);
+        return {.body = "{}"};
+    }
+    if (path != "/console/forecast") return unknown_route();
+    auto const action = parse_action(request.body);
+    if (!action) return bad_request(action.error());
+    if (action->changes_configuration()) return bad_request("use /console/config/check for the plan of a configuration");
+    return response_of(forecast_action(cluster_, identity, *action));
+}
+
+HttpResponse SessionRoutes::welcome(HttpRequest const& request, std::string const& secret) {
+    json::object document = session_document(request, logins_.sessions().find(secret, Clock::now()).value());
+    document["session"] = secret;
+    return {.body = json::serialize(document), .authenticated = true};
+}
+
+json::object SessionRoutes::session_document(HttpRequest const& request, Session const& session) {
+    constexpr std::array methods{"token", "certificate", "password"};
+    Identity const& identity = session.identity;
+    json::value const status = parse_json(cluster_.get(identity, "/v1/status").body);
+    std::string const node = text_member(status, "node");
+    std::string peer;
+    for (json::value const& each : array_member(status, "nodes"))
+        if (text_member(each, "name") != node) peer = text_member(each, "name");
+    bool const derives_url = peer_url_.empty() && request.tls && !peer.empty();
+    return {{"user", identity.user},
+            {"role", api_role(identity.role)},
+            {"may_apply", identity.role == Role::apply},
+            {"method", methods.at(static_cast<std::size_t>(identity.method))},
+            {"node", text_or_null(node)},
+            {"peer", text_or_null(peer)},
+            {"peer_url", text_or_null(derives_url ? default_peer_url(request.host, node, peer) : peer_url_)},
+            {"fleet", fleet_.has_other_pairs()},
+            {"expires_in_ms", std::chrono::duration_cast<std::chrono::milliseconds>(session.expires - Clock::now()).count()},
+            {"version", CLUSTERD_VERSION}};
+}
+
+HttpResponse SessionRoutes::stream(HttpRequest const& request, Identity const& identity) {
+    auto const events = std::make_shared<EventStream>(logins_.sessions(), std::string(bearer_token(request)));
+    bool const operates = identity.role != Role::look;
+    if (!(operates ? operator_feed_ : read_only_feed_).add(events))
+        return error_response(503, "busy", "too many pages of the console are open. Close one, and try again");
+    if (operates) operations_.for_each_running([&events](std::string const& document) { events->send("operation", document); });
+    return {.content_type = "text/event-stream", .stream = events};
+}
+
+// The daemon enforces the role. Commands are not passed on, because the browser could then choose the name in the history.
+HttpResponse SessionRoutes::daemon_route(HttpRequest const& request, Identity const& identity) {
+    std::string target = request.target.substr(std::string_view("/console").size());
+    // A waiting request occupies a thread, so a read-only user could otherwise take all threads from the operators.
+    if (request.method == "GET" && target.find("wait_ms") != std::string::npos)
+        return bad_request("wait_ms is not supported here. Use /console/stream");
+    if (request.method == "GET") return response_of(cluster_.get(identity, std::move(target)));
+    if (path_of(target) != "/v1/plan" && path_of(target) != "/v1/readiness")
+        return error_response(403, "forbidden", "the console does not pass on this request. Actions go to /console/operations");
+    return response_of(cluster_.call(identity, {Call::Kind::post, std::move(target), request.body}));
+}
+
+HttpResponse SessionRoutes::group(std::string const& name, Identity const& identity) {
+    auto const spec = config_.spec(identity);
+    if (!spec) return error_response(502, "no-daemon", "the active configuration cannot be read from clusterd on this node");
+    GroupSpec const* const found = group_named(*spec, name);
+    if (found == nullptr) return error_response(404, "not-found", "there is no group '" + printable_ascii(name) + "'");
+    // Only the owner runs the checks, and the peer does not report their durations.
+    json::value const status = parse_json(cluster_.get(identity, "/v1/status").body);
+    CheckMetrics metrics;
+    for (json::value const& each : array_member(status, "groups"))
+        if (text_member(each, "name") == name && member(each, "owner") == member(status, "node"))
+            metrics = parse_check_metrics(cluster_.get(identity, "/metrics").body);
+    return {.body = group_document(*found, metrics, recent_checks_)};
+}
+
+HttpResponse SessionRoutes::start_operation(HttpRequest const& request, Identity const& identity) {
+    auto action = parse_action(request.body);
+    if (!action) return bad_request(action.error());
+    std::string const description = action->name + (action->target.empty() ? "" : " " + action->target);
+    bool const needs_root = action->changes_configuration();
+    if (identity.role < (needs_root ? Role::apply : Role::operate)) {
+        log_line(identity.user + " was refused: " + description);
+        return error_response(403, "forbidden",
+                              needs_root ? "changing the configuration requires root on a node. Run 'sudo clusterctl console' there"
+                                         : "you have read-only access, so you cannot run this action");
+    }
+    auto const document = operations_.start(identity, std::move(*action));
+    if (!document) return error_response(503, "busy", "too many actions are in progress. Wait until one has finished");
+    log_line(identity.user + " requested: " + description);
+    return {.status = 202, .body = *document};
+}
+
+HttpResponse SessionRoutes::check_configuration(HttpRequest const& request, Identity const& identity) {
+    json::value const body = parse_json(request.body);
+    auto const* const xml = member(body, "xml").if_string();
+    if (xml == nullptr) return bad_request("the request's body must be a JSON object with the text 'xml'");
+    if (xml->size() > config_max_bytes) return error_response(413, "too-large", "the configuration is larger than 4 MiB");
+    return run_limited(identity, {.kind = Call::Kind::check, .body = std::string(*xml)});
+}
+
+HttpResponse SessionRoutes::run_limited(Identity const& identity, Call const& call) {
+    if (!free_processes_.try_acquire_for(std::chrono::seconds(10)))
+        return error_response(503, "busy", "the server is busy. Try again in a moment");
+    std::shared_ptr<void> const release(nullptr, [this](void*) { free_processes_.release(); });
+    return response_of(cluster_.call(identity, call));
+}
+
+}  // namespace clusterd::console

@@ -1,0 +1,57 @@
+// Everything that the console can ask of a cluster. It is also the complete interface of the privileged process.
+#pragma once
+
+#include "clusterd/programs/console/access/identity.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace clusterd::console {
+
+struct Call {
+    enum class Kind : std::uint8_t {
+        get,           // `target` is a path of the API.
+        post,          // The same, with a `body`.
+        why,           // `target` is a name.
+        check,         // `body` is a configuration.
+        fleet_status,  // `target` is a URL from the fleet file.
+        restart,
+        drill,
+        apply,  // `body` is a configuration.
+        confirm,
+        login,  // `target` is a one-time token. Only the privileged process implements this kind and the next.
+        logout,
+    };
+
+    Kind kind = Kind::get;
+    std::string target = {};
+    std::string body = {};
+    std::string reason = {};
+    std::uint64_t revision = 0;    // For apply: the revision that must be active.
+    std::uint64_t confirm_ms = 0;  // For apply: 0 means that there is no rollback.
+    bool operator==(Call const&) const = default;
+};
+
+// The status is an HTTP status. If it is not ok(), the body is a JSON object with the member "error".
+struct Answer {
+    unsigned status = 200;
+    std::string body = {};
+    std::string warnings = {};  // The lines that clusterctl printed on standard error.
+
+    bool ok() const { return status >= 200 && status < 300; }
+    bool operator==(Answer const&) const = default;
+};
+
+// Calls block, and may come from several threads.
+class Cluster {
+public:
+    Cluster() = default;
+    Cluster(Cluster const&) = delete;
+    Cluster& operator=(Cluster const&) = delete;
+    virtual ~Cluster() = default;
+
+    virtual Answer call(Identity const& identity, Call const& call) = 0;
+    Answer get(Identity const& identity, std::string path) { return call(identity, {Call::Kind::get, std::move(path)}); }
+};
+
+}  // namespace clusterd::console

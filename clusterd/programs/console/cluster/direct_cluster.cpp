@@ -1,0 +1,139 @@
+#include "clusterd/programs/console/cluster/direct_cluster.hpp"
+
+#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/http/server.hpp"
+
+#include <grp.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::console {
+namespace {
+
+using namespace std::chrono_literals;
+
+Answer failed_call(unsigned status, std::string_view code, std::string const& message) {
+    return {status, error_response(status, code, message).body};
+}
+
+Role role_needed_for(Call::Kind kind) {
+    if (kind == Call::Kind::apply || kind == Call::Kind::confirm) return Role::apply;
+    return kind == Call::Kind::restart || kind == Call::Kind::drill ? Role::operate : Role::look;
+}
+
+// The daemon records "ann (uid 1000)" for `clusterctl console`, and "ann (console, via uid 998)" for clusterd-remote.
+std::string reduced_rights(Identity const& identity) {
+    return std::string(api_role(identity.role)) + (identity.method == LoginMethod::token ? "" : " console");
+}
+
+std::string installed_clusterctl() {
+    std::error_code ignored;
+    auto const programs = std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path();
+    if (std::filesystem::exists(programs / "clusterctl", ignored)) return programs / "clusterctl";
+    return programs.parent_path().parent_path() / "bin/clusterctl";
+}
+
+unsigned status_of_exit_code(int code) {
+    constexpr unsigned statuses[] = {200, 422, 400, 502, 504, 409};  // In the order of clusterctl's exit codes.
+    return code >= 0 && code < static_cast<int>(std::size(statuses)) ? statuses[code] : 500;
+}
+
+}  // namespace
+
+Role role_of_this_process(std::string const& socket) {
+    if (geteuid() == 0) return Role::apply;
+    struct stat file{};
+    if (stat(socket.c_str(), &file) == 0 && file.st_uid == geteuid()) return Role::operate;
+    group const* const operators = getgrnam("clusterd-admin");
+    bool const is_member = operators != nullptr && (getegid() == operators->gr_gid || group_member(operators->gr_gid) != 0);
+    return is_member ? Role::operate : Role::look;
+}
+
+DirectCluster::DirectCluster(ClusterSettings settings) : settings_(std::move(settings)) {
+    if (settings_.clusterctl.empty()) settings_.clusterctl = installed_clusterctl();
+}
+
+Answer DirectCluster::call(Identity const& identity, Call const& call) {
+    if (identity.role < role_needed_for(call.kind)) return failed_call(403, "forbidden", "your role does not permit this action");
+    switch (call.kind) {
+        case Call::Kind::get:
+            return request(identity, "GET", call);
+        case Call::Kind::post:
+            return request(identity, "POST", call);
+        case Call::Kind::why:
+            if (call.target.empty()) return run_clusterctl(identity, call, {"why"}, 30s);
+            return run_clusterctl(identity, call, {"why", "--", call.target}, 30s);
+        case Call::Kind::check:
+            return run_clusterctl(identity, call, {"console", "--check-input"}, 60s);
+        case Call::Kind::fleet_status:
+            return fleet_status(identity, call.target);
+        case Call::Kind::restart:
+            return run_clusterctl(identity, call, {"restart", "--", call.target}, 1h);
+        case Call::Kind::drill:
+            return run_clusterctl(identity, call, {"drill", "--yes", "--", call.target}, 1h);
+        case Call::Kind::apply:
+            return apply(identity, call);
+        case Call::Kind::confirm:
+            return run_clusterctl(identity, call, {"confirm"}, 1h);
+        case Call::Kind::login:
+        case Call::Kind::logout:
+            break;
+    }
+    return failed_call(400, "bad-request", "this server does not use one-time tokens");
+}
+
+Answer DirectCluster::request(Identity const& identity, char const* method, Call const& call) const {
+    // The status never waits, so a daemon that does not send it soon is frozen, and the page must say so.
+    bool const is_live_data = call.target == "/v1/status" || call.target.starts_with("/v1/events");
+    auto response =
+        ask_daemon(settings_.socket, {method, call.target, reduced_rights(identity), call.body, is_live_data ? 4s : 80s});
+    if (response) return {response->status, std::move(response->body)};
+    return failed_call(
+        502, "no-daemon",
+        "clusterd on this node does not respond (" + response.error() + "). Check it with 'systemctl status clusterd'");
+}
+
+Answer DirectCluster::fleet_status(Identity const& identity, std::string const& url) const {
+    auto const has_url = [&url](auto const& urls) { return std::find(urls.begin(), urls.end(), url) != urls.end(); };
+    if (std::none_of(settings_.fleet.begin(), settings_.fleet.end(), has_url))
+        return failed_call(403, "forbidden", "this URL is not in the fleet file");
+    std::vector<std::string> words{"--timeout=3s", "--remote=" + url};
+    if (!settings_.fleet_certificate.empty()) words.push_back("--certificate=" + settings_.fleet_certificate);
+    if (!settings_.fleet_ca.empty()) words.push_back("--ca=" + settings_.fleet_ca);
+    words.emplace_back("status");
+    return run_clusterctl(identity, {Call::Kind::fleet_status}, words, 10s);
+}
+
+Answer DirectCluster::apply(Identity const& identity, Call const& call) const {
+    std::vector<std::string> words{"apply", "--yes", "--revision=" + std::to_string(call.revision)};
+    if (call.confirm_ms != 0) words.push_back("--confirm=" + std::to_string(call.confirm_ms) + "ms");
+    words.emplace_back("-");
+    return run_clusterctl(identity, call, words, 1h);
+}
+
+// The child has its own process group and outlives this process, so that stopping the console does not interrupt a restart.
+Answer DirectCluster::run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> const& words,
+                                     std::chrono::seconds timeout) const {
+    std::vector<std::string> argv{settings_.clusterctl, "--json"};
+    if (!call.reason.empty()) argv.push_back("--reason=" + call.reason);
+    argv.insert(argv.end(), words.begin(), words.end());
+    std::vector<std::string> environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+                                         "CLUSTERD_SOCKET=" + settings_.socket, "SUDO_USER=" + identity.user};
+    if (role_needed_for(call.kind) != Role::apply) environment.push_back("CLUSTERD_AS=" + reduced_rights(identity));
+    auto run = os::run_child({.argv = std::move(argv), .environment = std::move(environment), .own_process_group = true},
+                             {.timeout = timeout,
+                              .max_output = 17U << 20U,
+                              .input = call.body,
+                              .errors = os::ErrorOutput::separate,
+                              .kill_on_excess_output = true});
+    if (!run) return failed_call(500, "internal", settings_.clusterctl + " cannot be run: " + run.error());
+    if (run->end == os::RunEnd::timed_out) return failed_call(504, "timed-out", "clusterctl did not finish in time");
+    if (run->end != os::RunEnd::exited || !run->output.starts_with('{'))
+        return failed_call(500, "internal", "clusterctl ended without a result");
+    return {status_of_exit_code(run->status.code), std::move(run->output), std::move(run->errors)};
+}
+
+}  // namespace clusterd::console

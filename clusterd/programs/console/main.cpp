@@ -1,0 +1,65 @@
+// clusterd-console: the web console for one user. `clusterctl console` checks the command line and then becomes this program,
+// so that clusterctl itself links neither a web server nor OpenSSL. The arguments have the form NAME=VALUE.
+#include "clusterd/programs/console/local/privileged_process.hpp"
+#include "clusterd/wire/api.hpp"
+
+#include <cstdio>
+#include <cstdlib>
+#include <filesystem>
+#include <map>
+#include <stdexcept>
+
+namespace {
+
+using namespace clusterd::console;
+
+LocalSettings settings_from(std::vector<std::string> const& arguments) {
+    LocalSettings settings;
+    std::map<std::string, std::string> values;
+    for (std::string const& argument : arguments) {
+        std::size_t const equals = argument.find('=');
+        if (argument.starts_with("host="))
+            settings.host_names.push_back(argument.substr(equals + 1));
+        else if (equals != std::string::npos)
+            values[argument.substr(0, equals)] = argument.substr(equals + 1);
+    }
+    if (values["user"].empty()) throw std::runtime_error("do not run clusterd-console directly. Run 'clusterctl console'");
+    settings.user = values["user"];
+    settings.address = values["address"];
+    if (!values["port"].empty()) settings.port = static_cast<std::uint16_t>(std::stoul(values["port"]));
+    settings.assets = values["assets"];
+    settings.peer_url = values["peer-url"];
+    if (!settings.peer_url.empty() && !is_server_url(settings.peer_url, "https") && !is_server_url(settings.peer_url, "http"))
+        throw std::runtime_error("--peer-url must be a URL such as https://beta:7781");
+    settings.read_only = values["read-only"] == "yes";
+    settings.json = values["json"] == "yes";
+    auto fleet = read_fleet(values["fleet"]);
+    if (!fleet) throw std::runtime_error(fleet.error());
+    settings.cluster = {values["socket"], values["clusterctl"], std::move(*fleet), values["certificate"], values["ca"]};
+    // A process whose working directory is on a group's filesystem is killed when that group moves.
+    ClusterSettings& cluster = settings.cluster;
+    for (std::string* const path : {&settings.assets, &cluster.socket, &cluster.fleet_certificate, &cluster.fleet_ca})
+        if (!path->empty()) *path = std::filesystem::absolute(*path);
+    std::filesystem::current_path("/");
+    return settings;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    std::vector<std::string> const arguments(argv + 1, argv + argc);
+    try {
+        run_privileged_process(settings_from(arguments));
+        std::_Exit(0);
+    } catch (std::exception const& error) {
+        for (std::string const& argument : arguments) {
+            if (argument != "json=yes") continue;
+            std::printf(R"({"error":%s,"code":"failed","exit_code":1,"problems":[]})"
+                        "\n",
+                        clusterd::json_text(error.what()).c_str());
+        }
+        std::fflush(stdout);
+        std::fprintf(stderr, "clusterctl: %s\n", error.what());
+        std::_Exit(1);
+    }
+}
