@@ -5,7 +5,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/examples DESTINATION share/cluste
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/clusterd OPTIONAL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION share/doc/clusterd FILES_MATCHING PATTERN "*.md" PATTERN "*.json" PATTERN "*.svg" PATTERN "*.png")
-install(FILES clusterd-resources.target DESTINATION lib/systemd/system)
+install(FILES clusterd-resources.target clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES clusterd.catalog DESTINATION lib/systemd/catalog)
 install(FILES clusterd.sysusers DESTINATION lib/sysusers.d RENAME clusterd.conf)
 install(FILES clusterd.tmpfiles DESTINATION lib/tmpfiles.d RENAME clusterd.conf)
@@ -36,7 +36,7 @@ install(FILES completion/clusterctl.bash DESTINATION share/bash-completion/compl
 install(FILES completion/clusterctl.zsh DESTINATION share/zsh/vendor-completions RENAME _clusterctl)
 
 # A unit names its program by the full path. Which one that is is known when it is installed (--prefix), not before.
-foreach(unit clusterd clusterd-remote)
+foreach(unit clusterd clusterd-remote clusterd-login@)
   set(UNIT_SOURCE ${CMAKE_CURRENT_SOURCE_DIR}/${unit}.service)
   set(UNIT_DRAFT ${CMAKE_CURRENT_BINARY_DIR}/${unit}.service)
   string(CONFIGURE [[

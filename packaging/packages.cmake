@@ -1,10 +1,11 @@
 # The packages that CPack makes (build-deb and build-rpm).
 # The Debian package has everything that CMakeLists.txt installs except the component `source`, and the component `debian`.
-add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-remote)  # what build-deb must have built
+add_custom_target(package-files DEPENDS clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-remote clusterd-console clusterd-login)  # what build-deb must have built
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/apt-hook DESTINATION libexec/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/needrestart DESTINATION /etc/needrestart/restart.d RENAME clusterd.service COMPONENT debian EXCLUDE_FROM_ALL)
+install(FILES debian/clusterd.pam DESTINATION /etc/pam.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/copyright DESTINATION share/doc/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/lintian-overrides DESTINATION share/lintian/overrides RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 
@@ -40,5 +41,6 @@ set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffi
 
 # The RPM package has everything except the component `debian`. rpm/settings.cmake has its settings.
 install(FILES debian/clusterd.default DESTINATION /etc/default RENAME clusterd COMPONENT rpm EXCLUDE_FROM_ALL)
+install(FILES rpm/clusterd.pam DESTINATION /etc/pam.d RENAME clusterd COMPONENT rpm EXCLUDE_FROM_ALL)
 set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_SOURCE_DIR}/rpm/settings.cmake)
 include(CPack)
