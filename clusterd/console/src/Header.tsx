@@ -1,0 +1,46 @@
+// The bar at the top of every screen.
+import { logOut } from "./api/client";
+import type { Status } from "./api/cluster-types";
+import type { Session } from "./api/console-types";
+import { connection } from "./state/cluster";
+import { linkTo } from "./state/route";
+import { useStore } from "./state/store";
+import { Icon } from "./ui/Icon";
+import { Tabs } from "./ui/parts";
+import { State } from "./ui/State";
+import { switchTheme } from "./ui/theme";
+
+const SCREENS = ["Actions", "History", "Configuration", "Fleet"];
+
+function Liveness({ node }: { node: string | undefined }) {
+  const { state } = useStore(connection);
+  if (state === "connecting") {
+    return <State tone="busy" label="Connecting" />;
+  }
+  return state === "live" ? <State tone="good" label={`Live from ${node ?? ""}`} /> : <State tone="bad" label="Stale" />;
+}
+
+export function Header({ session, status, screen }: { session: Session; status: Status | null; screen: string }) {
+  const tabs = SCREENS.map((name) => ({ name, href: linkTo(name.toLowerCase()), current: screen === name.toLowerCase() }));
+  return (
+    <header class="top">
+      <span class="brand">
+        <Icon name="pair" />
+        <span>{status?.cluster ?? "clusterd"}</span>
+      </span>
+      <Tabs label="Screens" tabs={[{ name: "Overview", href: linkTo(), current: !tabs.some((tab) => tab.current) }, ...tabs]} />
+      <div class="account">
+        <Liveness node={status?.node} />
+        <span class="muted user">
+          {session.user} ({session.role === "look" ? "read-only" : session.may_apply ? "administrator" : "operator"})
+        </span>
+        <button type="button" class="quiet square" aria-label="Switch light and dark" title="Light or dark" onClick={switchTheme}>
+          <Icon name="theme" />
+        </button>
+        <button type="button" class="quiet square" aria-label="Log out" title="Log out" onClick={() => void logOut()}>
+          <Icon name="leave" />
+        </button>
+      </div>
+    </header>
+  );
+}

@@ -1,0 +1,125 @@
+// The parts of the daemon's API that the page uses. docs/openapi.json describes every member.
+
+export type Severity = "info" | "warning" | "error" | "critical";
+
+export interface Finding {
+  code: string;
+  severity: Severity;
+  node: string | null;
+  group: string | null;
+  resource: string | null;
+  message: string;
+  next: string;
+}
+
+export interface ClusterNode {
+  name: string;
+  state: string;
+  paused: boolean;
+  leaving: boolean;
+  flapping: boolean;
+  links: { address: string; state: string; last_heard_ms: number | null }[];
+}
+
+export interface Copy {
+  node: string;
+  role: string;
+  current: boolean;
+  outdated_since: string | null;
+  lag_bytes: number | null;
+  progress: string;
+}
+
+export interface Replication {
+  mode: string;
+  primary: string | null;
+  copies: Copy[];
+  summary: string;
+}
+
+export interface Resource {
+  name: string;
+  type: string;
+  state: string;
+  since: string;
+  health: string;
+  restarts_in_window: number;
+  message: string;
+  retry: string | null;
+  waiting?: boolean;
+  stale_ms: number;
+  replication?: Replication;
+}
+
+export interface Group {
+  name: string;
+  state: string;
+  owner: string | null;
+  wanted: "online" | "offline";
+  draining_to: string | null;
+  cause: string;
+  note?: string;
+  failovers_in_window: number;
+  failover_limit: number;
+  maintenance: boolean;
+  maintenance_until: string | null;
+  resources: Resource[];
+}
+
+export interface Status {
+  cluster: string;
+  node: string;
+  role: "seeking" | "alone" | "joined";
+  revision: number;
+  confirm_until: string | null;
+  leader: string | null;
+  nodes: [ClusterNode, ClusterNode];
+  quorum: { disk: string | null; state: string; latency_ms: number; message: string };
+  groups: Group[];
+  diagnosis?: { code: string; severity: Severity; headline: string; findings: Finding[] };
+  facts?: { peer_reads_disk?: boolean; peer_writes_slot?: boolean };
+}
+
+export interface ClusterEvent {
+  id: string;
+  time: string;
+  node: string;
+  severity: Severity;
+  group: string | null;
+  resource: string | null;
+  message: string;
+  kind: string;
+  evidence: string | null;
+  code?: string;
+}
+
+export interface Failover {
+  id: string;
+  group: string;
+  from: string | null;
+  to: string | null;
+  cause: string;
+  start: string;
+  phases: { name: string; ms: number }[];
+  client_ms: number | null;
+}
+
+export interface Plan {
+  steps: { at_us: number; kind: string; node: string; group: string; resource: string | null }[];
+  groups: { name: string; was_online: boolean; is_online: boolean; interrupted: boolean }[];
+  remarks: string[];
+  measured: number;
+  unmeasured: string[];
+}
+
+export interface Readiness {
+  node: string;
+  lacks: { resource: string | null; what: string; todo: string | null }[];
+}
+
+export interface Revision {
+  revision: number;
+  time: string | null;
+  user: string | null;
+  reason: string | null;
+}

@@ -1,0 +1,159 @@
+// The form that adds a resource to the text in the editor.
+import { useMemo, useState } from "preact/hooks";
+import { json } from "../../api/client";
+import type { CheckResult, Descriptors } from "../../api/console-types";
+import { loadOnce, useLoaded, useSubmission } from "../../state/loading";
+import { Dialog, DialogButtons } from "../../ui/Dialog";
+import { capitalised } from "../../ui/format";
+import { Checkbox, Choice, ErrorNotice, Form, WhenLoaded } from "../../ui/parts";
+import { setText } from "./draft";
+import { Field, Fields } from "./Fields";
+import { attributesOf, type Kind, KINDS, linesOf, type NewResource, recipesOf } from "./recipes";
+import { groupsIn, withResource } from "./xml";
+
+const loadDescriptors = loadOnce<Descriptors>("types");
+const MAX_DEPENDENCY_BOXES = 12;
+
+interface PartProps {
+  descriptors: Descriptors;
+  resource: NewResource;
+  onChange: (resource: NewResource) => void;
+}
+
+function KindChooser({ descriptors, resource, onChange }: PartProps) {
+  const [{ kind, index }, setChosen] = useState<{ kind: Kind; index: number }>({ kind: "Service", index: 0 });
+  const choose = (newKind: Kind, newIndex: number) => {
+    const recipe = recipesOf(newKind, descriptors)[newIndex];
+    const { name = "", depends = "" } = resource.values;
+    if (recipe) {
+      setChosen({ kind: newKind, index: newIndex });
+      onChange({ ...recipe, values: { name, depends, ...recipe.values } });
+    }
+  };
+  const type = descriptors.resources.find(({ name }) => name === resource.type);
+  return (
+    <>
+      <div class="buttons" role="group" aria-label="What to add">
+        {KINDS.map((each) => (
+          <button key={each} type="button" aria-pressed={each === kind} onClick={() => choose(each, 0)}>
+            {each}
+          </button>
+        ))}
+      </div>
+      <Choice
+        label="Kind"
+        value={String(index)}
+        options={recipesOf(kind, descriptors).map((recipe, position) => [String(position), recipe.label])}
+        onChange={(position) => choose(kind, Number(position))}
+      />
+      <p class="muted small">
+        {capitalised(type?.description ?? "")}. {type?.takes_parameters && "Add its parameters in the editor afterwards."}
+        {kind === "Database" && resource.type === "service" && " Make it depend on the filesystem that holds the data."}
+      </p>
+    </>
+  );
+}
+
+/** A shortcut for the usual form of the attribute 'depends', a list of names. */
+function Dependencies({ siblings, resource, onChange }: Omit<PartProps, "descriptors"> & { siblings: string[] }) {
+  const chosen = (resource.values.depends ?? "").split(/\s+/).filter(Boolean);
+  const toggle = (name: string, on: boolean) => {
+    const depends = (on ? [...chosen, name] : chosen.filter((other) => other !== name)).join(" ");
+    onChange({ ...resource, values: { ...resource.values, depends } });
+  };
+  return siblings.length > 0 && siblings.length <= MAX_DEPENDENCY_BOXES ? (
+    <fieldset class="buttons">
+      <legend>Starts after</legend>
+      {siblings.map((name) => (
+        <Checkbox key={name} label={name} checked={chosen.includes(name)} onChange={(on) => toggle(name, on)} />
+      ))}
+    </fieldset>
+  ) : null;
+}
+
+function HealthCheckFields({ descriptors, resource, onChange }: PartProps) {
+  return (
+    <>
+      <Choice
+        label="Health check"
+        value={resource.check}
+        options={[["", "None"], ...descriptors.checks.map(({ name }) => [name, name] as const)]}
+        onChange={(check) => onChange({ ...resource, check, checkValues: {} })}
+      />
+      {resource.check && (
+        <Fields
+          attributes={attributesOf(descriptors, "health", resource.check)}
+          prominent={["address", "port", "user"]}
+          moreLabel="More settings of the health check"
+          values={resource.checkValues}
+          onChange={(checkValues) => onChange({ ...resource, checkValues })}
+        />
+      )}
+    </>
+  );
+}
+
+/** Throws the errors that the new text has and the old text does not have, so that the user can correct them in the form. */
+async function refuseNewErrors(oldText: string, newText: string): Promise<void> {
+  const errorsOf = async (xml: string) =>
+    (await json<CheckResult>("config/check", { xml })).problems.filter(({ severity }) => severity === "error");
+  const errors = await errorsOf(newText);
+  if (errors.length && (await errorsOf(oldText)).length === 0) {
+    throw new Error(errors.map(({ message }) => message).join("\n"));
+  }
+}
+
+function AddForm({ descriptors, text, onClose }: { descriptors: Descriptors; text: string; onClose: () => void }) {
+  const groups = useMemo(() => groupsIn(text), [text]);
+  const [resource, setResource] = useState<NewResource>({ type: "service", values: {}, check: "", checkValues: {} });
+  const [group, setGroup] = useState([...groups.keys()][0] ?? "");
+  const [newGroup, setNewGroup] = useState("");
+  const { busy, error, submit } = useSubmission();
+  const groupName = descriptors.elements.find(({ name }) => name === "group")?.attributes.find(({ name }) => name === "name");
+  const part = { descriptors, resource, onChange: setResource };
+  const add = async () => {
+    const changed = withResource(text, group || newGroup.trim(), linesOf(descriptors, resource));
+    await refuseNewErrors(text, changed);
+    setText(changed);
+    onClose();
+  };
+  const chooseGroup = (name: string) => {
+    setGroup(name);
+    setResource({ ...resource, values: { ...resource.values, depends: "" } });
+  };
+  return (
+    <Form onSubmit={() => submit(add)}>
+      <KindChooser {...part} />
+      <div class="fields">
+        <Choice
+          label="Group"
+          value={group}
+          options={[...[...groups.keys()].map((name) => [name, name] as const), ["", "A new group…"]]}
+          onChange={chooseGroup}
+        />
+        {!group && groupName && <Field attribute={{ ...groupName, name: "New group" }} value={newGroup} onChange={setNewGroup} />}
+      </div>
+      <Dependencies siblings={groups.get(group) ?? []} {...part} />
+      <Fields
+        attributes={attributesOf(descriptors, "resource", resource.type)}
+        prominent={["interface", "ready"]}
+        moreLabel="More settings"
+        values={resource.values}
+        onChange={(values) => setResource({ ...resource, values })}
+      />
+      <HealthCheckFields {...part} />
+      <ErrorNotice error={error} />
+      <DialogButtons label="Add to the editor" disabled={busy} onCancel={onClose} />
+    </Form>
+  );
+}
+
+export function AddDialog({ text, onClose }: { text: string; onClose: () => void }) {
+  return (
+    <Dialog title="Add a resource" wide onClose={onClose}>
+      <WhenLoaded loaded={useLoaded("types", loadDescriptors)}>
+        {(descriptors) => <AddForm descriptors={descriptors} text={text} onClose={onClose} />}
+      </WhenLoaded>
+    </Dialog>
+  );
+}

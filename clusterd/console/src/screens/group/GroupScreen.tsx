@@ -1,0 +1,95 @@
+// Everything about one group.
+import type { Group, Status } from "../../api/cluster-types";
+import type { ConfiguredResource } from "../../api/console-types";
+import { useJson } from "../../state/loading";
+import { linkTo } from "../../state/route";
+import { Findings } from "../../ui/Findings";
+import { count } from "../../ui/format";
+import { Card, Notice, Prose, Time, WhenLoaded } from "../../ui/parts";
+import { lookOfGroup, State } from "../../ui/State";
+import { GroupButtons } from "../actions/buttons";
+import { DependencyGraph } from "./DependencyGraph";
+import { ReplicationCard } from "./ReplicationCard";
+import { Resources } from "./Resources";
+import { WhyCard } from "./WhyCard";
+
+function Heading({ status, group }: { status: Status; group: Group }) {
+  return (
+    <div class="spread">
+      <div>
+        <h1>
+          <span class="muted">Group</span> {group.name}
+        </h1>
+        <p>
+          <State {...lookOfGroup(group)} /> {!group.draining_to && (group.owner ? `on ${group.owner}` : "without an owner")}
+          <span class="muted">
+            {group.cause && ` · ${group.cause}`}
+            {group.failovers_in_window > 0 && ` · ${count(group.failovers_in_window, "recent failover")}`}
+          </span>
+        </p>
+      </div>
+      <GroupButtons status={status} group={group} primary />
+    </div>
+  );
+}
+
+function Notes({ group }: { group: Group }) {
+  return (
+    <>
+      {group.maintenance && (
+        <Notice tone="paused">
+          <p>
+            The group is in maintenance until {group.maintenance_until ? <Time value={group.maintenance_until} /> : "you end it"}.
+            clusterd does not respond to its failures.
+          </p>
+        </Notice>
+      )}
+      {group.note && (
+        <Notice tone="info">
+          <p>
+            <Prose text={group.note} />
+          </p>
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function Details({ status, group }: { status: Status; group: Group }) {
+  const path = `groups/${encodeURIComponent(group.name)}`;
+  const when = `${status.revision} ${group.resources.map((resource) => resource.health).join()}`;
+  const configured = useJson<{ resources: ConfiguredResource[] }>(path, { when, everyMs: 2000 });
+  const findings =
+    status.diagnosis?.findings.filter((finding) => finding.group === group.name && finding.severity !== "info") ?? [];
+  return (
+    <>
+      <Heading status={status} group={group} />
+      <Notes group={group} />
+      {findings.length > 0 && (
+        <Card title="Problems">
+          <Findings findings={findings} />
+        </Card>
+      )}
+      <Card title="Dependencies" tools={<span class="muted small">Arrows show the start order</span>}>
+        <WhenLoaded loaded={configured}>{({ resources }) => <DependencyGraph group={group} configured={resources} />}</WhenLoaded>
+      </Card>
+      {group.resources.map(
+        ({ name, replication }) => replication && <ReplicationCard key={name} name={name} replication={replication} />,
+      )}
+      <Resources group={group} configured={configured.data?.resources ?? []} />
+      <WhyCard group={group} />
+    </>
+  );
+}
+
+export function GroupScreen({ status, name }: { status: Status; name: string }) {
+  const group = status.groups.find((each) => each.name === name);
+  return group ? (
+    <Details status={status} group={group} />
+  ) : (
+    <div class="card">
+      <h1>There is no group named {name}</h1>
+      <a href={linkTo()}>See all groups</a>
+    </div>
+  );
+}

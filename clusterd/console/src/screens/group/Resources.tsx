@@ -1,0 +1,91 @@
+// Each resource of a group with its state, its health checks and its actions.
+import type { Group, Resource } from "../../api/cluster-types";
+import type { ConfiguredResource, HealthCheck } from "../../api/console-types";
+import { count, duration, someNames } from "../../ui/format";
+import { Card, Prose, Time, useFirst } from "../../ui/parts";
+import { lookOf, lookOfResource, State } from "../../ui/State";
+import { ResourceButtons } from "../actions/buttons";
+
+// The first of these attributes that a resource has tells an administrator which thing the resource is.
+const TELLING_ATTRIBUTES = ["dns-name", "address", "unit", "mount", "path", "device", "drbd", "destination", "agent", "command"];
+
+function Checks({ resource, checks }: { resource: Resource; checks: HealthCheck[] }) {
+  if (checks.length === 0) {
+    return <p class="muted small">No health check</p>;
+  }
+  if (resource.state !== "online") {
+    return <p class="muted small">{someNames(checks.map((check) => check.agent))}: checked only while online</p>;
+  }
+  return (
+    <ul>
+      {checks.map((check, index) => {
+        // The health of a resource is that of its worst check.
+        const implied = (checks.length === 1 || resource.health === "ok") && resource.health !== "none";
+        const result = check.result ?? (implied ? resource.health : null);
+        const look = result ? lookOf(result) : { tone: "unknown" as const, label: "no result yet" };
+        return (
+          <li key={index}>
+            <State tone={look.tone} label={`${check.agent} check: ${look.label}`} />{" "}
+            {check.latency_ms != null && <span class="muted number">{duration(check.latency_ms)}</span>}
+            {check.message && check.message !== resource.message && <p class="muted small">{check.message}</p>}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+function ResourceRow({ resource, configured }: { resource: Resource; configured: ConfiguredResource | undefined }) {
+  const detail = TELLING_ATTRIBUTES.map((name) => configured?.attributes[name]).find(Boolean);
+  return (
+    <li class="resource">
+      <div>
+        <strong>{resource.name}</strong> <span class="muted small">{resource.type}</span>
+        {detail && (
+          <p class="address clipped" title={detail}>
+            {detail}
+          </p>
+        )}
+        {configured && configured.depends.length > 0 && <p class="muted small">Depends on {someNames(configured.depends)}</p>}
+      </div>
+      <div>
+        <State {...lookOfResource(resource)} />
+        <p class="muted small">
+          {Date.parse(resource.since) > 0 && (
+            <>
+              since <Time value={resource.since} />
+            </>
+          )}
+          {resource.restarts_in_window > 0 && `, ${count(resource.restarts_in_window, "recent restart")}`}
+          {resource.stale_ms > 0 && `, last reported ${duration(resource.stale_ms)} ago`}
+        </p>
+        {resource.retry && (
+          <p class="muted small">
+            Next attempt at <Time value={resource.retry} />
+          </p>
+        )}
+      </div>
+      <div>{configured && <Checks resource={resource} checks={configured.checks} />}</div>
+      <ResourceButtons resource={resource} />
+      {resource.message && (
+        <p class="resource-message">
+          <Prose text={resource.message} />
+        </p>
+      )}
+    </li>
+  );
+}
+
+export function Resources({ group, configured }: { group: Group; configured: ConfiguredResource[] }) {
+  const [shown, more] = useFirst(group.resources, 50);
+  return (
+    <Card title="Resources">
+      <ul class="rows">
+        {shown.map((resource) => (
+          <ResourceRow key={resource.name} resource={resource} configured={configured.find(({ name }) => name === resource.name)} />
+        ))}
+      </ul>
+      {more}
+    </Card>
+  );
+}

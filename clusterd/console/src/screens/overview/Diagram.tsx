@@ -1,0 +1,86 @@
+// The two nodes, their links and the third vote.
+import type { ClusterNode, Readiness, Status } from "../../api/cluster-types";
+import { useEventMark } from "../../state/cluster";
+import { useJson } from "../../state/loading";
+import { Icon } from "../../ui/Icon";
+import { lookOf, State } from "../../ui/State";
+import { NodeButton } from "../actions/buttons";
+import { standbyLook } from "./standby";
+
+function NodeBox({ status, node, checks }: { status: Status; node: ClusterNode; checks: Readiness | undefined }) {
+  const look = lookOf(node.paused && node.state === "up" ? "paused" : node.state);
+  return (
+    <div class={`box node tone-${look.tone}`} role="group" aria-label={`Node ${node.name}`}>
+      <p class="node-name">
+        <Icon name="node" />
+        <strong>{node.name}</strong>
+        <State {...look} label={node.leaving ? "stopping" : look.label} />
+      </p>
+      <State {...standbyLook(status, node, checks)} />
+      <NodeButton node={node} />
+    </div>
+  );
+}
+
+function Links({ nodes: [left, right] }: Pick<Status, "nodes">) {
+  return (
+    <ul class="links" aria-label="Links">
+      {left.links.map((link, index) => {
+        const other = right.links[index];
+        const up = link.state === "up" && other?.state === "up";
+        return (
+          <li key={index} class={up ? "wire" : "wire broken"}>
+            <span class="address">{link.address}</span>
+            <State tone={up ? "good" : "bad"} label={`link ${index + 1} ${up ? "up" : "down"}`} />
+            <span class="address">{other?.address}</span>
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
+
+function VoteWire({ status, node, side }: { status: Status; node: ClusterNode; side: string }) {
+  const own = node.name === status.node;
+  const peerReaches = status.facts?.peer_writes_slot || (node.state !== "down" && status.facts?.peer_reads_disk);
+  const reaches = status.quorum.disk !== null && (own ? ["ok", "slow"].includes(status.quorum.state) : peerReaches);
+  return (
+    <div class={`vote-wire ${side} ${reaches ? "" : "broken"}`}>
+      <span class="unseen">
+        {node.name} {reaches ? "reaches" : "is not known to reach"} the third vote.
+      </span>
+    </div>
+  );
+}
+
+function Vote({ quorum }: Pick<Status, "quorum">) {
+  const look = quorum.disk === null ? { tone: "warning" as const, label: "not configured" } : lookOf(quorum.state);
+  const name = quorum.disk === null ? "Third vote" : /^https?:/.test(quorum.disk) ? "Witness" : "Quorum disk";
+  return (
+    <div class={`box vote tone-${look.tone}`} role="group" aria-label="Third vote">
+      <p class="node-name">
+        <Icon name="disk" />
+        <strong>{name}</strong>
+        <State {...look} label={look.label + (quorum.state === "slow" ? `, ${quorum.latency_ms} ms` : "")} />
+      </p>
+      {quorum.disk && <span class="address">{quorum.disk}</span>}
+    </div>
+  );
+}
+
+export function Diagram({ status }: { status: Status }) {
+  const mark = `${useEventMark()} ${status.diagnosis?.findings.length ?? 0}`;
+  const readiness = useJson<Record<"own" | "peer", Readiness | null>>("v1/readiness", { when: mark, everyMs: 3000 }).data;
+  const checksOf = (node: ClusterNode) => (node.name === status.node ? readiness?.own : readiness?.peer) ?? undefined;
+  const [left, right] = status.nodes;
+  return (
+    <section class="diagram" aria-label="Nodes, links and the third vote">
+      <NodeBox status={status} node={left} checks={checksOf(left)} />
+      <Links nodes={status.nodes} />
+      <NodeBox status={status} node={right} checks={checksOf(right)} />
+      <VoteWire status={status} node={left} side="left" />
+      <Vote quorum={status.quorum} />
+      <VoteWire status={status} node={right} side="right" />
+    </section>
+  );
+}

@@ -1,0 +1,74 @@
+// The groups under their owners. Groups with problems come first.
+import { useMemo, useState } from "preact/hooks";
+import type { Group, Status } from "../../api/cluster-types";
+import { linkTo } from "../../state/route";
+import { count, someNames } from "../../ui/format";
+import type { Tone } from "../../ui/Icon";
+import { Card, Search, useFirst } from "../../ui/parts";
+import { lookOfGroup, State } from "../../ui/State";
+import { MoveButton } from "../actions/buttons";
+
+// A group that is starting or stopping keeps its place, so that the list does not jump during an ordinary action.
+const URGENCY: Partial<Record<Tone, number>> = { bad: 3, warning: 2, unknown: 1 };
+
+export function matchingGroups(groups: Group[], search: string): Group[] {
+  const wanted = search.trim().toLowerCase();
+  return groups
+    .filter((group) => [group, ...group.resources].some(({ name }) => name.toLowerCase().includes(wanted)))
+    .map((group) => ({ group, urgency: URGENCY[lookOfGroup(group).tone] ?? 0 }))
+    .sort((a, b) => b.urgency - a.urgency)
+    .map(({ group }) => group);
+}
+
+function GroupList({ title, groups, status, empty }: { title: string; groups: Group[]; status: Status; empty: string }) {
+  const [shown, more] = useFirst(groups, 20, 100);
+  return (
+    <Card title={title} tools={<span class="muted">{count(groups.length, "group")}</span>}>
+      {groups.length === 0 && <p class="muted">{empty}</p>}
+      <ul class="rows">
+        {shown.map((group) => (
+          <li key={group.name} class="group-row">
+            <div>
+              <a class="strong" href={linkTo("group", group.name)}>
+                {group.name}
+              </a>{" "}
+              {group.maintenance && <span class="tag">maintenance</span>}
+              <p class="muted small">
+                {someNames(
+                  group.resources.map((resource) => resource.name),
+                  3,
+                )}
+              </p>
+            </div>
+            <State {...lookOfGroup(group)} />
+            <MoveButton status={status} group={group} />
+          </li>
+        ))}
+      </ul>
+      {more}
+    </Card>
+  );
+}
+
+export function GroupLists({ status }: { status: Status }) {
+  const [search, setSearch] = useState("");
+  const groups = useMemo(() => matchingGroups(status.groups, search), [status.groups, search]);
+  const ownerless = groups.filter((group) => group.owner === null);
+  return (
+    <>
+      {(status.groups.length > 8 || search) && <Search label="Find a group or resource" value={search} onChange={setSearch} />}
+      {ownerless.length > 0 && <GroupList title="Without an owner" groups={ownerless} status={status} empty="" />}
+      <div class="columns">
+        {status.nodes.map(({ name }) => (
+          <GroupList
+            key={name}
+            title={`On ${name}`}
+            groups={groups.filter((group) => group.owner === name)}
+            status={status}
+            empty={search ? "No group matches." : `${name} runs no group.`}
+          />
+        ))}
+      </div>
+    </>
+  );
+}

@@ -1,0 +1,58 @@
+// The first screen: one verdict, the problems, the pair, and what runs where.
+import type { Status } from "../../api/cluster-types";
+import { useIsLive } from "../../state/cluster";
+import { linkTo } from "../../state/route";
+import { Findings } from "../../ui/Findings";
+import { capitalised, count } from "../../ui/format";
+import { Icon, type Tone } from "../../ui/Icon";
+import { SEVERITY_TONES } from "../../ui/State";
+import { Diagram } from "./Diagram";
+import { GroupLists } from "./GroupLists";
+
+function toneOf({ diagnosis }: Status): Tone {
+  if (!diagnosis) {
+    return "unknown";
+  }
+  return diagnosis.code === "ok" ? "good" : diagnosis.code === "changing" ? "busy" : SEVERITY_TONES[diagnosis.severity];
+}
+
+function Verdict({ status }: { status: Status }) {
+  const live = useIsLive();
+  const tone = live ? toneOf(status) : "unknown";
+  const online = status.groups.filter((group) => group.state === "online").length;
+  const findings = status.diagnosis?.findings ?? [];
+  const headline = status.diagnosis?.headline ?? "no diagnosis";
+  const startsWithName = [...status.nodes, ...status.groups.flatMap((group) => [group, ...group.resources])].some(({ name }) =>
+    headline.startsWith(`${name} `),
+  );
+  return (
+    <section class={`verdict tone-${tone}`} aria-label="Summary">
+      <div class="verdict-head" aria-live="polite">
+        <Icon name={tone} />
+        <div>
+          <h1>{live ? (startsWithName ? headline : capitalised(headline)) : `Last known state: ${headline}`}</h1>
+          <p class="muted">
+            {status.groups.length ? (
+              `${online.toLocaleString("en")} of ${count(status.groups.length, "group")} online`
+            ) : (
+              <>
+                There are no groups yet. <a href={linkTo("configuration")}>Add a service</a>
+              </>
+            )}
+          </p>
+        </div>
+      </div>
+      {findings.length > 0 && <Findings findings={findings} linked />}
+    </section>
+  );
+}
+
+export function OverviewScreen({ status }: { status: Status }) {
+  return (
+    <>
+      <Verdict status={status} />
+      <Diagram status={status} />
+      <GroupLists status={status} />
+    </>
+  );
+}

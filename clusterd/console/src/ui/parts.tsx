@@ -1,0 +1,155 @@
+// Small parts that several screens use.
+import type { ComponentChildren } from "preact";
+import { useId, useState } from "preact/hooks";
+import type { Loaded } from "../state/loading";
+import { clock } from "./format";
+import { Icon, type Tone } from "./Icon";
+
+interface Parent {
+  children?: ComponentChildren;
+}
+
+export function Card({ title, tools, children }: Parent & { title: string; tools?: ComponentChildren }) {
+  const id = useId();
+  return (
+    <section class="card" aria-labelledby={id}>
+      <div class="card-head">
+        <h2 id={id}>{title}</h2>
+        {tools}
+      </div>
+      {children}
+    </section>
+  );
+}
+
+export function Notice({ tone, role, children }: Parent & { tone: Tone; role?: "alert" | "status" }) {
+  return (
+    <div class={`notice tone-${tone}`} role={role}>
+      <Icon name={tone} />
+      <div class="notice-text">{children}</div>
+    </div>
+  );
+}
+
+export function ErrorNotice({ error }: { error: string | undefined }) {
+  return error ? (
+    <Notice tone="bad" role="alert">
+      <Prose text={error} />
+    </Notice>
+  ) : null;
+}
+
+/** Shows the data when it has arrived. Until then, it shows the error or says that the data is loading. */
+export function WhenLoaded<T>({ loaded, children }: { loaded: Loaded<T>; children: (data: T) => ComponentChildren }) {
+  if (loaded.data !== undefined) {
+    return <>{children(loaded.data)}</>;
+  }
+  return loaded.error ? <ErrorNotice error={loaded.error} /> : <p class="muted loading">Loading…</p>;
+}
+
+/** Shows a message of the daemon. Commands in single quotes are set as code, so that they are easy to copy. */
+export function Prose({ text }: { text: string }) {
+  const pieces = text.split(/'((?:sudo |clusterctl|systemctl|journalctl)[^']*)'/);
+  return <>{pieces.map((piece, index) => (index % 2 ? <code key={index}>{piece}</code> : piece))}</>;
+}
+
+export function Time({ value }: { value: string | number }) {
+  const exact = new Date(value).toISOString();
+  return (
+    <time dateTime={exact} title={exact}>
+      {clock(value)}
+    </time>
+  );
+}
+
+/** Returns the first items of a list, and a button that shows more. Long lists stay fast because only these items are drawn. */
+export function useFirst<T>(items: T[], first: number, step = first): [T[], ComponentChildren] {
+  const [limit, setLimit] = useState(first);
+  const hidden = items.length - limit;
+  const button = hidden > 0 && (
+    <button type="button" class="quiet more" onClick={() => setLimit(limit + step)}>
+      Show more ({hidden.toLocaleString("en")} not shown)
+    </button>
+  );
+  return [items.slice(0, limit), button];
+}
+
+export function Tabs({ label, tabs }: { label: string; tabs: { name: string; href: string; current: boolean }[] }) {
+  return (
+    <nav class="tabs" aria-label={label}>
+      {tabs.map((tab) => (
+        <a key={tab.href} href={tab.href} aria-current={tab.current ? "page" : undefined}>
+          {tab.name}
+        </a>
+      ))}
+    </nav>
+  );
+}
+
+interface InputProps {
+  label: string;
+  value: string;
+  onChange: (value: string) => void;
+}
+
+export function Search({ label, value, onChange }: InputProps) {
+  return (
+    <input
+      type="search"
+      aria-label={label}
+      placeholder={label}
+      value={value}
+      onInput={(event) => onChange(event.currentTarget.value)}
+    />
+  );
+}
+
+/** Each option is a value and its text. */
+export function Choice({ label, value, onChange, options }: InputProps & { options: (readonly [string, string])[] }) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{label}</label>
+      <select id={id} value={value} onChange={(event) => onChange(event.currentTarget.value)}>
+        {options.map(([option, text]) => (
+          <option key={option} value={option}>
+            {text}
+          </option>
+        ))}
+      </select>
+    </div>
+  );
+}
+
+export function Checkbox({ label, checked, onChange }: { label: string; checked: boolean; onChange: (checked: boolean) => void }) {
+  return (
+    <label class="checkbox">
+      <input type="checkbox" checked={checked} onChange={(event) => onChange(event.currentTarget.checked)} />
+      {label}
+    </label>
+  );
+}
+
+export function ReasonField({ value, onChange }: Omit<InputProps, "label">) {
+  return (
+    <label class="field">
+      <span>
+        Reason <span class="muted">(recorded in the history with your name)</span>
+      </span>
+      <input type="text" value={value} maxLength={200} autofocus onInput={(event) => onChange(event.currentTarget.value)} />
+    </label>
+  );
+}
+
+/** A form that never navigates. */
+export function Form({ onSubmit, children }: Parent & { onSubmit: () => void }) {
+  const submit = (event: Event) => {
+    event.preventDefault();
+    onSubmit();
+  };
+  return (
+    <form class="stack" onSubmit={submit}>
+      {children}
+    </form>
+  );
+}
