@@ -1,7 +1,7 @@
 """Decides which linters check which files. A job is a function that returns a list of findings."""
 from functools import partial
 
-from . import tools, tree
+from . import scripts, tools, tree
 from .tidy import Tidy
 
 FORMAT = (tools.CLANG_FORMAT, "--style=file:.clang-format")
@@ -40,12 +40,14 @@ def report_missing_linter(path, kind):
 def plan(kinds, all_files, exempt):
     """Returns the jobs for the files in `kinds`, a map from path to language. The quick jobs come first."""
     cpp, shell, python = ([path for path in kinds if kinds[path] == kind] for kind in (tree.CPP, tree.SHELL, tree.PYTHON))
-    supported = {*cpp, *shell, *python}
+    javascript = [path for path in kinds if kinds[path] == tree.JAVASCRIPT]
+    supported = {*cpp, *shell, *python, *javascript}
     jobs = [partial(report_missing_linter, path, kind) for path, kind in kinds.items() if path not in supported]
     jobs += [partial(check_format, path) for path in cpp]
     jobs += [partial(run_linter, command, paths) for command, paths in ((SHELLCHECK, shell), (FLAKE8, python)) if paths]
     # One run for each file: mypy refuses two scripts of the same name in a single run.
     jobs += [partial(run_linter, MYPY, [path]) for path in python if not tree.is_test(path)]
+    jobs += scripts.plan(javascript)
     if cpp:
         tidy = Tidy(all_files, exempt)
         jobs += [partial(tidy.check, path) for path in cpp]
