@@ -20,7 +20,7 @@ export function MoveButton({ status, group, primary }: { status: Status; group: 
   const to = status.nodes.find((node) => node.name !== group.owner)?.name;
   return (
     <ActionButton action={{ action: "move", target: group.name, to }} primary={primary}>
-      <Icon name="move" /> Move to {to}
+      <Icon name={to === status.nodes[0].name ? "left" : "right"} /> Move to {to}
     </ActionButton>
   );
 }
