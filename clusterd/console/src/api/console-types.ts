@@ -76,14 +76,15 @@ export interface Glossary {
 
 export interface HealthCheck {
   agent: string;
-  result?: string | null;
-  latency_ms?: number | null;
-  message?: string;
+  /** The result and the latency are known only on the group's owner. */
+  result: string | null;
+  latency_ms: number | null;
 }
 
 export interface ConfiguredResource {
   name: string;
   depends: string[];
+  depends_text: string;
   attributes: Record<string, string>;
   checks: HealthCheck[];
 }

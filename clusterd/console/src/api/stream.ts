@@ -1,7 +1,7 @@
 // Reads the server's event stream into the stores, notices when the stream falls silent, and reconnects.
 import { createParser } from "eventsource-parser";
 import { addEvents, connection, patchStatus, recordOperation, setServerTime, status } from "../state/cluster";
-import { endSession, json, request } from "./client";
+import { endSession, json, login, request } from "./client";
 import type { ClusterEvent, Status } from "./cluster-types";
 import type { Operation } from "./console-types";
 
@@ -100,7 +100,9 @@ class Stream {
         }
         break;
       case "logout":
-        endSession("Your session has ended.");
+        if (login.value.state === "in") {
+          endSession("Your session has ended.");
+        }
         break;
     }
   }

@@ -10,7 +10,7 @@ import { Notice, Prose, Search, Time, useFirst, WhenLoaded } from "../ui/parts";
 import { type Look, lookOf, State } from "../ui/State";
 
 const LOOKS: Record<Pair["severity"], Look> = {
-  unreachable: { tone: "unknown", label: "unreachable" },
+  unreachable: { tone: "bad", label: "unreachable" },
   critical: { tone: "bad", label: "critical" },
   warning: { tone: "warning", label: "warning" },
   ok: { tone: "good", label: "healthy" },
@@ -22,10 +22,10 @@ function nameOf(pair: Pair): string {
 
 function PairRow({ pair }: { pair: Pair }) {
   const address = pair.local ? linkTo() : webAddress(pair.url ?? pair.urls[0]);
-  const look = LOOKS[pair.severity];
+  const problems = pair.problems.filter(({ severity }) => severity !== "info");
   return (
     <li class="pair">
-      <State tone={pair.reachable ? look.tone : "bad"} label={look.label} />
+      <State {...LOOKS[pair.severity]} />
       <h2>
         <a href={address} rel="noreferrer">
           {nameOf(pair)}
@@ -38,8 +38,8 @@ function PairRow({ pair }: { pair: Pair }) {
         ))}
       </span>
       <span class="muted">{pair.reachable && `${pair.groups_online} of ${count(pair.groups, "group")} online`}</span>
-      {(pair.error ?? pair.problems.length > 0) && (
-        <div class="pair-problems">{pair.error ? <Prose text={pair.error} /> : <Findings findings={pair.problems} />}</div>
+      {(pair.error ?? problems.length > 0) && (
+        <div class="pair-problems">{pair.error ? <Prose text={pair.error} /> : <Findings findings={problems} />}</div>
       )}
     </li>
   );
@@ -84,8 +84,8 @@ export function FleetScreen() {
       {!configured && (
         <Notice tone="info">
           <p>
-            To see other pairs here, start the console with <code>--fleet FILE</code>. Each line of the file has the URLs of one
-            pair's <code>clusterd-remote</code>.
+            To see other pairs here, start the console with <code>--fleet FILE</code> and a client certificate. Each line of the
+            file has the URLs of one pair's <code>clusterd-remote</code>.
           </p>
         </Notice>
       )}

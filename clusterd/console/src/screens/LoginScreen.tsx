@@ -2,6 +2,7 @@
 import { useState } from "preact/hooks";
 import { logIn } from "../api/client";
 import { useJson, useSubmission } from "../state/loading";
+import { capitalised } from "../ui/format";
 import { Icon } from "../ui/Icon";
 import { ErrorNotice, Form, Notice, Prose, WhenLoaded } from "../ui/parts";
 
@@ -50,17 +51,17 @@ export function LoginScreen({ message }: { message: string }) {
       {message && !error && (
         <Notice tone="info" role="status">
           <p>
-            <Prose text={message} />
+            <Prose text={capitalised(message)} />
           </p>
         </Notice>
       )}
-      <ErrorNotice error={error} />
+      <ErrorNotice error={capitalised(error)} />
       <WhenLoaded loaded={offer}>
         {({ methods }) => (
           <>
             {methods.includes("token") && (
               <p>
-                <Prose text="To log in, open the URL that 'clusterctl console' prints. Each URL works once. For a new URL, press Enter in that terminal." />
+                <Prose text="To log in, open a link that 'clusterctl console' prints. Each link works once." />
               </p>
             )}
             {methods.includes("certificate") && (

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
 import { Icon } from "./Icon";
+import { ErrorNotice } from "./parts";
 
 interface Props {
   title: string;
@@ -31,16 +32,27 @@ export function Dialog({ title, wide, onClose, children }: Props) {
   );
 }
 
-/** The buttons at the end of a dialog's form. */
-export function DialogButtons(props: { label: string; disabled?: boolean; danger?: boolean; onCancel: () => void }) {
+interface ButtonsProps {
+  label: string;
+  disabled?: boolean;
+  danger?: boolean;
+  error?: string;
+  onCancel: () => void;
+}
+
+/** The end of a dialog's form: the error of the last attempt, and the buttons. */
+export function DialogButtons({ label, disabled, danger, error, onCancel }: ButtonsProps) {
   return (
-    <div class="buttons end">
-      <button type="button" onClick={props.onCancel}>
-        Cancel
-      </button>
-      <button type="submit" class={props.danger ? "danger" : "primary"} disabled={props.disabled}>
-        {props.label}
-      </button>
+    <div class="stack dialog-end">
+      <ErrorNotice error={error} />
+      <div class="buttons end">
+        <button type="button" onClick={onCancel}>
+          Cancel
+        </button>
+        <button type="submit" class={danger ? "danger" : "primary"} disabled={disabled}>
+          {label}
+        </button>
+      </div>
     </div>
   );
 }

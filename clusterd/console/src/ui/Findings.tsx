@@ -14,7 +14,7 @@ export function Findings({ findings, linked }: { findings: Finding[]; linked?: b
           <li key={index} class={`tone-${SEVERITY_TONES[finding.severity]}`}>
             <Icon name={SEVERITY_TONES[finding.severity]} />
             <div>
-              <p class="strong">
+              <p class={finding.severity === "info" ? "" : "strong"}>
                 <span class="unseen">{finding.severity}: </span>
                 <Prose text={finding.message} />{" "}
                 {linked && finding.group && <a href={linkTo("group", finding.group)}>Open {finding.group}</a>}

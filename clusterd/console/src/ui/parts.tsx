@@ -47,10 +47,25 @@ export function WhenLoaded<T>({ loaded, children }: { loaded: Loaded<T>; childre
   return loaded.error ? <ErrorNotice error={loaded.error} /> : <p class="muted loading">Loading…</p>;
 }
 
-/** Shows a message of the daemon. Commands in single quotes are set as code, so that they are easy to copy. */
+const QUOTED_COMMAND = /'((?:sudo |clusterctl|systemctl|journalctl)[^']*)'/;
+const FINAL_COMMAND = /(?<=: )((?:clusterctl|systemctl) (?:[^.]|\.\S){1,200})$/;
+const BACKQUOTED = /`([^`]+)`/;
+const TIMESTAMP = /(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z)/;
+const SPECIAL = new RegExp([QUOTED_COMMAND, FINAL_COMMAND, BACKQUOTED, TIMESTAMP].map((each) => each.source).join("|"));
+const PIECES_PER_MATCH = 5;
+
+/** Shows a message of the daemon. Commands are set as code, so that they are easy to copy, and times become local times. */
 export function Prose({ text }: { text: string }) {
-  const pieces = text.split(/'((?:sudo |clusterctl|systemctl|journalctl)[^']*)'/);
-  return <>{pieces.map((piece, index) => (index % 2 ? <code key={index}>{piece}</code> : piece))}</>;
+  // Each match yields the text before it, and then one piece for each of the four patterns.
+  const show = (piece: string | undefined, index: number) => {
+    const pattern = index % PIECES_PER_MATCH;
+    if (!piece || pattern === 0) {
+      return piece;
+    }
+    const isTime = pattern === PIECES_PER_MATCH - 1 && !Number.isNaN(Date.parse(piece));
+    return isTime ? <Time key={index} value={piece} /> : <code key={index}>{piece}</code>;
+  };
+  return <>{text.split(SPECIAL).map(show)}</>;
 }
 
 export function Time({ value }: { value: string | number }) {

@@ -6,7 +6,7 @@ import { startOperation, useEventMark, useIsLive, useSession } from "../../state
 import { useLoaded, useSubmission } from "../../state/loading";
 import { Store } from "../../state/store";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
-import { Checkbox, Choice, ErrorNotice, Form, Notice, ReasonField, WhenLoaded } from "../../ui/parts";
+import { Checkbox, Choice, Form, Notice, ReasonField, WhenLoaded } from "../../ui/parts";
 import { ForecastView } from "./ForecastView";
 import { OperationView } from "./OperationView";
 import { wordingOf } from "./wording";
@@ -64,8 +64,8 @@ function ActionForm({ initial, onStarted }: { initial: Action; onStarted: (id: s
       ) : (
         <Notice tone="info">Your login is read-only. You can see the forecast, but only an operator can run this action.</Notice>
       )}
-      <ErrorNotice error={live ? error : "The connection is lost, so no action can be sent."} />
       <DialogButtons
+        error={live ? error : "The connection is lost, so no action can be sent."}
         label={button}
         danger={action.action === "offline"}
         disabled={busy || !mayOperate || !live || !forecastAllows}

@@ -1,7 +1,7 @@
 // All actions in one place, and the actions that were recently run through this console.
 import { useMemo, useState } from "preact/hooks";
 import type { Status } from "../../api/cluster-types";
-import { operations } from "../../state/cluster";
+import { operations, useSession } from "../../state/cluster";
 import { linkTo } from "../../state/route";
 import { useStore } from "../../state/store";
 import { Dialog } from "../../ui/Dialog";
@@ -72,7 +72,7 @@ function Recent() {
       {all.length === 0 && <p class="muted">No action has been run yet.</p>}
       <ul class="rows">
         {shown.map((operation) => (
-          <li key={operation.id} class="spread">
+          <li key={operation.id} class="spread unwrapped">
             <div>
               <p>
                 <strong>
@@ -111,7 +111,7 @@ export function ActionsScreen({ status }: { status: Status }) {
       <Groups status={status} />
       <div class="columns">
         <Nodes status={status} />
-        <Recent />
+        {useSession()?.role === "operate" && <Recent />}
       </div>
     </>
   );

@@ -91,7 +91,7 @@ export function OperationView({ id, onClose }: { id: string; onClose: () => void
   return (
     <div class="stack">
       {operation && <Progress operation={operation} />}
-      <div class="buttons end">
+      <div class="buttons end dialog-end">
         <button ref={button} type="button" onClick={onClose}>
           {operation?.state === "running" ? "Continue in the background" : "Close"}
         </button>

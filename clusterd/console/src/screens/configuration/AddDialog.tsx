@@ -5,7 +5,7 @@ import type { CheckResult, Descriptors } from "../../api/console-types";
 import { loadOnce, useLoaded, useSubmission } from "../../state/loading";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
 import { capitalised } from "../../ui/format";
-import { Checkbox, Choice, ErrorNotice, Form, WhenLoaded } from "../../ui/parts";
+import { Checkbox, Choice, Form, WhenLoaded } from "../../ui/parts";
 import { setText } from "./draft";
 import { Field, Fields } from "./Fields";
 import { attributesOf, type Kind, KINDS, linesOf, type NewResource, recipesOf } from "./recipes";
@@ -13,6 +13,7 @@ import { groupsIn, withResource } from "./xml";
 
 const loadDescriptors = loadOnce<Descriptors>("types");
 const MAX_DEPENDENCY_BOXES = 12;
+const MAX_ERRORS = 3;
 
 interface PartProps {
   descriptors: Descriptors;
@@ -99,7 +100,12 @@ async function refuseNewErrors(oldText: string, newText: string): Promise<void> 
     (await json<CheckResult>("config/check", { xml })).problems.filter(({ severity }) => severity === "error");
   const errors = await errorsOf(newText);
   if (errors.length && (await errorsOf(oldText)).length === 0) {
-    throw new Error(errors.map(({ message }) => message).join("\n"));
+    throw new Error(
+      errors
+        .slice(0, MAX_ERRORS)
+        .map(({ message }) => message)
+        .join("\n"),
+    );
   }
 }
 
@@ -142,8 +148,7 @@ function AddForm({ descriptors, text, onClose }: { descriptors: Descriptors; tex
         onChange={(values) => setResource({ ...resource, values })}
       />
       <HealthCheckFields {...part} />
-      <ErrorNotice error={error} />
-      <DialogButtons label="Add to the editor" disabled={busy} onCancel={onClose} />
+      <DialogButtons error={error} label="Add to the editor" disabled={busy} onCancel={onClose} />
     </Form>
   );
 }

@@ -5,7 +5,7 @@ import { startOperation, useIsLive, useSession } from "../../state/cluster";
 import { useSubmission } from "../../state/loading";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
 import { someNames } from "../../ui/format";
-import { Choice, ErrorNotice, Form, Notice, Prose, ReasonField, useFirst } from "../../ui/parts";
+import { Choice, Form, Notice, Prose, ReasonField, useFirst } from "../../ui/parts";
 import { OperationView } from "../actions/OperationView";
 import { Diff } from "./Diff";
 import { download, type Draft, draft } from "./draft";
@@ -71,8 +71,12 @@ function ApplyForm({
     <Form onSubmit={() => submit(apply)}>
       <ReasonField value={reason} onChange={setReason} />
       <Choice label="Roll back unless confirmed within" value={rollback} options={[...ROLLBACK_TIMES]} onChange={setRollback} />
-      <ErrorNotice error={error} />
-      <DialogButtons label="Apply" disabled={busy || !live || Boolean(plan?.not_possible.length)} onCancel={onClose} />
+      <DialogButtons
+        error={error}
+        label="Apply"
+        disabled={busy || !live || Boolean(plan?.not_possible.length)}
+        onCancel={onClose}
+      />
     </Form>
   );
 }

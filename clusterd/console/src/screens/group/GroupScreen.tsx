@@ -76,7 +76,7 @@ function Details({ status, group }: { status: Status; group: Group }) {
       {group.resources.map(
         ({ name, replication }) => replication && <ReplicationCard key={name} name={name} replication={replication} />,
       )}
-      <Resources group={group} configured={configured.data?.resources ?? []} />
+      <Resources node={status.node} group={group} configured={configured.data?.resources ?? []} />
       <WhyCard group={group} />
     </>
   );

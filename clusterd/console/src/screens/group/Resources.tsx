@@ -9,7 +9,13 @@ import { ResourceButtons } from "../actions/buttons";
 // The first of these attributes that a resource has tells an administrator which thing the resource is.
 const TELLING_ATTRIBUTES = ["dns-name", "address", "unit", "mount", "path", "device", "drbd", "destination", "agent", "command"];
 
-function Checks({ resource, checks }: { resource: Resource; checks: HealthCheck[] }) {
+interface RowProps {
+  resource: Resource;
+  /** The group's owner, unless that is the console's own node. */
+  remoteOwner: string | null;
+}
+
+function Checks({ resource, checks, remoteOwner }: RowProps & { checks: HealthCheck[] }) {
   if (checks.length === 0) {
     return <p class="muted small">No health check</p>;
   }
@@ -22,20 +28,22 @@ function Checks({ resource, checks }: { resource: Resource; checks: HealthCheck[
         // The health of a resource is that of its worst check.
         const implied = (checks.length === 1 || resource.health === "ok") && resource.health !== "none";
         const result = check.result ?? (implied ? resource.health : null);
-        const look = result ? lookOf(result) : { tone: "unknown" as const, label: "no result yet" };
+        const look = result
+          ? lookOf(result)
+          : { tone: "unknown" as const, label: remoteOwner ? `see ${remoteOwner}` : "no result yet" };
         return (
           <li key={index}>
             <State tone={look.tone} label={`${check.agent} check: ${look.label}`} />{" "}
-            {check.latency_ms != null && <span class="muted number">{duration(check.latency_ms)}</span>}
-            {check.message && check.message !== resource.message && <p class="muted small">{check.message}</p>}
+            {check.latency_ms !== null && <span class="muted small number">{duration(check.latency_ms)}</span>}
           </li>
         );
       })}
+      {remoteOwner && <li class="muted small">The latency is shown in the console of {remoteOwner}.</li>}
     </ul>
   );
 }
 
-function ResourceRow({ resource, configured }: { resource: Resource; configured: ConfiguredResource | undefined }) {
+function ResourceRow({ resource, configured, remoteOwner }: RowProps & { configured: ConfiguredResource | undefined }) {
   const detail = TELLING_ATTRIBUTES.map((name) => configured?.attributes[name]).find(Boolean);
   return (
     <li class="resource">
@@ -46,7 +54,9 @@ function ResourceRow({ resource, configured }: { resource: Resource; configured:
             {detail}
           </p>
         )}
-        {configured && configured.depends.length > 0 && <p class="muted small">Depends on {someNames(configured.depends)}</p>}
+        {configured && configured.depends.length > 0 && (
+          <p class="muted small">Depends on {configured.depends_text || someNames(configured.depends)}</p>
+        )}
       </div>
       <div>
         <State {...lookOfResource(resource)} />
@@ -65,7 +75,7 @@ function ResourceRow({ resource, configured }: { resource: Resource; configured:
           </p>
         )}
       </div>
-      <div>{configured && <Checks resource={resource} checks={configured.checks} />}</div>
+      <div>{configured && <Checks remoteOwner={remoteOwner} resource={resource} checks={configured.checks} />}</div>
       <ResourceButtons resource={resource} />
       {resource.message && (
         <p class="resource-message">
@@ -76,13 +86,18 @@ function ResourceRow({ resource, configured }: { resource: Resource; configured:
   );
 }
 
-export function Resources({ group, configured }: { group: Group; configured: ConfiguredResource[] }) {
+export function Resources({ node, group, configured }: { node: string; group: Group; configured: ConfiguredResource[] }) {
   const [shown, more] = useFirst(group.resources, 50);
   return (
     <Card title="Resources">
       <ul class="rows">
         {shown.map((resource) => (
-          <ResourceRow key={resource.name} resource={resource} configured={configured.find(({ name }) => name === resource.name)} />
+          <ResourceRow
+            key={resource.name}
+            remoteOwner={group.owner === node ? null : group.owner}
+            resource={resource}
+            configured={configured.find(({ name }) => name === resource.name)}
+          />
         ))}
       </ul>
       {more}

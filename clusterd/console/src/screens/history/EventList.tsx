@@ -31,7 +31,7 @@ function Explained({ event }: { event: ClusterEvent }) {
             <Fact name="Cause" text={reason?.cause} />
             <Fact name="Evidence" text={event.evidence} />
             <Fact name="Next step" text={reason?.next || kind?.next} />
-            <Fact name="Event" text={`${event.id} (${event.kind}), recorded by ${event.node} at ${event.time}`} />
+            <Fact name="Event" text={`${event.id} (${event.kind}), recorded by ${event.node}`} />
           </dl>
         );
       }}
@@ -41,13 +41,14 @@ function Explained({ event }: { event: ClusterEvent }) {
 
 function EventRow({ event }: { event: ClusterEvent }) {
   const [open, setOpen] = useState(false);
+  const subject = event.resource ?? event.group ?? event.node;
   return (
     <details class="event" onToggle={(toggle) => setOpen(toggle.currentTarget.open)}>
       <summary>
         <Time value={event.time} />
         <State tone={SEVERITY_TONES[event.severity]} label={event.severity} />
         <span class="event-text">
-          <span class="tag">{event.resource ?? event.group ?? event.node}</span> {event.message}
+          {!event.message.startsWith(`${subject} `) && <span class="tag">{subject}</span>} {event.message}
         </span>
       </summary>
       {open && <Explained event={event} />}

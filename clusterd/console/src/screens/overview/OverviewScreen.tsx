@@ -21,6 +21,9 @@ function Verdict({ status }: { status: Status }) {
   const tone = live ? toneOf(status) : "unknown";
   const online = status.groups.filter((group) => group.state === "online").length;
   const findings = status.diagnosis?.findings ?? [];
+  // Notes are folded away, so that the problems stand out. The root cause is shown even if it is only a note.
+  const problems = findings.filter(({ severity, code }) => severity !== "info" || code === status.diagnosis?.code);
+  const notes = findings.filter((finding) => !problems.includes(finding));
   const headline = status.diagnosis?.headline ?? "no diagnosis";
   const startsWithName = [...status.nodes, ...status.groups.flatMap((group) => [group, ...group.resources])].some(({ name }) =>
     headline.startsWith(`${name} `),
@@ -42,7 +45,13 @@ function Verdict({ status }: { status: Status }) {
           </p>
         </div>
       </div>
-      {findings.length > 0 && <Findings findings={findings} linked />}
+      {problems.length > 0 && <Findings findings={problems} linked />}
+      {notes.length > 0 && (
+        <details>
+          <summary>{count(notes.length, "note")}</summary>
+          <Findings findings={notes} linked />
+        </details>
+      )}
     </section>
   );
 }
