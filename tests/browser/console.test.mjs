@@ -1,0 +1,373 @@
+// An administrator's day with the console. The tests run in order on one pair, and each one continues where the last one ended.
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import path from "node:path";
+import { test } from "node:test";
+import { browser, finish, lab, statusOf, until } from "./lab.mjs";
+import { complaints, follow, inspect, open, openConsole, press, region, see } from "./pages.mjs";
+
+const MARKUP = `<img src=x onerror="document.title='broken'"><b>bold</b> & more`;
+let page;
+let failed = false;
+
+/** A test that is skipped after a failure, because the pair is then in an unknown state. */
+function step(name, body) {
+  return test(name, async (context) => {
+    if (failed) {
+      return context.skip("an earlier test failed");
+    }
+    try {
+      await body();
+      assert.deepEqual(complaints, []);
+    } catch (error) {
+      failed = true;
+      const last = browser.contexts().at(-1)?.pages()[0];
+      console.log(await last?.locator("body").ariaSnapshot(), complaints);
+      if (process.env.LAB_LOGS) {
+        await last?.screenshot({ path: path.join(process.env.LAB_LOGS, "failure.png"), fullPage: true });
+      }
+      throw error;
+    }
+  });
+}
+
+async function groupOf(name, node = "alpha") {
+  return (await statusOf(node)).groups.find((group) => group.name === name);
+}
+
+function seeOnline(where, group, node) {
+  const row = region(where, `On ${node}`)
+    .getByRole("listitem")
+    .filter({ has: where.getByRole("link", { name: group, exact: true }) });
+  return row.getByText("online", { exact: true }).waitFor();
+}
+
+/** Runs the action of a button through its dialog. */
+async function act(button, confirmation) {
+  await press(page, button);
+  const dialog = page.getByRole("dialog");
+  await see(dialog, "Forecast");
+  await press(dialog, confirmation);
+  await see(dialog, /^Done$/);
+  const text = await dialog.innerText();
+  await press(dialog, "Close");
+  return text;
+}
+
+/** Buttons are disabled while the data is stale, which a starved browser can cause. A key does not wait as a click does. */
+async function pressEnter(button) {
+  await until("the button to be enabled", () => button.isEnabled());
+  await button.press("Enter");
+}
+
+function expectGroup(name, what, condition) {
+  return until(`${name} to be ${what}`, async () => condition(await groupOf(name)));
+}
+
+function openFile(where, text) {
+  return where.locator("input[type=file]").setInputFiles({ name: "new.xml", mimeType: "text/xml", buffer: Buffer.from(text) });
+}
+
+async function applyEdit(reason) {
+  await press(page, "Review changes");
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Reason").fill(reason);
+  await dialog.getByLabel("Roll back unless").selectOption("30 minutes");
+  await press(dialog, "Apply");
+  return dialog;
+}
+
+await step("a token logs in once, and leaves the address bar", async () => {
+  const url = await lab("console_url");
+  page = await open(url);
+  await seeOnline(page, "web", "alpha");
+  await seeOnline(page, "mail", "beta");
+  await see(page.getByRole("group", { name: "Node beta" }), "Ready to take over");
+  assert.doesNotMatch(page.url(), /token/);
+  await page.reload();
+  await see(page, "root (administrator)");
+  await see(page, "Ready to take over");
+  await inspect(page, "overview");
+
+  const second = await open(url);
+  await see(second, "Each link works once");
+  assert.equal(await second.getByText("alpha").count(), 0);
+  await inspect(second, "login");
+  await second.context().close();
+});
+
+await step("a group is moved with the keyboard alone, and the measured gap is shown", async () => {
+  const dialog = page.getByRole("dialog", { name: "Move web to beta" });
+  await pressEnter(page.getByRole("button", { name: "Move to beta (web)" }));
+  await see(dialog, "The downtime has not been measured yet");
+  await page.keyboard.type(MARKUP);
+  await pressEnter(dialog.getByRole("button", { name: "Move", exact: true }));
+  await see(dialog, /(Clients waited|The move took) [\d.]+ m?s/);
+  await inspect(page, "move-result");
+  await page.keyboard.press("Escape");
+  await seeOnline(page, "web", "beta");
+  assert.equal((await groupOf("web")).owner, "beta");
+  assert.equal((await (await fetch("http://10.77.0.100/")).text()).trim(), "beta");
+
+  await press(page, "Move to alpha (web)");
+  await see(page.getByRole("dialog"), /(About|Less than) [\d.]+ s of downtime/);
+  await inspect(page, "move-forecast");
+  await press(page, "Cancel");
+});
+
+await step("markup in a reason stays text", async () => {
+  await follow(page, "Actions");
+  await see(page, `by root: ${MARKUP}`);
+  await inspect(page, "actions");
+  await follow(page, "All events");
+  await page.getByLabel("Search the events").fill("onerror");
+  await see(page.getByRole("status"), /^1 of the newest/);
+  await page.getByText(MARKUP).click();
+  await see(page, "Meaning");
+  assert.equal(await page.locator("main img, main b").count(), 0);
+  assert.match(await page.title(), /^lab: /);
+  await page.getByLabel("Search the events").fill("");
+  await inspect(page, "events");
+});
+
+await step("the group screen shows dependencies, checks and the reason for its place", async () => {
+  await follow(page, "Overview");
+  await follow(page, "web");
+  const graph = page.getByRole("group", { name: "Dependency graph" });
+  const [address, server] = await Promise.all(["web-ip", "web-server"].map((name) => graph.getByText(name).boundingBox()));
+  assert.ok(address.x < server.x, "web-ip starts first");
+  await see(region(page, "Resources"), "http check: ok");
+  await see(region(page, "Why it is in this state"), "moved by root");
+  await inspect(page, "group");
+});
+
+await step("every other action shows its forecast and takes effect", async () => {
+  await act("Take offline (web)", "Take offline");
+  await expectGroup("web", "offline", (web) => web.state === "offline");
+  await act("Bring online (web)", "Bring online");
+  await expectGroup("web", "online", (web) => web.state === "online");
+  const started = (await groupOf("web")).resources[1].since;
+  await act("Restart (web-server)", "Restart");
+  await expectGroup("web", "restarted", (web) => web.state === "online" && web.resources[1].since > started);
+  await act("Maintenance (web)", "Start maintenance");
+  await expectGroup("web", "in maintenance", (web) => web.maintenance);
+  await act("End maintenance (web)", "End maintenance");
+  assert.match(await act("Drill (web)", "Run the drill"), /web from beta to alpha.*web from alpha to beta/s);
+  await follow(page, "Overview");
+  await act("Pause (beta)", "Pause");
+  await seeOnline(page, "web", "alpha");
+  await follow(page, "web");
+  await see(region(page, "Resources"), /http check: ok [\d.]+ m?s/);
+  await follow(page, "Overview");
+  await act("Resume (beta)", "Resume");
+  await seeOnline(page, "web", "beta");
+});
+
+await step("a read-only user sees a forecast, but the page and the server refuse the action", async () => {
+  const reader = await openConsole("--read-only");
+  await press(reader, "Move to alpha (web)");
+  await see(reader, "of downtime");
+  await see(reader, "Your login is read-only");
+  assert.equal(await reader.getByRole("button", { name: "Move", exact: true }).isDisabled(), true);
+  const answer = await reader.evaluate(async () => {
+    const headers = { Authorization: `Bearer ${sessionStorage.getItem("clusterd-session")}`, "Content-Type": "application/json" };
+    return (await fetch("console/operations", { method: "POST", headers, body: '{"action":"move","target":"web"}' })).status;
+  });
+  assert.equal(answer, 403);
+  assert.equal((await groupOf("web")).owner, "beta");
+  await press(reader, "Cancel");
+
+  await follow(reader, "Configuration");
+  await reader.getByLabel("Configuration as XML").press("Control+End");
+  await reader.keyboard.insertText("<!-- a proposal -->");
+  await press(reader, "Review changes");
+  await see(reader, "This login cannot apply a configuration");
+  const [download] = await Promise.all([reader.waitForEvent("download"), press(reader.getByRole("dialog"), "Download")]);
+  assert.match(fs.readFileSync(await download.path(), "utf8"), /<cluster name="lab".*a proposal/s);
+  await reader.context().close();
+});
+
+await step("a service is added with the form, applied and confirmed", async () => {
+  await follow(page, "Configuration");
+  await see(page, "This is the active configuration");
+  await inspect(page, "configuration");
+  await press(page, "Add a resource");
+  const dialog = page.getByRole("dialog");
+  await dialog.getByLabel("Kind").selectOption("A foreground process");
+  await dialog.getByLabel("Group", { exact: true }).selectOption("mail");
+  await dialog.getByLabel("mail-ip").check();
+  await dialog.getByLabel("name (required)").fill("status-page");
+  await dialog.getByLabel("command (required)").fill('/usr/bin/python3 -B /run/lab/echo.py "status & <page>" 10.77.0.101 8080');
+  await dialog.getByLabel("ready").fill("soon");
+  await press(dialog, "Add to the editor");
+  await see(dialog.getByRole("alert"), "soon");
+  await inspect(page, "add");
+  await dialog.getByLabel("ready").fill("tcp:8080");
+  await press(dialog, "Add to the editor");
+
+  await press(page, "Review changes");
+  await see(dialog, "No running resource is interrupted");
+  await see(dialog.getByRole("group", { name: "Differences" }), /^\+\s+<process name="status-page".*depends="mail-ip"/);
+  await inspect(page, "review");
+  await press(dialog, "Cancel");
+  await see(await applyEdit("a status page"), /^Done$/);
+  await press(dialog, "Close");
+  await see(page, "is not confirmed");
+  await inspect(page, "unconfirmed");
+  await press(page, "Keep the change");
+  await until("the confirmation", async () => (await statusOf("alpha")).confirm_until === null);
+  await lab("settle");
+  assert.equal(await (await fetch("http://10.77.0.101:8080/")).text(), "beta");
+  await follow(page, "Revisions");
+  await see(page, "a status page");
+  await inspect(page, "revisions");
+});
+
+await step("the form writes an address, a share and a database into a new group", async () => {
+  const add = async (kind, group, values) => {
+    await press(page, "Add a resource");
+    const dialog = page.getByRole("dialog");
+    await press(dialog, kind);
+    await dialog.getByLabel("Group", { exact: true }).selectOption(group);
+    for (const [label, value] of Object.entries(values)) {
+      await dialog.getByLabel(label).first().fill(value);
+    }
+    await press(dialog, "Add to the editor");
+    await dialog.waitFor({ state: "detached" });
+  };
+  await follow(page, "Editor");
+  await see(page, "This is the active configuration");
+  await add("Address", "A new group…", {
+    "New group": "shop",
+    "name (required)": "shop-ip",
+    "address (required)": "10.77.0.110/24",
+  });
+  await add("Share", "shop", { "name (required)": "orders", "path (required)": "/srv/orders" });
+  await add("Database", "shop", {
+    "name (required)": "shop-db",
+    "unit (required)": "postgresql@15-main",
+    user: "clusterd",
+  });
+  await press(page, "Review changes");
+  await see(page, "Differences from revision");
+  const added = await page.locator(".diff .added").allInnerTexts();
+  assert.match(
+    added.join(""),
+    /<group name="shop">.*<ip-address .*<file-share .*protocol="smb".*<service .*<health type="postgres".*<\/group>/,
+  );
+  await press(page, "Cancel");
+  await press(page, "Discard changes");
+});
+
+await step("a bad file shows its error on its line, and cannot be applied", async () => {
+  const active = await lab("ctl", "alpha", "show", "config");
+  const line = active.split("\n").findIndex((text) => text.includes('depends="web-ip"')) + 1;
+  await follow(page, "Editor");
+  await see(page, "This is the active configuration");
+  await openFile(page, active.replace('depends="web-ip"', 'depends="web-ipp"'));
+  await press(page, `error in line ${line}`);
+  await see(page.locator(".cm-lintRange-error"), "web-ipp");
+  assert.equal(await page.getByRole("button", { name: "Review changes" }).isDisabled(), true);
+  await inspect(page, "configuration-bad");
+  await press(page, "Discard changes");
+  await see(page, "This is the active configuration");
+});
+
+await step("a valid file that breaks a group is shown as a problem, and is rolled back", async () => {
+  const active = await lab("ctl", "alpha", "show", "config");
+  const broken = `<group name="jobs" failover-limit="0"><dummy name="queue" fail-start="always"><restart limit="0"/></dummy>
+    <dummy name="clock"/><dummy name="runner" depends="queue clock"/></group></cluster>`;
+  await openFile(page, active.replace("</cluster>", broken));
+  await see(await applyEdit("a mistake"), /^(Done|Failed)$/);
+  await press(page, "Close");
+  await follow(page, "Overview");
+  await region(page, "Summary").getByRole("link", { name: "Open jobs" }).first().click();
+  await see(page.getByRole("group", { name: "Dependency graph" }), "failed");
+  await inspect(page, "group-broken");
+  await press(page, "Roll back now");
+  await see(page, "There is no group named jobs");
+  assert.equal(await lab("ctl", "alpha", "show", "config"), active);
+});
+
+await step("a failed link and a failed quorum disk are shown, and so is their repair", async () => {
+  await follow(page, "Overview");
+  await lab("cut_link", 1);
+  await lab("disk", "both", "eio");
+  await see(page, /^link \d down$/);
+  await see(page.getByRole("group", { name: "Third vote", exact: true }), "failed");
+  await see(page, "No takeover without the third vote");
+  await inspect(page, "overview-degraded");
+  await lab("heal");
+  for (const node of ["alpha", "beta"]) {
+    await see(page.getByRole("group", { name: `Node ${node}` }), "Ready to take over");
+  }
+});
+
+await step("a power cut of the other node is shown with its next step and its timeline", async () => {
+  await follow(page, "Overview");
+  await seeOnline(page, "web", "beta");
+  await lab("power_cut", "beta");
+  await seeOnline(page, "web", "alpha");
+  await see(page.getByRole("group", { name: "Node beta" }), "Cannot take over");
+  await see(page, "link 1 down");
+  await see(region(page, "Summary"), /Next step: .*beta/);
+  await inspect(page, "overview-broken");
+  await press(page, "Move to beta (web)");
+  await see(page, "clusterd would refuse this action");
+  await press(page, "Cancel");
+  await follow(page, "History");
+  await page
+    .getByRole("link", { name: "web: beta → alpha" })
+    .filter({ has: page.locator("[data-phase=detect]") })
+    .first()
+    .click();
+  await page.getByRole("rowheader", { name: "detect" }).waitFor();
+  await inspect(page, "history");
+  await lab("power_on", "beta");
+  await lab("settle");
+  await press(page, "Log out");
+  await see(page, "You have logged out");
+  await page.context().close();
+});
+
+await step("a certificate logs in over TLS, and the fleet lists the worst pair first", async () => {
+  const urls = [await lab("start_remote", "alpha", "beta"), await lab("start_remote", "beta", "alpha")];
+  const folder = await lab("certificates");
+  const ann = { certPath: `${folder}/ann.pem`, keyPath: `${folder}/ann.key` };
+  // The browser does not know the lab's CA.
+  page = await open(urls[0], { ignoreHTTPSErrors: true, clientCertificates: urls.map((url) => ({ origin: url, ...ann })) });
+  await press(page, "Log in with your certificate");
+  await see(page, "ann (operator)");
+  await follow(page, "Fleet");
+  await see(page, "this pair");
+  assert.match(await page.getByRole("main").getByRole("listitem").first().innerText(), /^unreachable/);
+  await inspect(page, "fleet");
+});
+
+await step("the page says that clusterd is stopped, and recovers when it is back", async () => {
+  await follow(page, "Overview");
+  await lab("stop_daemon", "alpha");
+  await see(page.getByRole("alert"), "clusterd on alpha does not respond");
+  await lab("start_daemon", "alpha");
+  await seeOnline(page, "web", "beta");
+  await see(page, "Live from alpha");
+  await lab("settle");
+  await act("Move to alpha (web)", "Move");
+});
+
+await step("a power cut of the console's own node marks the data as stale and offers the peer's console", async () => {
+  await follow(page, "Overview");
+  await seeOnline(page, "web", "alpha");
+  await see(page, "Live from alpha");
+  await lab("power_cut", "alpha");
+  await see(page.getByRole("alert"), /The connection to alpha is lost.*stale data/);
+  await see(page, "Last known state");
+  assert.equal(await page.getByRole("button", { name: "Move to beta (web)" }).isDisabled(), true);
+  await inspect(page, "stale");
+  await follow(page, "Open the console of beta");
+  await press(page, "Log in with your certificate");
+  await see(page, "Live from beta");
+  await seeOnline(page, "web", "beta");
+});
+
+await finish();

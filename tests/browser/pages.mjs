@@ -1,0 +1,86 @@
+// Opens the console, and checks the rules that hold for every screen.
+import assert from "node:assert/strict";
+import path from "node:path";
+import { browser, lab, load, WAIT_MS } from "./lab.mjs";
+
+const DESKTOP = { width: 1280, height: 800 };
+const PHONE = { width: 375, height: 740 };
+const pictures = process.argv[2];
+
+/** Errors in the page's scripts, violations of the content security policy, and requests to other hosts. */
+export const complaints = [];
+
+export async function open(url, options = {}) {
+  const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", ...options });
+  context.setDefaultTimeout(WAIT_MS);
+  const page = await context.newPage();
+  page.on("pageerror", (error) => complaints.push(error.stack));
+  page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && complaints.push(message.text()));
+  page.on("request", (request) => {
+    if (!/^(blob:|data:|http:\/\/127\.0\.0\.1:|https:\/\/10\.77\.0\.[12]:)/.test(request.url())) {
+      complaints.push(`The page requested ${request.url()}.`);
+    }
+  });
+  await page.goto(url);
+  return page;
+}
+
+/** Logs in with a new token of 'clusterctl console'. */
+export async function openConsole(...options) {
+  const page = await open(await lab("console_url", ...options));
+  await see(page, "Live from alpha");
+  return page;
+}
+
+export function see(scope, text) {
+  return scope.getByText(text).filter({ visible: true }).first().waitFor();
+}
+
+export function press(scope, name) {
+  return scope.getByRole("button", { name, exact: true }).click();
+}
+
+export function follow(scope, name) {
+  return scope.getByRole("link", { name, exact: true }).click();
+}
+
+export function region(page, name) {
+  return page.getByRole("region", { name, exact: true });
+}
+
+async function accessibilityFindings(page, options) {
+  if (!(await page.evaluate(() => "axe" in window))) {
+    await page.evaluate(load("axe-core").source);
+  }
+  const run = async (settings) => (await window.axe.run({ resultTypes: ["violations"], ...settings })).violations;
+  return (await page.evaluate(run, options))
+    .filter(({ impact }) => impact === "serious" || impact === "critical")
+    .map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`);
+}
+
+function widerThanWindow() {
+  const parts = [document.documentElement, ...document.querySelectorAll("dialog")];
+  return parts.some((part) => part.scrollWidth > part.clientWidth);
+}
+
+/** Checks the screen with axe-core in light and in dark, and checks that it fits a phone. */
+export async function inspect(page, name) {
+  const picture = async (look) => {
+    if (pictures) {
+      const fullPage = (await page.getByRole("dialog").count()) === 0;
+      await page.screenshot({ path: path.join(pictures, `${name}-${look}.png`), fullPage });
+    }
+  };
+  await page.locator(".loading").first().waitFor({ state: "detached" });
+  await picture("light");
+  assert.deepEqual(await accessibilityFindings(page, {}), [], `${name}, light`);
+  await page.emulateMedia({ colorScheme: "dark" });
+  await picture("dark");
+  // The dark page differs only in its colours.
+  assert.deepEqual(await accessibilityFindings(page, { runOnly: ["color-contrast", "link-in-text-block"] }), [], `${name}, dark`);
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.setViewportSize(PHONE);
+  await picture("phone");
+  assert.equal(await page.evaluate(widerThanWindow), false, `${name} is too wide for a phone`);
+  await page.setViewportSize(DESKTOP);
+}
