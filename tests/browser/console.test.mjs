@@ -141,6 +141,23 @@ await step("the group screen shows dependencies, checks and the reason for its p
   await inspect(page, "group");
 });
 
+await step("the group screen shows the role and the lag of each copy", async () => {
+  // This pair has no database, so the test adds the member 'replication' to the real status.
+  const status = await statusOf("alpha");
+  const copy = { current: true, outdated_since: null, lag_bytes: null, progress: "" };
+  const copies = [
+    { ...copy, node: "alpha", role: "replica", current: false, outdated_since: "2026-01-02T03:04:05.000Z", lag_bytes: 3 << 20 },
+    { ...copy, node: "beta", role: "primary" },
+  ];
+  status.groups[0].resources[1].replication = { mode: "sync", primary: "beta", summary: MARKUP, copies };
+  await page.route("**/console/stream", (route) => route.fulfill({ body: `event: status\ndata: ${JSON.stringify(status)}\n\n` }));
+  await page.reload();
+  const text = await region(page, "Replication of web-server").innerText();
+  assert.match(text, /synchronous.*<b>bold.*alpha\s+replica\s+outdated.*Lag: 3.0 MiB.*beta\s+primary\s+up to date/s);
+  await page.unrouteAll({ behavior: "wait" });
+  await see(page, "Live from alpha");
+});
+
 await step("every other action shows its forecast and takes effect", async () => {
   await act("Take offline (web)", "Take offline");
   await expectGroup("web", "offline", (web) => web.state === "offline");
@@ -224,10 +241,11 @@ await step("a service is added with the form, applied and confirmed", async () =
 });
 
 await step("the form writes an address, a share and a database into a new group", async () => {
-  const add = async (kind, group, values) => {
+  const add = async (heading, kind, group, values) => {
     await press(page, "Add a resource");
     const dialog = page.getByRole("dialog");
-    await press(dialog, kind);
+    await press(dialog, heading);
+    await dialog.getByLabel("Kind", { exact: true }).selectOption(kind);
     await dialog.getByLabel("Group", { exact: true }).selectOption(group);
     for (const [label, value] of Object.entries(values)) {
       await dialog.getByLabel(label).first().fill(value);
@@ -237,13 +255,13 @@ await step("the form writes an address, a share and a database into a new group"
   };
   await follow(page, "Editor");
   await see(page, "This is the active configuration");
-  await add("Address", "A new group…", {
+  await add("Address", "A virtual IP address", "A new group…", {
     "New group": "shop",
     "name (required)": "shop-ip",
     "address (required)": "10.77.0.110/24",
   });
-  await add("Share", "shop", { "name (required)": "orders", "path (required)": "/srv/orders" });
-  await add("Database", "shop", {
+  await add("Share", "An SMB share", "shop", { "name (required)": "orders", "path (required)": "/srv/orders" });
+  await add("Database", "PostgreSQL on shared storage", "shop", {
     "name (required)": "shop-db",
     "unit (required)": "postgresql@15-main",
     user: "clusterd",

@@ -142,7 +142,7 @@ function AddForm({ descriptors, text, onClose }: { descriptors: Descriptors; tex
       <Dependencies siblings={groups.get(group) ?? []} {...part} />
       <Fields
         attributes={attributesOf(descriptors, "resource", resource.type)}
-        prominent={["interface", "ready"]}
+        prominent={["interface", "ready", "replication"]}
         moreLabel="More settings"
         values={resource.values}
         onChange={(values) => setResource({ ...resource, values })}

@@ -17,8 +17,7 @@ export interface Recipe extends NewResource {
 export const KINDS = ["Service", "Address", "Share", "Database", "Other"] as const;
 export type Kind = (typeof KINDS)[number];
 
-// The types that replicate a database, under the names that they may have.
-const REPLICATED_DATABASES = /^(postgres|mariadb|mysql|redis|valkey)/;
+const DATABASE_NAMES: Record<string, string> = { postgres: "PostgreSQL", mariadb: "MariaDB", redis: "Redis" };
 
 function recipe(label: string, type: string, values: Values = {}, check = "", checkValues: Values = {}): Recipe {
   return { label, type, values, check, checkValues };
@@ -42,10 +41,12 @@ export function recipesOf(kind: Kind, { resources }: Descriptors): Recipe[] {
       ];
     case "Database":
       return [
+        ...resources
+          .filter(({ name }) => name in DATABASE_NAMES)
+          .map(({ name }) => recipe(`${DATABASE_NAMES[name] ?? name}, replicated between the nodes`, name)),
         recipe("PostgreSQL on shared storage", "service", {}, "postgres", local),
         recipe("MariaDB on shared storage", "service", { unit: "mariadb.service" }, "mariadb", local),
         recipe("Redis on shared storage", "service", { unit: "redis-server.service" }, "redis", local),
-        ...resources.filter(({ name }) => REPLICATED_DATABASES.test(name)).map(({ name }) => recipe(`Replicated: ${name}`, name)),
       ];
     case "Other":
       return resources.map(({ name }) => recipe(name, name));

@@ -59,8 +59,11 @@ function Details({ status, group }: { status: Status; group: Group }) {
   const path = `groups/${encodeURIComponent(group.name)}`;
   const when = `${status.revision} ${group.resources.map((resource) => resource.health).join()}`;
   const configured = useJson<{ resources: ConfiguredResource[] }>(path, { when, everyMs: 2000 });
-  const findings =
-    status.diagnosis?.findings.filter((finding) => finding.group === group.name && finding.severity !== "info") ?? [];
+  // If the group is down, the cause can be a problem of the whole cluster, such as lost quorum.
+  const down = group.wanted === "online" && ["offline", "unknown"].includes(group.state);
+  const findings = (status.diagnosis?.findings ?? []).filter(({ group: name, severity }) =>
+    name === null ? down && severity === "error" : name === group.name && severity !== "info",
+  );
   return (
     <>
       <Heading status={status} group={group} />

@@ -65,7 +65,7 @@ export function GroupLists({ status }: { status: Status }) {
             title={`On ${name}`}
             groups={groups.filter((group) => group.owner === name)}
             status={status}
-            empty={search ? "No group matches." : `${name} runs no group.`}
+            empty={search ? "No group matches." : `No group is assigned to ${name}.`}
           />
         ))}
       </div>
