@@ -4,7 +4,8 @@ cmake_minimum_required(VERSION 3.25)
 
 # Ends this script if the command fails. OUTPUT is then missing, so the next build tries again.
 macro(run_step description)
-  execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${WORK} TIMEOUT 600 RESULT_VARIABLE status OUTPUT_VARIABLE log ERROR_VARIABLE log)
+  execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${WORK} TIMEOUT 600
+                  RESULT_VARIABLE status OUTPUT_VARIABLE log ERROR_VARIABLE log)
   if(NOT status EQUAL 0)
     file(REMOVE_RECURSE ${OUTPUT})
     message(NOTICE "${log}")

@@ -37,7 +37,8 @@ function(add_console_assets)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${source}/src/*)
   set(settings .npmrc build.mjs package.json package-lock.json tsconfig.json)
   list(TRANSFORM settings PREPEND ${source}/)
-  add_custom_command(OUTPUT ${output}/index.html DEPENDS ${sources} ${settings} ${script} COMMENT "Building the web console" VERBATIM
+  add_custom_command(OUTPUT ${output}/index.html DEPENDS ${sources} ${settings} ${script}
+                     COMMENT "Building the web console" VERBATIM
                      COMMAND ${CMAKE_COMMAND} -DSOURCE=${source} -DWORK=${PROJECT_BINARY_DIR}/console-work -DOUTPUT=${output}
                              -DNODE=${NODE_PROGRAM} -DNPM=${NPM_PROGRAM} -DREQUIRED=${required} -P ${script})
   add_custom_target(console-assets ALL DEPENDS ${output}/index.html)

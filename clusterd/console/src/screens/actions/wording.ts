@@ -43,7 +43,7 @@ export function wordingOf(action: Action): Wording {
       return {
         title: `Restart ${target}`,
         button: "Restart",
-        effect: `${target} stops and starts on the same node, with everything that depends on it. This does not count as a failure.`,
+        effect: `${target} stops and starts on the same node, with its dependents. This does not count as a failure.`,
       };
     case "reset":
       return {

@@ -5,7 +5,7 @@ import { startOperation, useIsLive, useSession } from "../../state/cluster";
 import { useSubmission } from "../../state/loading";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
 import { someNames } from "../../ui/format";
-import { Choice, Form, Notice, Prose, ReasonField, useFirst } from "../../ui/parts";
+import { Choice, Form, Notice, ReasonField, useFirst } from "../../ui/parts";
 import { OperationView } from "../actions/OperationView";
 import { Diff } from "./Diff";
 import { download, type Draft, draft } from "./draft";
@@ -106,7 +106,8 @@ export function ReviewDialog({ change, onClose }: { change: Change; onClose: () 
             <Form onSubmit={() => download("cluster.xml", edit.text)}>
               <Notice tone="info">
                 <p>
-                  <Prose text="This login cannot apply a configuration, because that needs root. Download the file and run 'sudo clusterctl apply cluster.xml' on a node, or use 'sudo clusterctl console'." />
+                  This login cannot apply a configuration, because that needs root. Download the file and run{" "}
+                  <code>sudo clusterctl apply cluster.xml</code> on a node, or use <code>sudo clusterctl console</code>.
                 </p>
               </Notice>
               <DialogButtons label="Download" onCancel={onClose} />
