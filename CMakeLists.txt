@@ -20,6 +20,7 @@ set(CLUSTERD_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 include(packaging/cmake/compiler.cmake)
 include(packaging/cmake/unity.cmake)
 include(packaging/cmake/revision.cmake)
+include(packaging/cmake/console.cmake)
 
 find_package(PkgConfig REQUIRED)
 find_package(Threads REQUIRED)
@@ -35,6 +36,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.75)
   pkg_check_modules(PQ REQUIRED libpq)
   pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl libcrypto)
+  find_library(PAM pam REQUIRED)   # has no .pc file on every system
   find_library(SGUTILS sgutils2 REQUIRED)   # has no .pc file
   pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)
   find_package(CLI11 2.1 REQUIRED)
@@ -104,11 +106,15 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(clusterd-worker clusterd/programs/worker libexec/clusterd worker)   # only the guard starts it
   program(clusterd-disk clusterd/programs/disk libexec/clusterd quorum)   # only the worker starts it
   program(cluster-agent clusterd/programs/agent libexec/clusterd agenthost)
-  room(remote clusterd/programs/remote Boost::headers PkgConfig::SSL Threads::Threads)
+  room(console clusterd/programs/console os Boost::headers PkgConfig::SSL Threads::Threads)
+  target_compile_definitions(console PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
+  program(clusterd-console clusterd/programs/console libexec/clusterd console)   # only `clusterctl console` starts it
+  program(clusterd-login clusterd/programs/login libexec/clusterd ${PAM})   # only its socket unit starts it
+  room(remote clusterd/programs/remote console)
   program(clusterd-remote clusterd/programs/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
   if(CMAKE_BUILD_TYPE STREQUAL Release)
-    # Beast, coroutines and TLS make this the slowest file to compile, and the program only forwards requests.
-    target_compile_options(remote PRIVATE -O1)
+    # Beast, coroutines and TLS are slow to compile, and these programs mostly forward requests.
+    target_compile_options(console PRIVATE -O1)
     target_compile_options(clusterd-remote PRIVATE -O1)
   endif()
   room(clusterctlverbs clusterd/programs/clusterctl wire config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)

@@ -50,4 +50,5 @@ foreach(unit clusterd clusterd-remote clusterd-login@)
 endforeach()
 
 include(packages.cmake)
+add_dependencies(package-files console-assets)
 add_dependencies(package-files pages)

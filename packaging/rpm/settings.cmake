@@ -13,7 +13,7 @@ set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_LIST_DIR}/finish.cmake)
 
 set(CPACK_RPM_FILE_NAME RPM-DEFAULT)
 set(CPACK_RPM_PACKAGE_RELEASE_DIST ON)
-set(CPACK_RPM_PACKAGE_LICENSE Apache-2.0)
+set(CPACK_RPM_PACKAGE_LICENSE "Apache-2.0 AND MIT AND BSD-3-Clause")  # The libraries in the web console add the last two.
 set(CPACK_RPM_PACKAGE_GROUP Unspecified)
 set(CPACK_RPM_PACKAGE_DESCRIPTION "${CPACK_PACKAGE_DESCRIPTION}")
 set(CPACK_PACKAGE_RELOCATABLE OFF)  # The units name the programs by their full paths.
@@ -29,9 +29,10 @@ set(CPACK_RPM_POST_INSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/post)
 set(CPACK_RPM_PRE_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/preun)
 set(CPACK_RPM_POST_UNINSTALL_SCRIPT_FILE ${CMAKE_CURRENT_LIST_DIR}/postun)
 
-set(CPACK_RPM_USER_FILELIST "%config(noreplace) /etc/default/clusterd" "%license /usr/share/licenses/clusterd/LICENSE")
+set(CPACK_RPM_USER_FILELIST "%config(noreplace) /etc/default/clusterd" "%config(noreplace) /etc/pam.d/clusterd"
+    "%license /usr/share/licenses/clusterd/LICENSE")
 # These directories belong to other packages. Owning one with different permissions would be a file conflict.
 set(CPACK_RPM_EXCLUDE_FROM_AUTO_FILELIST_ADDITION
-    /etc/default /usr/sbin /usr/libexec /usr/lib/systemd /usr/lib/systemd/catalog /usr/lib/systemd/system
+    /etc/default /etc/pam.d /usr/sbin /usr/libexec /usr/lib/systemd /usr/lib/systemd/catalog /usr/lib/systemd/system
     /usr/lib/sysusers.d /usr/lib/tmpfiles.d /usr/share/licenses /usr/share/man /usr/share/man/man5 /usr/share/man/man8
     /usr/share/bash-completion /usr/share/bash-completion/completions /usr/share/zsh /usr/share/zsh/site-functions)

@@ -27,6 +27,8 @@ MOCKS = {
     "apt-cache": 'cat "$CLUSTERD_DEPS_TEST_ROOT/dependencies"',
     "dnf": RECORD + 'exit "$MOCK_STATUS"',
     "dpkg": RECORD,
+    "node": 'echo "${MOCK_NODE:?}"',
+    "npm": "",
     "systemctl": RECORD,
 }
 
@@ -92,6 +94,14 @@ class InstallDeps(unittest.TestCase):
         self.assertLessEqual({"libgtest-dev", "libbenchmark-dev", "clang", "shellcheck", "git"}, everything - demo)
         self.assertEqual(self.listed(DEBIAN_13, "--fuzz"), everything)
 
+    def test_node_is_installed_only_if_no_suitable_one_is_on_the_path(self):
+        both = {"nodejs", "npm"}
+        for version, expected in (("", both), ("v16.20.2", both), ("v18.19.0", set()), ("v22.1.0", set())):
+            with self.subTest(version):
+                self.run_on(DEBIAN_12, "--package", MOCK_NODE=version)
+                self.assertEqual(self.installation("apt-get") & both, expected)
+        self.assertNotIn("npm", self.listed(DEBIAN_12, "--build"))
+
     def test_only_missing_packages_are_installed(self):
         (self.root / "installed").write_text("\n".join(self.listed(DEBIAN_13, "--build") - {"ccache"}))
         self.run_on(DEBIAN_13, "--build")
@@ -106,7 +116,8 @@ class InstallDeps(unittest.TestCase):
 
     def test_runtime_libraries_follow_the_development_packages(self):
         libraries = {"libboost-json1.83.0", "libcurl4t64", "libssl3t64", "libtinyxml2-11", "libfmt10", "libsodium23", "libmnl0",
-                     "libnl-route-3-200", "libsystemd0", "libsgutils2-1.48", "libprometheus-cpp-core1.0", "libpq5", "libmount1"}
+                     "libnl-route-3-200", "libsystemd0", "libsgutils2-1.48", "libprometheus-cpp-core1.0", "libpq5", "libmount1",
+                     "libpam0g"}
         (self.root / "dependencies").write_text("libfmt-dev\n  Depends: libfmt10\nlibc6-dev\n" + "\n".join(libraries))
         self.assertEqual(self.listed(DEBIAN_13, "--runtime"), libraries | {"iproute2", "nftables", "procps"})
         (self.root / "dependencies").write_text("\n".join(libraries - {"libfmt10"}))

@@ -8,6 +8,8 @@ if(CLUSTERD_CORE_ONLY)
   set(sources
       agents/http_answer agents/plugin agents/redis_answer agents/rpc agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password
+      clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
+      clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file
       clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
@@ -20,7 +22,7 @@ if(CLUSTERD_CORE_ONLY)
   target_link_libraries(parsers PUBLIC config wire PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
-  target_link_libraries(parsers INTERFACE agents api link net quorum resources store)
+  target_link_libraries(parsers INTERFACE agents api console link net quorum resources store)
 endif()
 
 if(CLUSTERD_FUZZ)

@@ -34,7 +34,8 @@ set_target_properties(worker_to_come PROPERTIES OUTPUT_NAME clusterd-worker RUNT
 
 # Everything that lab.py wants to find: what packaging/demo builds. A whole build can't show that something is missing in it, so a test does.
 add_custom_target(lab-programs)
-add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent clusterctl lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
+add_dependencies(lab-programs console-assets)   # the demo shows the web console
+add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-console lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
 if(CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME lab-programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_MAKE_PROGRAM} ${PROJECT_BINARY_DIR})
   set_tests_properties(lab-programs PROPERTIES LABELS unit)

@@ -7,6 +7,7 @@ import sys
 import time
 
 import config
+import demo_console
 from runner import Run, Scenario, prerequisites
 from tools import LabError, Skip
 from world import Lab, clean, come_first, end_on_signals
@@ -135,6 +136,7 @@ def main():
         if kept:
             say("Done")
             how_to_play(lab)
+            print("\n" + demo_console.start_in_background(lab["beta"]))
         else:
             say("Cleaning up")
             clean_end = lab.down()

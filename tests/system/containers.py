@@ -449,6 +449,7 @@ def main():
     parser.add_argument("--services", action="store_true", help="resources that are systemd units (services.py), not clusterd's own unit")
     parser.add_argument("--units", action="store_true", help="reboots, package upgrades, timers and sockets (shutdown.py, upgrades.py, triggers.py)")
     parser.add_argument("--fileserver", action="store_true", help="shares of Samba and nfs-ganesha (fileserver.py)")
+    parser.add_argument("--console", action="store_true", help="the units of the web console, with PAM (web_console.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
     parser.add_argument("--example", action="append", default=[], metavar="NAME", help="an example of config/examples with the software it is about (examples.py)")
     parser.add_argument("--examples", action="store_true", help="all of them, one after the other")
@@ -478,6 +479,9 @@ def main():
     if options.fileserver:
         import fileserver
         world, steps = fileserver.FileWorld(options.bin), fileserver.STEPS
+    if options.console:
+        import web_console
+        steps = STEPS[:1] + web_console.STEPS
     if options.package:
         import package
         world, steps = package.PackageWorld(options.bin), package.STEPS

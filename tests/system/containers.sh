@@ -6,6 +6,7 @@
 #     --services   resources that are systemd units, instead: start, move, failures, power cut, and the guard's hold on them
 #     --units      reboots, package upgrades, timers and sockets, with MariaDB, nginx and Samba (about ten minutes)
 #     --fileserver shares of Samba and nfs-ganesha, instead: clients read during moves, faults and a power cut
+#     --console    the web console under systemd, instead: a login with a password, actions and the fleet
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)
 #     --example NAME   config/examples/NAME.xml, instead: brought online with the software it is about, broken, moved, its node without power;
@@ -19,7 +20,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
 for argument; do
-  [[ $argument != -h && $argument != --help ]] || { sed -n '2,17s/^# \{0,1\}//p' "$0"; exit 0; }
+  [[ $argument != -h && $argument != --help ]] || { sed -n '2,18s/^# \{0,1\}//p' "$0"; exit 0; }
 done
 if [[ $EUID -ne 0 ]]; then
   echo "containers: it boots containers, which takes root: run 'sudo tests/system/containers.sh'." >&2

@@ -296,7 +296,7 @@ def nothing_left(node):
         wrong = sorted(path for path in now - before if not NOT_OURS.match(path))
         expect(not wrong, f"{node.name}: {what}", wrong)
     for what, command in (("process", "pgrep -l 'cluster|nginx'"), ("address", f"ip -br address | grep -F {SERVICE}/"), ("table of nftables", "nft list tables | grep clusterd"),
-                          ("cgroup", "find /sys/fs/cgroup -name 'clusterd*' -o -name 'res-*'"), ("group", "getent group clusterd clusterd-admin"),
+                          ("cgroup", "find /sys/fs/cgroup -name 'clusterd*' -o -name 'res-*'"), ("group", "getent group clusterd clusterd-admin clusterd-login"),
                           ("unit", "systemctl list-units --all --no-legend 'clusterd*'"), ("drop-in", "find /run/systemd /etc/systemd -name '*clusterd*' ! -path '*/journal/*'")):
         found = node.run(["sh", "-c", command], check=False).stdout.strip()
         expect(not found, f"{node.name}: no {what} is left", found)

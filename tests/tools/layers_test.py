@@ -19,7 +19,8 @@ LAYERS = [
     ["clusterd/platform/databases"],
     ["clusterd/adapters/" + name for name in ("api", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["resources", "agents"],
-    ["clusterd/programs/" + name for name in ("agent", "clusterctl", "disk", "guard", "remote", "worker")],
+    ["clusterd/programs/console"],
+    ["clusterd/programs/" + name for name in ("agent", "clusterctl", "disk", "guard", "login", "remote", "worker")],
 ]
 LEVELS = {module: level for level, row in enumerate(LAYERS) for module in row}
 EVERYWHERE = "clusterd/revision.hpp"

@@ -63,6 +63,24 @@ class LintTest(unittest.TestCase):
             self.assertRegex(result.stdout, pattern)
         return result.stdout
 
+    def test_errors_in_typescript_and_javascript_are_caught(self):
+        console = "clusterd/console"
+        install = "from linter import node; node.install_modules()"
+        subprocess.run(["python3", "-B", "-c", install], cwd=SOURCE / "tests", check=True)
+        shutil.copytree(SOURCE / console, self.root / console, ignore=shutil.ignore_patterns("node_modules", "src", "dist"))
+        (self.root / console / "node_modules").symlink_to(SOURCE / console / "node_modules")
+        planted = {
+            f"{console}/src/types.ts": ("export const count: number = null;\n", "TS2322"),
+            f"{console}/src/promise.ts": ('fetch("status");\nexport {};\n', "no-floating-promises"),
+            f"{console}/src/markup.ts": ("document.body.innerHTML = location.hash;\nexport {};\n", "must stay text"),
+            "tests/unused.mjs": ("const unused = 1;\n", "no-unused-vars"),
+            "tests/crooked.mjs": ("export   const one = 1\n", "not formatted"),
+            "untyped.mjs": ("export const one = 1;\n", "type check does not cover"),
+        }
+        for name, (text, _) in planted.items():
+            self.write(name, text)
+        self.lint(status=1, expect=[f"{name}.*{finding}" for name, (_, finding) in planted.items()])
+
     def test_clean_files_pass_and_exempt_or_ignored_files_are_not_checked(self):
         self.write("CMakeLists.txt", 'target_compile_definitions(x PRIVATE DATA="${DIR}"\n  LEVEL=${level})\n')
         self.write("new.cpp", f'#include "{OLD_HEADER}"\n\nchar const* data = DATA;\nint level = LEVEL;\n')
@@ -88,7 +106,7 @@ class LintTest(unittest.TestCase):
             "tests/python_script": ("#!/usr/bin/env python3\nimport os\n", "F401"),
             "tests/wide.py": (f"x = '{'x' * 127}'\n", "E501"),
             "untyped.py": (UNTYPED_PYTHON, "no-untyped-def"),
-            "console.ts": ("let x = 1;\n", "no linter is set up"),
+            "plain.c": ("int x = 1;\n", "no linter is set up"),
         }
         for name, (text, _) in planted.items():
             self.write(name, text)

@@ -1,5 +1,6 @@
 // The whole command line of clusterctl, in one place: it is parsed here, the man page is written from it (packaging/man) and the shells
 // complete by it (complete.cpp).
+#include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/name_advice.hpp"
@@ -177,6 +178,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_agent(verbs, options, chosen);
     add_show(verbs, options, chosen);
     add_report(verbs, options, chosen);
+    add_console(verbs, options, chosen);
     add_help_and_version(app, options, chosen);
 }
 

@@ -36,6 +36,12 @@ Stop unreachable(std::string const& socket, int error) {
                                         error == 0 ? "it closed the connection" : std::strerror(error))};
 }
 
+// The web console sets CLUSTERD_AS, so that a command has only the rights of the console's user. The header can never add a right.
+std::string reduced_rights_header() {
+    char const* const as = std::getenv("CLUSTERD_AS");
+    return as == nullptr ? "" : "Clusterd-As: " + std::string(as, std::strcspn(as, "\r\n")) + "\r\n";
+}
+
 }  // namespace
 
 // What Beast reads from: a socket that never waits for longer than until the deadline, or an interrupt.
@@ -125,7 +131,8 @@ Reply LocalDaemon::request(std::string const& method, std::string const& path, s
         connection = std::make_unique<Connection>(socket_, deadline);
         connection->open();
     }
-    connection->say(fmt::format("{} {} HTTP/1.1\r\nHost: clusterd\r\nContent-Type: application/json\r\nContent-Length: {}\r\n\r\n{}", method, path, body.size(), body));
+    connection->say(fmt::format("{} {} HTTP/1.1\r\nHost: clusterd\r\n{}Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{}", method, path,
+                                reduced_rights_header(), body.size(), body));
 
     http::response_parser<http::string_body> parser;
     parser.body_limit(largest_answer);
