@@ -19,7 +19,7 @@
   lab.py scenarios [--page]           their names; or what each promises, as docs/internals/lab-scenarios.md has it
   lab.py run [NAME...] [--repeat N]   play scenarios (default: all; FILE/ is all of scenarios/FILE.py); exit 0 passed, 1 failed, 77 this
                                       machine can't. --minutes M: how long those under load last; --older DIR: an older build's programs,
-                                      for the scenarios that upgrade from them
+                                      for the scenarios that upgrade from them; --faults N, --seed N: for those with random faults
 
 Everything is in namespaces: the machine's own network and mounts are not touched. Needs root. --id chooses between several worlds.
 Link 0 is eth0, the service net 10.77.0.0/24; link 1 is eth1, the heartbeat net 10.78.0.0/24. The address is 10.77.0.100.
@@ -182,6 +182,8 @@ def parser():
     run.add_argument("scenario", nargs="*")
     run.add_argument("--repeat", type=int, default=1)
     run.add_argument("--minutes", type=float, help="how long a scenario under load lasts (default: 20 s)")
+    run.add_argument("--faults", type=int, help="how many random faults a replicated service gets (default: 10)")
+    run.add_argument("--seed", type=int, help="chooses the random faults")
     run.add_argument("--older", type=os.path.abspath, help="where the programs of an older build are")
     run.add_argument("--results", help="a file to which each run's line of JSON is added")
     run.add_argument("--logs", help="a directory for the logs of failed runs")

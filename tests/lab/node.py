@@ -1,4 +1,5 @@
 """One node of the lab: a machine made of network, mount, pid and uts namespaces and a cgroup. Made by world.Lab; used by scenarios."""
+import contextlib
 import json
 import os
 import shlex
@@ -25,6 +26,7 @@ class Node:
         self.daemon = self.entered = None              # nsenter(1) around clusterd, whose exit status is clusterd's; its number
         self.log = os.path.join(self.directory, "clusterd.log")
         self.programs = None                           # where its own programs are, once install() was called; else the lab's
+        self.data_disk = None                          # see replication/data_disk.py
 
     # ---- saved and loaded, so that `lab.py exec` and the like work on a world that another call made
 
@@ -88,6 +90,8 @@ class Node:
         if self.lab.shared:
             lines += self.lab.shared.connect(self.name)
         lines += [f"ip address add {config.SERVICE_NET6}:{self.host}/64 dev eth0 nodad"]
+        if self.data_disk:
+            lines += self.data_disk.boot_commands
         return "\n".join(lines)
 
     def port(self, link):
@@ -107,6 +111,10 @@ class Node:
     def power_cut(self):
         """Its cables are dead and its processes gone in the same instant, without a last word. The time of it (boot_ms).
         The packets are dropped in the switch, in one transaction: a port set down is carrier loss, which a live node still tells the other."""
+        with self.data_disk.losing_power() if self.data_disk else contextlib.nullcontext():
+            return self._lose_power()
+
+    def _lose_power(self):
         dead = [f'{direction} "{self.port(link)}" drop' for link in (0, 1) for direction in ("iifname", "oifname")]
         when = boot_ms()
         self.lab.add_faults(dead)

@@ -72,7 +72,8 @@ def scenarios_page():
 class Run:
     """One play of one scenario. expect() collects what was wrong; anything raised ends the play."""
 
-    def __init__(self, lab, of, minutes=None, older=None, permit_ms=PERMIT_MS):
+    def __init__(self, lab, of, minutes=None, older=None, permit_ms=PERMIT_MS, faults=None, seed=None):
+        self.faults, self.seed = faults, seed  # of a scenario with random faults; None: its own
         self.minutes = minutes  # how long a scenario of load shall last; None: its own short time
         self.permit_ms = permit_ms
         self.older = older      # where an older build's programs are
@@ -230,7 +231,7 @@ def play(of, number, arguments, lab, next_of):
     left = None
     try:
         lab = lab or new_world(of, arguments)
-        play_of = Run(lab, of, arguments.minutes, arguments.older, PERMITS_MS[arguments.timing])
+        play_of = Run(lab, of, arguments.minutes, arguments.older, PERMITS_MS[arguments.timing], arguments.faults, arguments.seed)
         wrong = play_of.wrong
         of.function(play_of)
         if of.needs_daemons:
