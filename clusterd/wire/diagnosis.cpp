@@ -31,7 +31,7 @@ namespace {
 
 void add_warnings(Findings& found) {
     Status const& status = found.status;
-    for (auto const& warning : status.typed_warnings) found.add(warning.cause, warning.message, warning.next);
+    for (auto const& warning : status.typed_warnings) found.add(warning.cause, warning.message, warning.next).group = warning.group;
     for (auto const& line : status.warnings) {
         auto const is_typed = [&line](Warning const& warning) { return warning.line() == line; };
         if (std::ranges::none_of(status.typed_warnings, is_typed)) found.add(Cause::other, line);
@@ -71,11 +71,13 @@ bool explains_offline_group(Findings const& found, StatusFinding const& finding)
                                    [&](GroupStatus const& group) { return group.name == finding.group && is_amiss(group); });
     }
     if (finding.cause == Cause::outdated_replica) return finding.severity == Severity::error;
+    if (finding.cause == Cause::no_current_copy) return true;
     if (!prevents_failover(finding.cause)) return false;
     bool const about_peer =
         finding.cause == Cause::peer_down || finding.cause == Cause::peer_stopped || finding.cause == Cause::split;
     auto const owned_by_peer = [&](GroupStatus const& group) { return is_amiss(group) && group.owner != found.status.self; };
-    return !about_peer || (std::ranges::any_of(groups, owned_by_peer) && !found.has(Cause::outdated_replica));
+    bool const lacks_data = found.has(Cause::outdated_replica) || found.has(Cause::no_current_copy);
+    return !about_peer || (std::ranges::any_of(groups, owned_by_peer) && !lacks_data);
 }
 
 bool explains(Findings const& found, Impact impact, StatusFinding const& finding) {

@@ -29,8 +29,10 @@ public:
         bool explained = false;
         for (auto const& resource : group_.resources) {
             bool const stuck = resource.report.state == ResourceState::failed || (resource.report.blocked && group_.wanted_online);
-            if (stuck || !unknowable) examine_resource(resource);
-            explained = explained || stuck;
+            bool const not_promoted = examine_copies(found_, resource.name);
+            if (stuck || (!unknowable && !not_promoted)) examine_resource(resource);
+            examine_clone(resource);
+            explained = explained || stuck || not_promoted;
         }
         if (!is_amiss(group_) || explained || !holds_permit(found_.status) || found_.has(Cause::starting)) return;
         if (owner_lost) return report_not_taken_over();
@@ -133,6 +135,15 @@ private:
             add(Cause::resource_stale, resource.name + " was last reported " + age_text(resource.stale_ms) + " ago", ".", {},
                 &resource);
         }
+    }
+
+    void examine_clone(ResourceStatus const& resource) {
+        if (!resource.on_standby || !group_.owner || resource.on_standby->state != ResourceState::failed) return;
+        std::string const& node = found_.status.nodes[at(other(*group_.owner))].name;
+        std::string const& message = resource.on_standby->message;
+        add(Cause::standby_not_ready, fmt::format("{} failed on the standby node {}", resource.name, node),
+            message.empty() ? "." : ": " + message,
+            "After fixing the cause, you can start the resource at once: clusterctl reset " + resource.name, &resource);
     }
 
     Findings& found_;

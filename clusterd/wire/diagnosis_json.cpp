@@ -63,8 +63,10 @@ boost::json::object facts_json(Status const& status) {
     out["port"] = facts.port;
     boost::json::array warnings;
     for (auto const& warning : status.typed_warnings) {
-        warnings.push_back(
-            boost::json::object{{"code", cause_info(warning.cause).code}, {"message", warning.message}, {"next", warning.next}});
+        warnings.push_back(boost::json::object{{"code", cause_info(warning.cause).code},
+                                               {"message", warning.message},
+                                               {"next", warning.next},
+                                               {"group", json_fields::text_or_null(warning.group)}});
     }
     out["warnings"] = std::move(warnings);
     return out;
@@ -81,7 +83,7 @@ void read_facts(json_fields::Fields const& in, Status& status) {
     facts.port = in.small("port");
     in.each("warnings", [&status](json_fields::Fields const& warning) {
         status.typed_warnings.push_back(
-            {cause_of_code(warning.text("code")), warning.text("message"), warning.text_or_null("next")});
+            {cause_of_code(warning.text("code")), warning.text("message"), warning.text_or_null("next"), warning.text_or_null("group")});
     });
 }
 

@@ -3,6 +3,7 @@
 
 #include "clusterd/wire/diagnosis_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
+#include "clusterd/wire/replication_json.hpp"
 
 #include <fmt/format.h>
 
@@ -170,7 +171,17 @@ private:
     std::string& out_;
 };
 
-void write_resource(Text& out, ResourceStatus const& r) {
+void write_standby(Text& out, Status const& s, NodeIndex node, ResourceReport const& report) {
+    out.node_or_null(",\"standby\":{\"node\":", s, node);
+    out.field(",\"state\":", spell(report.state));
+    out.time_or_null(",\"since\":", report.since_wall_ms, true);
+    out.field(",\"health\":", spell(report.health));
+    out.field(",\"restarts_in_window\":", std::int64_t{report.restarts_in_window});
+    out.field(",\"message\":", report.message);
+    out.raw("}");
+}
+
+void write_resource(Text& out, Status const& s, GroupStatus const& g, ResourceStatus const& r) {
     out.field("{\"name\":", r.name);
     out.field(",\"type\":", r.type);
     out.field(",\"state\":", spell(r.report.state));
@@ -183,6 +194,8 @@ void write_resource(Text& out, ResourceStatus const& r) {
     out.field(",\"stopped\":", r.report.stopped);
     out.field(",\"waiting\":", r.report.blocked);
     out.field(",\"stale_ms\":", r.stale_ms);
+    if (r.on_standby && g.owner) write_standby(out, s, other(*g.owner), *r.on_standby);
+    if (s.replicated.contains(r.name)) out.raw(",\"replication\":" + write(replication_json(s, r.name)));
     out.raw("}");
 }
 
@@ -205,7 +218,7 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     out.raw(",\"resources\":[");
     for (auto const& r : g.resources) {
         if (&r != &g.resources.front()) out.raw(",");
-        write_resource(out, r);
+        write_resource(out, s, g, r);
     }
     out.raw("]}");
 }
@@ -285,24 +298,32 @@ QuorumStatus read_quorum(Status const& s, Fields const& in) {
     return q;
 }
 
+ResourceReport read_resource_report(Fields const& in) {
+    ResourceReport report;
+    report.state = in.choice("state", reader(resource_states));
+    report.since_wall_ms = instant_of(in, "since");
+    report.health = in.choice("health", reader(healths));
+    report.restarts_in_window = in.small("restarts_in_window");
+    report.message = in.text_or_null("message");
+    if (in.has("retry")) report.retry_wall_ms = instant_of(in, "retry");
+    report.stopped = in.has("stopped") && in.flag("stopped");
+    report.blocked = in.has("waiting") && in.flag("waiting");
+    return report;
+}
+
 ResourceStatus read_resource(Fields const& in) {
     ResourceStatus r;
     r.name = in.text("name");
     r.type = in.text("type");
-    r.report.state = in.choice("state", reader(resource_states));
-    r.report.since_wall_ms = instant_of(in, "since");
-    r.report.health = in.choice("health", reader(healths));
-    r.report.restarts_in_window = in.small("restarts_in_window");
+    r.report = read_resource_report(in);
     r.restarts_until = times_of(in, "restarts_count_until");
-    r.report.message = in.text_or_null("message");
-    if (in.has("retry")) r.report.retry_wall_ms = instant_of(in, "retry");
-    r.report.stopped = in.has("stopped") && in.flag("stopped");
-    r.report.blocked = in.has("waiting") && in.flag("waiting");
     if (in.has("stale_ms")) r.stale_ms = in.integer("stale_ms");
+    if (in.has("standby")) r.on_standby = read_resource_report(in.object("standby"));
     return r;
 }
 
-GroupStatus read_group(Status const& s, Fields const& in) {
+// It adds the group's replicated resource to `s`.
+GroupStatus read_group(Status& s, Fields const& in) {
     GroupStatus g;
     g.name = in.text("name");
     g.state = in.choice("state", reader(group_states));
@@ -325,7 +346,12 @@ GroupStatus read_group(Status const& s, Fields const& in) {
     }
     if (in.has("protection")) g.protection = in.choice("protection", reader(protections));
     g.shared_disk = in.has("shared_disk") && in.flag("shared_disk");
-    in.each("resources", [&](Fields const& r) { g.resources.push_back(read_resource(r)); });
+    in.each("resources", [&](Fields const& r) {
+        g.resources.push_back(read_resource(r));
+        if (!r.has("replication")) return;
+        ReplicationStatus& replication = s.replicated[g.resources.back().name] = read_replication(s, r.object("replication"));
+        replication.group = g.name;
+    });
     return g;
 }
 

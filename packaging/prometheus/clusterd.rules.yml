@@ -37,6 +37,14 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} is not ready to take over all of its standby groups"
           description: "{{ $value }} readiness checks failed on that node. Run 'clusterctl check-standby' to list them."
 
+      - alert: ClusterdCopyNotCurrent
+        expr: min by (cluster, group, resource, node) (clusterd_copy_current) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of {{ $labels.resource }} on {{ $labels.node }} of {{ $labels.cluster }} is not current"
+          description: "The group cannot fail over to that node. Run 'clusterctl why {{ $labels.resource }}' to see the cause."
+
       - alert: ClusterdQuorumDiskUnusable
         expr: clusterd_quorum_disk_state{state=~"failed|uninitialised"} == 1
         for: 2m

@@ -51,6 +51,7 @@ tests:
       - {series: 'clusterd_permit_worst_margin_seconds{cluster="shop",node="alpha",instance="alpha"}', values: '0.1x60'}
       - {series: 'clusterd_permit_seconds{cluster="shop",node="alpha",instance="alpha"}', values: '1x60'}
       - {series: 'clusterd_alerts_total{cluster="shop",node="alpha",outcome="lost",instance="alpha"}', values: '0x30 3x30'}
+      - {series: 'clusterd_copy_current{cluster="shop",group="web",resource="db",node="beta",instance="alpha"}', values: '0x60'}
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 10m
@@ -60,6 +61,7 @@ tests:
           - {labels: '{alertname="ClusterdNoPermit"}', value: 1}
           - {labels: '{alertname="ClusterdTakeoverWouldFail"}', value: 1}
           - {labels: '{alertname="ClusterdQuorumDiskUnusable"}', value: 1}
+          - {labels: '{alertname="ClusterdCopyNotCurrent"}', value: 1}
           - {labels: '{alertname="ClusterdLinkDown"}', value: 1}
           - {labels: '{alertname="ClusterdResourceFailed"}', value: 1}
           - {labels: '{alertname="ClusterdFailedOver"}', value: 1}

@@ -4,6 +4,7 @@
 #include "clusterd/wire/causes.hpp"
 #include "clusterd/wire/diagnosis.hpp"
 #include "clusterd/wire/event_kinds.hpp"
+#include "clusterd/wire/replication_status.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <prometheus/metric_family.h>
@@ -169,6 +170,27 @@ void write_resources(std::ostream& out, Snapshot const& s) {
     for (auto const* each : {&state, &health, &waiting, &restarts, &took, &results}) each->write(out);
 }
 
+void write_replication(std::ostream& out, Snapshot const& s) {
+    Labels const pair = of_pair(s);
+    Samples role("clusterd_copy_role", pair), current("clusterd_copy_current", pair), kept("clusterd_copy_kept", pair), lag("clusterd_copy_lag_bytes", pair),
+        standby("clusterd_resource_standby_state", pair);
+    for (auto const& [resource, replication] : s.status.replicated)
+        for (auto n : {NodeIndex::a, NodeIndex::b}) {
+            CopyStatus const& copy = replication.copies[at(n)];
+            Labels const labels{{"group", replication.group}, {"resource", resource}, {"node", s.status.nodes[at(n)].name}};
+            role.state(labels, "role", copy.state.role, {CopyRole::primary, CopyRole::replica, CopyRole::starting, CopyRole::rebuilding, CopyRole::stopped, CopyRole::unknown});
+            current.add(labels, copy.current);
+            kept.add(labels, copy.kept);
+            if (copy.lag_bytes >= 0) lag.add(labels, static_cast<double>(copy.lag_bytes));
+        }
+    for (GroupStatus const& g : s.status.groups)
+        for (ResourceStatus const& r : g.resources)
+            if (r.on_standby)
+                standby.state({{"group", g.name}, {"resource", r.name}}, "state", r.on_standby->state,
+                              {ResourceState::offline, ResourceState::online_pending, ResourceState::online, ResourceState::offline_pending, ResourceState::failed, ResourceState::unknown});
+    for (auto const* each : {&role, &current, &kept, &lag, &standby}) each->write(out);
+}
+
 void write_diagnosis(std::ostream& out, Snapshot const& s) {
     Diagnosis const diagnosis = diagnose(s.status, rfc3339);
     Samples root("clusterd_diagnosis", of_node(s)), findings("clusterd_findings", of_node(s));
@@ -231,6 +253,11 @@ std::vector<Family> const& families() {
         {"clusterd_resource_health", Kind::gauge, "group, resource, health", "1 for the current result of the resource's health checks, and 0 for the other results. Present only while the checks run."},
         {"clusterd_resource_waiting", Kind::gauge, "group, resource", "1 while the resource waits for a precondition on the owner node, such as a carrier on the network interface."},
         {"clusterd_resource_restarts_in_window", Kind::gauge, "group, resource", "The number of restarts that currently count against the resource's limit."},
+        {"clusterd_resource_standby_state", Kind::gauge, "group, resource, state", "For a resource that runs on both nodes: 1 for its current state on the node that does not own the group, and 0 for the other states."},
+        {"clusterd_copy_role", Kind::gauge, "group, resource, node, role", "For a replicated resource: 1 for the current role of the node's server, and 0 for the other roles."},
+        {"clusterd_copy_current", Kind::gauge, "group, resource, node", "1 if the node's copy of a replicated resource is current, so that the copy may be promoted."},
+        {"clusterd_copy_kept", Kind::gauge, "group, resource, node", "1 while the node's copy is preserved and waits for 'clusterctl copy discard'."},
+        {"clusterd_copy_lag_bytes", Kind::gauge, "group, resource, node", "How much of the primary's log the replica on this node has not confirmed; for MariaDB, the number of transactions. Present only while the replica is connected."},
         {"clusterd_check_seconds", Kind::histogram, "node, resource, agent, check", "The duration of health checks, on the node where the resource is online. The label 'check' is the position of the check in the resource's list of checks."},
         {"clusterd_check_results_total", Kind::counter, "node, resource, agent, check, result", "The number of health checks, by result."},
         {"clusterd_events_total", Kind::counter, "node, kind", "The number of events that this node recorded, by kind (docs/events.md)."},
@@ -251,6 +278,7 @@ std::string text_of(Snapshot const& snapshot) {
     write_permit_and_disk(out, snapshot);
     write_groups(out, snapshot);
     write_resources(out, snapshot);
+    write_replication(out, snapshot);
     write_diagnosis(out, snapshot);
     write_daemon(out, snapshot);
     return std::move(out).str();

@@ -174,6 +174,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_fence(verbs, options, chosen);
     add_quorum(verbs, options, chosen);
     add_mirror(verbs, options, chosen);
+    add_copy(verbs, options, chosen);
     add_key(verbs, options, chosen);
     add_agent(verbs, options, chosen);
     add_show(verbs, options, chosen);

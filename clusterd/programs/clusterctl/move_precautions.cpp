@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/move_precautions.hpp"
 
+#include "clusterd/programs/clusterctl/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/readiness.hpp"
 #include "clusterd/wire/status.hpp"
@@ -11,7 +12,6 @@
 #include <algorithm>
 #include <filesystem>
 #include <iostream>
-#include <thread>
 
 namespace clusterd::tool {
 namespace {
@@ -19,23 +19,16 @@ namespace {
 // A move can be urgent, so it does not wait long for a node whose inspection hangs.
 constexpr auto inspection_timeout = std::chrono::seconds(2);
 
-std::optional<Readiness> last_inspection(Daemon& daemon, bool of_this_node) {
-    auto const both = parse_readinesses(daemon.request("GET", "/v1/readiness", "", answer_within()).body);
-    if (!both) return std::nullopt;
-    return of_this_node ? both->own : both->peer;
-}
-
-// Falls back to the previous result if no new one arrives in time.
+// Falls back to the previous result if no new one arrives in time. A failed inspection must not prevent the move.
 std::optional<Readiness> new_inspection(Daemon& daemon, bool of_this_node) {
-    auto previous = last_inspection(daemon, of_this_node);
-    if (!daemon.request("POST", "/v1/readiness", "", answer_within()).ok()) return previous;
-    auto const deadline = std::chrono::steady_clock::now() + inspection_timeout;
-    while (std::chrono::steady_clock::now() < deadline) {
-        auto latest = last_inspection(daemon, of_this_node);
-        if (latest && (!previous || latest->round != previous->round)) return latest;
-        std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    auto const has_arrived = [of_this_node](ReadinessPoll const& poll) { return of_this_node ? poll.own_is_new : poll.peer_is_new; };
+    try {
+        Readinesses both = poll_readiness(daemon, inspection_timeout, has_arrived).latest;
+        return std::move(of_this_node ? both.own : both.peer);
+    } catch (Stop const& stop) {
+        if (stop.code == exit_interrupted) throw;
+        return std::nullopt;
     }
-    return previous;
 }
 
 void add_standby_warnings(std::vector<std::string>& warnings, Readiness const& standby, GroupStatus const& group) {

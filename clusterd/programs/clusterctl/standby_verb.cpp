@@ -1,5 +1,6 @@
 // `clusterctl check-standby`: could each node take over what the other one has, now? Both look again and say what they lack.
 #include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/readiness.hpp"
@@ -11,21 +12,11 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
-#include <thread>
 
 namespace clusterd::tool {
 namespace {
 
-using Clock = std::chrono::steady_clock;
 constexpr auto patience = std::chrono::seconds(15);
-
-Readinesses known(Daemon& daemon) {
-    auto both = parse_readinesses(daemon.get("/v1/readiness"));
-    if (!both) throw Stop{exit_failed, both.error() + ". Check that clusterctl and clusterd have the same version"};
-    return std::move(*both);
-}
-
-std::uint64_t round_of(std::optional<Readiness> const& r) { return r ? r->round : 0; }
 
 Status status_of(Daemon& daemon) {
     auto status = parse_status(daemon.get("/v1/status"));
@@ -38,20 +29,21 @@ bool is_up(Status const& s) { return is_member(s.nodes[at(other(s.self))]); }
 
 // What each has seen since it was asked; of one that didn't answer, nothing.
 Readinesses fresh(Daemon& daemon) {
-    Readinesses const before = known(daemon);
-    daemon.post("/v1/readiness", "");
-    auto const deadline = Clock::now() + patience;
-    while (true) {
-        Readinesses now = known(daemon);
-        bool const own = round_of(now.own) != round_of(before.own), peer = round_of(now.peer) != round_of(before.peer);
-        bool const all = own && (peer || !is_up(status_of(daemon)));
-        if (all || Clock::now() >= deadline || interrupted) {
-            if (!own) now.own.reset();
-            if (!peer) now.peer.reset();
-            return now;
+    ReadinessPoll poll = poll_readiness(daemon, patience, [&daemon](ReadinessPoll const& p) { return p.own_is_new && (p.peer_is_new || !is_up(status_of(daemon))); });
+    if (!poll.own_is_new) poll.latest.own.reset();
+    if (!poll.peer_is_new) poll.latest.peer.reset();
+    return std::move(poll.latest);
+}
+
+// A resource that runs on both nodes is not inspected for this, because its state on the standby is known.
+void add_failed_clones(Readinesses& both, Status const& s) {
+    for (auto const& g : s.groups)
+        for (auto const& r : g.resources) {
+            auto& standby = g.owner == s.self ? both.peer : both.own;
+            if (!standby || !r.on_standby || r.on_standby->state != ResourceState::failed) continue;
+            std::string const why = r.on_standby->message.empty() ? "" : ": " + r.on_standby->message;
+            standby->lacks.push_back({r.name, {"the resource runs on both nodes, and has failed on this node" + why, "once the cause is fixed: clusterctl reset " + r.name}});
         }
-        std::this_thread::sleep_for(std::chrono::milliseconds(100));
-    }
 }
 
 // The standby looks up the accounts that the owner has reported, so it can answer a new one only in the next round.
@@ -95,6 +87,7 @@ int check(Options const& options) {
     Readinesses both = fresh(daemon);
     if (accounts_are_unanswered(both)) both = fresh(daemon);
     Status const status = status_of(daemon);
+    add_failed_clones(both, status);
     NodeStatus const &own = status.nodes[at(status.self)], &peer = status.nodes[at(other(status.self))];
     bool ready = false;
     if (options.json) {

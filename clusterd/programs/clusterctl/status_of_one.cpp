@@ -50,7 +50,7 @@ StatusSelection select_by_name(Status const& status, std::string const& name) {
     throw Stop{exit_refused, fmt::format("there is no group, resource or node '{}'; 'clusterctl status' shows all names", name)};
 }
 
-std::string selected_groups_text(std::vector<GroupStatus> const& groups, Paint const& paint) {
+std::string selected_groups_text(Status const& status, std::vector<GroupStatus> const& groups, Paint const& paint) {
     Table table;
     table.add({{"RESOURCE", Tone::faint},
                {"TYPE", Tone::faint},
@@ -77,6 +77,7 @@ std::string selected_groups_text(std::vector<GroupStatus> const& groups, Paint c
                        {std::to_string(report.restarts_in_window)},
                        {local_time(report.since_wall_ms, wall_now_ms())}});
             note(resource.name, report.message);
+            note(resource.name, both_nodes_text(status, group, resource, wall_now_ms()));
             if (resource.stale_ms > 0) note(resource.name, "its owner last reported " + for_people(resource.stale_ms) + " ago");
         }
     }
@@ -97,7 +98,7 @@ int print_status_of_one(Options const& options, std::string const& name) {
     Paint const paint = stdout_paint();
     Headline const cluster = headline(*status, wall_now_ms());
     std::string text = paint(Tone::strong, wrapped(selection.summary, paint.width, 0)) + "\n";
-    if (!selection.groups.empty()) text += selected_groups_text(selection.groups, paint);
+    if (!selection.groups.empty()) text += selected_groups_text(*status, selection.groups, paint);
     text +=
         "\n" + paint(cluster.tone, wrapped(fmt::format("Cluster {}: {}", status->cluster, cluster.text), paint.width, 2)) + "\n";
     if (cluster.tone != Tone::good) text += "'clusterctl status' shows the cause and the next step.\n";

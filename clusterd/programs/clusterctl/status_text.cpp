@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/status_text.hpp"
 
 #include "clusterd/programs/clusterctl/watch.hpp"
+#include "clusterd/wire/replication_status.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
@@ -129,6 +130,18 @@ std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms
     return table.text(paint);
 }
 
+std::string replicas_and_clones_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
+    std::string out;
+    for (auto const& g : s.groups)
+        for (auto const& r : g.resources) {
+            std::string const text = both_nodes_text(s, g, r, now_ms);
+            if (text.empty()) continue;
+            int const indent = columns_of(r.name) + columns_of(r.type) + 4;
+            out += fmt::format("{}  {}  {}\n", paint(Tone::strong, printable(r.name)), paint(Tone::faint, printable(r.type)), wrapped(text, paint.width, indent));
+        }
+    return out.empty() ? out : "\n" + out;
+}
+
 // Wraps first, so that no line ends within a colour.
 std::string painted_lines(Paint const& paint, Tone tone, std::string const& text) {
     std::string out;
@@ -141,6 +154,14 @@ std::string painted_lines(Paint const& paint, Tone tone, std::string const& text
 }
 
 }  // namespace
+
+std::string both_nodes_text(Status const& s, GroupStatus const& g, ResourceStatus const& r, std::int64_t now_ms) {
+    if (s.replicated.contains(r.name)) return ReplicationText(s, r.name, [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); }).summary();
+    if (!r.on_standby || !g.owner) return {};
+    Health const health = r.on_standby->health;
+    std::string const unhealthy = health == Health::none || health == Health::ok ? "" : fmt::format(", health {}", spell(health));
+    return fmt::format("runs on both nodes: {} on {}; {} on {}{}", spell(r.report.state), s.nodes[at(*g.owner)].name, spell(r.on_standby->state), s.nodes[at(other(*g.owner))].name, unhealthy);
+}
 
 std::string concern_text(Concern const& c, Paint const& paint) {
     std::string out = paint(c.tone, c.tone == Tone::plain ? "  " : "! ") + wrapped(c.finding.message, paint.width, 2) + "\n";
@@ -156,7 +177,7 @@ std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms
     std::string const leads = s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader";
     std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
     std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms);
-    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen);
+    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + replicas_and_clones_text(s, paint, now_ms);
     std::string root, others;
     for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);
     auto const paragraph = [](std::string const& text) { return text.empty() ? text : "\n" + text; };

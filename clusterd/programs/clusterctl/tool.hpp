@@ -70,6 +70,7 @@ void add_fence(Syntax const& app, Options const& options, Chosen& chosen);
 std::string user_name();  // who gives an order, for the record
 void add_quorum(Syntax const& app, Options const& options, Chosen& chosen);
 void add_mirror(Syntax const& app, Options const& options, Chosen& chosen);
+void add_copy(Syntax const& app, Options const& options, Chosen& chosen);
 void add_key(Syntax const& app, Options const& options, Chosen& chosen);
 void add_agent(Syntax const& app, Options const& options, Chosen& chosen);
 void add_show(Syntax const& app, Options const& options, Chosen& chosen);

@@ -64,6 +64,8 @@ std::string group_now(Status const& s, GroupStatus const& g, std::int64_t now_ms
     else if (g.state == GroupState::offline) text += ", but it should be online";
     if (g.maintenance_until != 0) text += ", in maintenance";
     if (!g.cause.empty()) text += fmt::format(" ({})", g.cause);
+    for (auto const& r : g.resources)
+        if (s.replicated.contains(r.name)) text += fmt::format(". {}: {}", r.name, both_nodes_text(s, g, r, now_ms));
     return text;
 }
 
@@ -72,6 +74,7 @@ std::string resource_now(Status const& s, GroupStatus const& g, ResourceStatus c
     if (r.report.since_wall_ms > 0) text += " since " + local_time(r.report.since_wall_ms, now_ms);
     if (r.report.health != Health::none) text += fmt::format(", health {}", spell(r.report.health));
     if (!r.report.message.empty()) text += ": " + r.report.message;
+    if (std::string const both = both_nodes_text(s, g, r, now_ms); !both.empty()) text += "; " + both;
     return text;
 }
 
@@ -136,7 +139,7 @@ bool involves_node(Status const& s, EventRecord const& e, NodeIndex node) {
     return settles_owner(e) || is(e, joined, gives_up, taken_over_while_running, node_flaps) || (is(e, command) && e.group.empty());
 }
 
-// The daemon's warnings have a cause but no subject, so the cause decides whom they are shown for.
+// The daemon's warnings name no node, so the cause decides whether they are shown for a node.
 bool is_about_a_machine(Cause cause) {
     using enum Cause;
     constexpr std::array causes{only_vote, fence_device, standby_not_ready, cpu_starved, clock_rate, stray_found, restart_needed};
@@ -152,7 +155,7 @@ bool about(Status const& s, StatusFinding const& f, std::string const& name, Gro
     bool const has_subject = !f.node.empty() || !f.group.empty();
     if (!s.facts.known && !has_subject && legacy::mentions(f.message, name)) return true;
     bool const of_pair = f.cause <= Cause::outdated_replica;
-    if (!group) return f.node == name || (!has_subject && (of_pair || is_about_a_machine(f.cause)));
+    if (!group) return f.node == name || (!has_subject && of_pair) || (f.node.empty() && is_about_a_machine(f.cause));
     if (!has_subject && may_concern_any_group(f.cause)) return true;
     bool const hindered = is_amiss(*group) || group->draining_to || !holds_permit(s);
     if (f.group != group->name) return hindered && of_pair;

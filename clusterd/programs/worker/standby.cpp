@@ -1,6 +1,7 @@
 #include "clusterd/programs/worker/standby.hpp"
 
 #include "clusterd/programs/worker/peer_messages.hpp"
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/takeover_rules.hpp"
 
@@ -140,12 +141,12 @@ void Standby::look_on_both() {
     look();
 }
 
-std::vector<std::string> Standby::warnings(bool peer_up) const {
-    std::vector<std::string> out;
+std::vector<Warning> Standby::warnings(bool peer_up) const {
+    std::vector<Warning> out;
     ConfigPtr const config = callbacks_.config();
     DecisionPtr const decision = callbacks_.decision();
     std::size_t untold = 0;
-    auto const add = [&](std::string text) { out.size() < most_warnings ? out.push_back(std::move(text)) : void(++untold); };
+    auto const add = [&](std::string text, std::string group = {}) { out.size() < most_warnings ? out.push_back({Cause::standby_not_ready, std::move(text), {}, std::move(group)}) : void(++untold); };
     Readinesses found = both_;  // status shows the limits of placement in other ways
     if (decision && peer_up) add_differences(found, config->spec, *decision);
     for (auto const* r : {&found.own, &found.peer}) {
@@ -157,14 +158,15 @@ std::vector<std::string> Standby::warnings(bool peer_up) const {
             bool const has_it_now = f.group && decision && decision->groups.contains(f.group->name) && decision->groups.at(f.group->name).owner == node;
             if (has_it_now) continue;
             std::string const todo = lack.todo.empty() ? "" : " (" + lack.todo + ")";
-            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.what, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.what, todo));
+            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.what, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.what, todo),
+                f.group ? f.group->name : "");
         }
     }
     if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)
         add(fmt::format("the nodes run different versions of clusterd: {} on {} and {} on {}. Install the same version on both nodes", both_.own->version, both_.own->node, both_.peer->version, both_.peer->node));
     if (peer_up && both_.peer && std::abs(clock_apart_ms_) > clocks_apart_ms)
         add(fmt::format("the clocks of the nodes are {} s apart. Failback windows and the order of events depend on the clocks. Run chrony or systemd-timesyncd on both nodes", std::abs(clock_apart_ms_) / 1000));
-    if (untold > 0) out.push_back(fmt::format("{} more problems would hinder a takeover. 'clusterctl check-standby' lists all problems", untold));
+    if (untold > 0) out.push_back({Cause::standby_not_ready, fmt::format("{} more problems would hinder a takeover. 'clusterctl check-standby' lists all problems", untold)});
     return out;
 }
 

@@ -8,6 +8,7 @@
 #include "clusterd/adapters/hosts/hosts.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/core/model/status.hpp"
 #include "clusterd/wire/readiness.hpp"
 
 #include <functional>
@@ -35,7 +36,7 @@ public:
     void take_peer_report(std::string_view json);
     void look_on_both();                // an operator asks
     Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
-    std::vector<std::string> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
+    std::vector<Warning> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
 
 private:
     void look_at_group(GroupSpec const& group, bool owned);

@@ -184,7 +184,7 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
     History const& history = from_.recorder.history();
     if (EventRecord const* const stray = history.newest_error(EventKind::stray, now.wall_ms - to_ms(std::chrono::hours(1))))
         status.warn(Cause::stray_found, "On " + stray->node + ": " + stray->message,
-                    "This warning disappears one hour after the event.");
+                    "This warning disappears one hour after the event.", stray->group);
     from_.versions.add_warnings(status);
     warn_of_each(status, Cause::fence_device, from_.fences.problems());
     add_enforcement(status);
@@ -202,7 +202,8 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
     if (status.facts.has_state) from_.config_file.warn(from_.node.config()->hash, status);
     warn_unless_empty(status, Cause::clock_rate, from_.heartbeats.clock_rate_warning());
     warn_unless_empty(status, Cause::key_change, from_.key_change.warning(from_.heartbeats.links().other_key_heard()));
-    warn_of_each(status, Cause::standby_not_ready, from_.standby.warnings(is_member(status.nodes[at(other(self_))])));
+    for (Warning const& warning : from_.standby.warnings(is_member(status.nodes[at(other(self_))])))
+        status.warn(warning.cause, warning.message, warning.next, warning.group);
 }
 
 std::vector<Lack> StatusReport::takeover_problems() const {

@@ -100,15 +100,29 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
              "find the cause with 'clusterctl events'; this problem clears when the node failures are an hour old");
 }
 
+Lack describe_old_copy(std::string const& copy, NodeIndex node, GroupSpec const& group, Decision const& decision) {
+    ResourceSpec const* const replicated = replicated_resource(group);
+    auto const record = decision.copies.find(copy);
+    auto const because = [&](char const* state) {
+        return fmt::format("the copy of {} on this node is {}, so group {} cannot run on this node", copy, state, group.name);
+    };
+    if (replicated == nullptr || replicated->name != copy || record == decision.copies.end())
+        return {because("outdated"), "wait for DRBD to synchronize the copy; see drbdadm status " + copy};
+    if (replicated->traits.agent_replicates)
+        return {because("not promotable according to its agent"), "read the agent's messages in clusterd's log"};
+    if (record->second.kept == node)
+        return {because("preserved and does not replicate"),
+                "save what you need from the copy, then run on this node: clusterctl copy discard " + copy};
+    return {because("not current"), "wait until the replica has caught up; see clusterctl status " + copy};
+}
+
 void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group, Decision const& decision) {
     auto const add = [](std::vector<Readiness::Item>& list, std::string what, std::string todo) {
         list.push_back({"", {std::move(what), std::move(todo)}});
     };
     GroupDecision const& state = decision.groups.at(group.name);
-    if (std::string const* const mirror = old_copy(group, decision, node))
-        add(standby.lacks,
-            fmt::format("the copy of {} on this node is outdated, so group {} cannot run on this node", *mirror, group.name),
-            "wait for DRBD to synchronize the copy; see drbdadm status " + *mirror);
+    if (std::string const* const copy = old_copy(group, decision, node))
+        standby.lacks.push_back({"", describe_old_copy(*copy, node, group, decision)});
     if (state.draining_to)
         add(standby.lacks, fmt::format("group {} is moving, so the group was not checked", group.name),
             "repeat the check after the move");

@@ -60,7 +60,14 @@ Snapshot a_snapshot() {
     web.owner = NodeIndex::a;
     web.failover_limit = 2;
     web.resources = {{"web-server", "process", {ResourceState::failed, false, Health::degraded, 0, 3, 0, "slow"}, 0}};
+    web.resources[0].on_standby.emplace().state = ResourceState::online;
     s.status.groups = {web};
+    ReplicationStatus& database = s.status.replicated["web-db"];
+    database.group = "web";
+    database.copies[0].state.role = CopyRole::primary;
+    database.copies[0].current = true;
+    database.copies[1].state.role = CopyRole::replica;
+    database.copies[1].lag_bytes = 4096;
     s.permit = milliseconds(1000);
     s.lacks = {std::nullopt, 3};
     s.hosts = {{"checks", 1, 0}};
@@ -119,6 +126,9 @@ TEST(Metrics, SayWhatTheStatusSays) {
                              R"(clusterd_resource_health{cluster="shop",group="web",resource="web-server",health="degraded"} 1)",
                              R"(clusterd_events_total{cluster="shop",node="beta",kind="takeover"} 1)", R"(clusterd_events_total{cluster="shop",node="beta",kind="failback"} 0)",
                              R"(clusterd_check_results_total{cluster="shop",node="beta",resource="web-server",agent="tcp",check="2",result="failed"} 1)",
+                             R"(clusterd_copy_role{cluster="shop",group="web",resource="web-db",node="alpha",role="primary"} 1)",
+                             R"(clusterd_copy_current{cluster="shop",group="web",resource="web-db",node="beta"} 0)",
+                             R"(clusterd_copy_lag_bytes{cluster="shop",group="web",resource="web-db",node="beta"} 4096)",
                              R"(clusterd_status_warnings{cluster="shop",node="beta"} 2)"})
         EXPECT_TRUE(has_line(text, line)) << line << "\n" << text;
 }
