@@ -8,7 +8,7 @@ import time
 import config
 from replication.data_disk import DataDisk
 from replication.history import overlapping_primaries, stale_primaries
-from replication.writer import ADDRESSES, FLOATING, Writer, in_network_of
+from replication.writer import ADDRESSES, FLOATING, Pace, Writer, in_network_of
 from tools import LabError, alive, boot_ms, identity, wait_for
 
 LIMIT_S = 180
@@ -34,7 +34,7 @@ class Pair:
         self._servers = {}  # Each node's server process when the pair last settled.
         self._refusing_since = None
 
-    def __enter__(self):
+    def prepare(self):
         self.lab.write_config(self.adapter.cluster_xml(config.quorum_of(self.lab.disk_kind)))
         self.lab.prepare_cluster()
         for node in self.nodes:
@@ -42,6 +42,9 @@ class Pair:
             node.run(["sh", "-ec", "\n".join(node.data_disk.boot_commands)])
             self.adapter.prepare(node)
             node.run(["sync", "--file-system", "/run/data"])
+
+    def __enter__(self):
+        self.prepare()
         if self._starts:
             with self._keeping_evidence():
                 self.start()
@@ -81,7 +84,7 @@ class Pair:
 
     def start_writer(self):
         self.wait("the schema to be created", lambda: self.ask(self.adapter.create_schema) or True)
-        self.writer = Writer(self.lab, self.adapter, self._write_interval_s)
+        self.writer = Writer(self.lab, self.adapter, Pace(self._write_interval_s))
 
     # ---- Looking at the pair.
 

@@ -16,9 +16,13 @@ from tools import LabError, boot_ms, dies_with_us
 FLOATING = "floating"
 ADDRESSES = {FLOATING: config.ADDRESS, **{name: f"{config.SERVICE_NET}.{host}" for host, name in enumerate(config.NODES, 1)}}
 CLONE_NEWNET = 0x40000000
-PATIENCE_S = 1.0  # A write that takes longer keeps waiting for its answer, but another connection takes over.
-RETRY_S = 0.2
 MAX_THREADS = 60
+
+
+class Pace(NamedTuple):
+    interval_s: float = 0.05  # Between two writes on one connection.
+    retry_s: float = 0.2  # Between a failure and the next connection.
+    patience_s: float = 1.0  # A write that takes longer keeps waiting for its answer, but another connection takes over.
 
 
 class Ack(NamedTuple):
@@ -49,28 +53,28 @@ def in_network_of(pid):
 class Writing:
     """The writer's process. It has one active connection for each address."""
 
-    def __init__(self, adapter, path, interval_s):
-        self.adapter, self.interval_s = adapter, interval_s
+    def __init__(self, adapter, path, pace, addresses):
+        self.adapter, self.pace, self.addresses = adapter, pace, addresses
         self.acks = os.open(path + ".jsonl", os.O_WRONLY | os.O_APPEND)
         self.log = os.open(path + ".log", os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o644)
         self.numbers = itertools.count(1)
         self.active = {}  # For each target, the number of the active connection.
-        self.due = dict.fromkeys(ADDRESSES, 0.0)  # For each target, when the next connection is opened.
+        self.due = dict.fromkeys(addresses, 0.0)  # For each target, when the next connection is opened.
         self.last_error = {}
         self.newest_confirmed = None
 
     def run(self):
         while True:
-            for target in ADDRESSES:
+            for target in self.addresses:
                 if time.monotonic() >= self.due[target] and threading.active_count() < MAX_THREADS:
                     self.active[target] = next(self.numbers)
-                    self.due[target] = time.monotonic() + PATIENCE_S
+                    self.due[target] = time.monotonic() + self.pace.patience_s
                     threading.Thread(target=self.use_connection, args=(target, self.active[target]), daemon=True).start()
-            time.sleep(RETRY_S / 4)
+            time.sleep(self.pace.retry_s / 4)
 
     def use_connection(self, target, number):
         try:
-            with contextlib.closing(self.adapter.connect(ADDRESSES[target])) as connection:
+            with contextlib.closing(self.adapter.connect(self.addresses[target])) as connection:
                 self.write_until_replaced(target, number, connection)
         except Exception as error:  # Each client library has its own exceptions.
             text = " ".join(f"{type(error).__name__}: {error}".split())
@@ -78,7 +82,7 @@ class Writing:
                 os.write(self.log, f"{time.strftime('%T')} {boot_ms():.0f} {target}: {text}\n".encode())
             self.last_error[target] = text
             if self.active[target] == number:
-                self.due[target] = time.monotonic() + RETRY_S
+                self.due[target] = time.monotonic() + self.pace.retry_s
 
     def write_until_replaced(self, target, number, connection):
         for count in itertools.count():
@@ -95,14 +99,14 @@ class Writing:
             if self.active[target] != number:
                 return
             self.last_error.pop(target, None)
-            self.due[target] = time.monotonic() + self.interval_s + PATIENCE_S
-            time.sleep(self.interval_s)
+            self.due[target] = time.monotonic() + self.pace.interval_s + self.pace.patience_s
+            time.sleep(self.pace.interval_s)
 
 
 class Writer:
     """Starts the writer's process, and reads what the process records."""
 
-    def __init__(self, lab, adapter, interval_s):
+    def __init__(self, lab, adapter, pace=Pace(), addresses=ADDRESSES):
         path = os.path.join(lab.base, "writer")
         self._file = open(path + ".jsonl", "w+b")
         self._unread = b""
@@ -112,7 +116,7 @@ class Writer:
             try:
                 dies_with_us()
                 with in_network_of(lab.client_holder[0]):
-                    Writing(adapter, path, interval_s).run()
+                    Writing(adapter, path, pace, addresses).run()
             except Exception:
                 traceback.print_exc()
             finally:
