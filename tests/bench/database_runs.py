@@ -1,0 +1,96 @@
+"""The measurements of the benchmark `databases`. Each function yields one result for each run."""
+import os
+import random
+import re
+import time
+
+from database_clients import PASSWORD, RedisClient
+from database_managers import LIMIT_S, postgres_bin, write_file
+from replication.writer import Pace, Writer
+from tools import LabError, boot_ms, wait_for
+
+QUICK_PACE = Pace(interval_s=0.002, retry_s=0.005, patience_s=0.1)
+SLOW_PACE = Pace(interval_s=0.02, retry_s=0.05, patience_s=0.2)  # For an outage of many seconds. It leaves the CPU to others.
+
+
+class Outages:
+    def __init__(self, setup, pace):
+        self.setup = setup
+        self.writer = Writer(setup.lab, setup.client, pace, setup.addresses)
+        self.missing = set()
+
+    def wait_for_write_on(self, node, since):
+        """The old primary may go on acknowledging writes, so the write must also be found on the given node."""
+        def look():
+            acks = self.writer.acks()
+            last = acks[-1] if acks and acks[-1].began > since else None
+            return last and self.setup.ask(lambda connection: self.setup.client.contains(connection, last.key), node) and last
+        return wait_for(f"a write on {node.name}", look, LIMIT_S, every=0.1)
+
+    def power_cut(self, primary):
+        primary.power_cut()
+        self.wait_for_write_on(self.setup.other(primary), boot_ms())
+
+    def switchover(self, primary):
+        self.setup.switch_over(primary)
+        successor = self.setup.other(primary)
+        wait_for("the roles to change", lambda: self.setup.find_primary() is successor, LIMIT_S, every=0.3)
+        self.wait_for_write_on(successor, boot_ms())
+
+    def measure(self, fault):
+        """The outage is the longest time between two acknowledgements."""
+        primary = self.setup.primary()
+        first = self.wait_for_write_on(primary, boot_ms())
+        time.sleep(random.uniform(0.5, 1.5))  # The fault must not always come at the same point of a manager's cycle.
+        began = boot_ms()
+        getattr(self, fault.replace(" ", "_"))(primary)
+        acks = list(self.writer.acks())
+        times = sorted(ack.ended for ack in acks if ack.ended >= first.ended)
+        outage = max(later - earlier for earlier, later in zip(times, times[1:]) if later > began)
+        stored = set(self.setup.ask(self.setup.client.keys, self.setup.other(primary)))
+        lost = {ack.key for ack in acks} - stored - self.missing
+        self.missing |= lost
+        return {"what": fault, "value": round(outage, 1), "lost": len(lost), "acknowledged": len(times), "from": began, "to": times[-1]}
+
+
+def outages(setup, runs, pace):
+    measuring = Outages(setup, pace)
+    try:
+        for fault in ["switchover"] * runs + ["power cut"] * runs:
+            for node in setup.nodes:
+                if not node.on():
+                    node.boot()
+                    setup.start(node)
+            yield measuring.measure(fault)
+    finally:
+        measuring.writer.stop()
+
+
+def redis_benchmark(setup, address, seconds, rate):
+    """The program counts requests instead of seconds, so it needs the expected rate."""
+    done = setup.lab.client.run(["redis-benchmark", "-h", address, "-a", PASSWORD, "-t", "set", "-r", "100000", "-c", "20", "--csv",
+                                 "-n", round(seconds * rate)], timeout=600)
+    return re.search(r'"SET","([\d.]+)"', done.stdout)
+
+
+def pgbench(setup, address, seconds, _rate):
+    script = os.path.join(setup.lab.base, "insert.sql")
+    write_file(script, "INSERT INTO written VALUES (0);\n")
+    done = setup.lab.client.run([f"{postgres_bin()}/pgbench", "-h", address, "-U", "postgres", "-n", "-f", script, "-c", "8",
+                                 "-T", seconds, "postgres"], timeout=600)
+    return re.search(r"tps = ([\d.]+)", done.stdout)
+
+
+def throughput(setup, runs, seconds):
+    tool = redis_benchmark if isinstance(setup.client, RedisClient) else pgbench
+    (address,) = setup.addresses.values()
+    rate = 20_000
+    for number in range(runs + 1):  # The first run only fills the caches.
+        setup.primary()
+        began = boot_ms()
+        found = tool(setup, address, seconds if number else 1, rate)
+        if not found:
+            raise LabError(f"{tool.__name__} printed no result")
+        rate = float(found[1])
+        if number:
+            yield {"what": "throughput", "value": round(rate), "from": began, "to": boot_ms()}
