@@ -1,0 +1,63 @@
+// Where the primary and the replica of each Redis resource are, according to this node's latest status.
+#pragma once
+
+#include "clusterd/core/model/status.hpp"
+
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace clusterd::sentinel {
+
+struct Naming {
+    std::map<std::string, std::string> aliases;    // A further name for clients, and the resource that it stands for.
+    std::map<std::string, std::string> addresses;  // A node, and the address at which clients reach the node.
+};
+
+struct Service {
+    std::optional<NodeIndex> primary;
+    std::uint16_t port = 0;
+    bool has_replica = false;  // The other node's server runs as a replica.
+    bool replica_is_usable = false;
+};
+
+// The primary of the service `name` is now on `node`.
+struct PrimaryChange {
+    std::string name;
+    NodeIndex node = NodeIndex::a;
+    std::uint16_t port = 0;
+};
+
+class Directory {
+public:
+    explicit Directory(Naming naming) : naming_(std::move(naming)) {}
+
+    // `requested` is the time just before the status was requested. Returns the services whose primary has changed its node.
+    std::vector<PrimaryChange> update(Status const& status, Instant requested);
+    // Call this if the daemon cannot be reached.
+    void distrust() { valid_until_ = long_ago; }
+
+    // The information expires with the permit that the node had when the node answered.
+    bool has_quorum(Instant now) const { return now < valid_until_; }
+    // Without quorum, no service has a primary or a replica.
+    std::map<std::string, Service> services(Instant now) const;
+
+    NodeIndex self() const { return self_; }
+    std::string const& node_name(NodeIndex node) const { return nodes_[at(node)].name; }
+    // The node's address for a client that has connected to this node's address `dialled`.
+    std::string address_of(NodeIndex node, std::string const& dialled) const;
+    // Describes the names in the options that the configuration does not have.
+    std::vector<std::string> unknown_names() const;
+
+private:
+    Naming naming_;
+    NodeIndex self_ = NodeIndex::a;
+    std::array<NodeStatus, 2> nodes_;
+    std::map<std::string, Service> services_;
+    std::map<std::string, NodeIndex> announced_;
+    Instant valid_until_ = long_ago;
+};
+
+}  // namespace clusterd::sentinel
