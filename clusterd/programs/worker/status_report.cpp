@@ -188,7 +188,8 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
     from_.versions.add_warnings(status);
     warn_of_each(status, Cause::fence_device, from_.fences.problems());
     add_enforcement(status);
-    warn_of_each(status, Cause::address_conflict, from_.addresses.keeper().concerns());
+    for (auto const& [group, message] : from_.addresses.keeper().concerns())
+        status.warn(Cause::address_conflict, message, {}, group);
     if (std::string const error = from_.store.last_error(); !error.empty())
         status.warn(Cause::state_unwritable,
                     "the state directory can't be written: " + error +
