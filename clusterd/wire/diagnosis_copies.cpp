@@ -76,8 +76,8 @@ private:
 
     void report_not_current(NodeIndex node) {
         add_about_replica(Cause::replica_not_current, node, fmt::format("the replica of {} is not current", resource_),
-                          fmt::format("Group {} cannot fail over, because the replica of {} on {} is {}.", replication_.group,
-                                      resource_, name(node), text_.condition_of(node)),
+                          fmt::format("Group {} cannot fail over until the replica of {} on {} is current. Its state: {}.",
+                                      replication_.group, resource_, name(node), text_.condition_of(node)),
                           advice_for(node));
     }
 

@@ -82,8 +82,8 @@ void read_facts(json_fields::Fields const& in, Status& status) {
     facts.peer_stopped_wall_ms = parse_rfc3339(in.text_or_null("peer_stopped")).value_or(0);
     facts.port = in.small("port");
     in.each("warnings", [&status](json_fields::Fields const& warning) {
-        status.typed_warnings.push_back(
-            {cause_of_code(warning.text("code")), warning.text("message"), warning.text_or_null("next"), warning.text_or_null("group")});
+        status.typed_warnings.push_back({cause_of_code(warning.text("code")), warning.text("message"), warning.text_or_null("next"),
+                                         warning.text_or_null("group")});
     });
 }
 

@@ -12,7 +12,8 @@ namespace {
 // MariaDB's log positions count transactions. Those of the other servers count bytes.
 bool counts_transactions(Status const& status, std::string const& resource) {
     auto const is_meant = [&](ResourceStatus const& each) { return each.name == resource && each.type == "mariadb"; };
-    return std::ranges::any_of(status.groups, [&](GroupStatus const& group) { return std::ranges::any_of(group.resources, is_meant); });
+    return std::ranges::any_of(status.groups,
+                               [&](GroupStatus const& group) { return std::ranges::any_of(group.resources, is_meant); });
 }
 
 std::string lag_text(std::int64_t lag, bool transactions) {
@@ -119,9 +120,9 @@ std::optional<PromotionRefusal> ReplicationText::refusal_at_first_start() const 
             fmt::format("To choose the data on {}: {}. To choose the data on {}: {}", name(self), accept_command(self),
                         name(other(self)), accept_command(other(self)))};
     if (status_.role == Role::joined || copy(self).state.role != CopyRole::replica) return std::nullopt;
-    return PromotionRefusal{fmt::format("This is the first start of {}, and {} may have the data. {}", resource_, name(other(self)),
-                                        loss_on(self)),
-                            fmt::format("Start {}. To begin without that node: {}", name(other(self)), accept_command(self))};
+    return PromotionRefusal{
+        fmt::format("This is the first start of {}, and {} may have the data. {}", resource_, name(other(self)), loss_on(self)),
+        fmt::format("Start {}. To begin without that node: {}", name(other(self)), accept_command(self))};
 }
 
 std::optional<PromotionRefusal> ReplicationText::refusal() const {
@@ -138,7 +139,8 @@ std::optional<PromotionRefusal> ReplicationText::refusal() const {
     }
     if (status_.role != Role::joined)
         return PromotionRefusal{
-            fmt::format("{} is gone, and the copy of {} on {} is not current. {}", name(peer), resource_, name(self), loss_on(self)),
+            fmt::format("{} is gone, and the copy of {} on {} is not current. {}", name(peer), resource_, name(self),
+                        loss_on(self)),
             fmt::format("Bring {} back. To continue without that node's data: {}", name(peer), accept_command(self))};
     NodeIndex best = *replication_.last_primary;
     if (!copy(best).state.has_data && copy(other(best)).state.has_data) best = other(best);

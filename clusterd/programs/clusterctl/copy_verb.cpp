@@ -32,9 +32,10 @@ std::string loss_warning(Status const& status, std::string const& resource, Node
     std::string const alternative =
         rival.current ? fmt::format(" The copy on {0} is current. If you can start {0} again, do that instead.", name(other(node)))
                       : "";
-    return fmt::format("The copy of {} on {} will become the primary. {} The copy on {} is preserved until you discard it, but "
-                       "clusterd cannot merge the two copies.{}",
-                       resource, name(node), text.loss_on(node), name(other(node)), alternative);
+    return fmt::format(
+        "The copy of {} on {} will become the primary. {} The copy on {} is preserved until you discard it, but "
+        "clusterd cannot merge the two copies.{}",
+        resource, name(node), text.loss_on(node), name(other(node)), alternative);
 }
 
 std::string discard_warning(Status const& status, std::string const& resource, NodeIndex node) {
@@ -46,9 +47,10 @@ std::string discard_warning(Status const& status, std::string const& resource, N
                                              "clusterctl copy discard {0} --node {1}",
                                              resource, peer, name)};
     if (!replication.copies[at(node)].kept) refuse_copy_command(reasons::copy_is_not_kept(resource, name));
-    return fmt::format("The copy of {0} on {1} will be overwritten with the data on {2}. Everything that exists only on {1} will "
-                       "be lost permanently.",
-                       resource, name, peer);
+    return fmt::format(
+        "The copy of {0} on {1} will be overwritten with the data on {2}. Everything that exists only on {1} will "
+        "be lost permanently.",
+        resource, name, peer);
 }
 
 NodeIndex node_of_copy(Status const& status, std::string const& name) {

@@ -21,7 +21,9 @@ constexpr auto inspection_timeout = std::chrono::seconds(2);
 
 // Falls back to the previous result if no new one arrives in time. A failed inspection must not prevent the move.
 std::optional<Readiness> new_inspection(Daemon& daemon, bool of_this_node) {
-    auto const has_arrived = [of_this_node](ReadinessPoll const& poll) { return of_this_node ? poll.own_is_new : poll.peer_is_new; };
+    auto const has_arrived = [of_this_node](ReadinessPoll const& poll) {
+        return of_this_node ? poll.own_is_new : poll.peer_is_new;
+    };
     try {
         Readinesses both = poll_readiness(daemon, inspection_timeout, has_arrived).latest;
         return std::move(of_this_node ? both.own : both.peer);

@@ -100,7 +100,8 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
              "find the cause with 'clusterctl events'; this problem clears when the node failures are an hour old");
 }
 
-Lack describe_old_copy(std::string const& copy, NodeIndex node, GroupSpec const& group, Decision const& decision) {
+Lack describe_old_copy(std::string const& copy, NodeIndex node, std::string const& node_name, GroupSpec const& group,
+                       Decision const& decision) {
     ResourceSpec const* const replicated = replicated_resource(group);
     auto const record = decision.copies.find(copy);
     auto const because = [&](char const* state) {
@@ -112,7 +113,7 @@ Lack describe_old_copy(std::string const& copy, NodeIndex node, GroupSpec const&
         return {because("not promotable according to its agent"), "read the agent's messages in clusterd's log"};
     if (record->second.kept == node)
         return {because("preserved and does not replicate"),
-                "save what you need from the copy, then run on this node: clusterctl copy discard " + copy};
+                fmt::format("save what you need from the copy, then run: clusterctl copy discard {} --node {}", copy, node_name)};
     return {because("not current"), "wait until the replica has caught up; see clusterctl status " + copy};
 }
 
@@ -122,7 +123,7 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
     };
     GroupDecision const& state = decision.groups.at(group.name);
     if (std::string const* const copy = old_copy(group, decision, node))
-        standby.lacks.push_back({"", describe_old_copy(*copy, node, group, decision)});
+        standby.lacks.push_back({"", describe_old_copy(*copy, node, standby.node, group, decision)});
     if (state.draining_to)
         add(standby.lacks, fmt::format("group {} is moving, so the group was not checked", group.name),
             "repeat the check after the move");

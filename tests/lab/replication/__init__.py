@@ -2,7 +2,7 @@
 import sys
 
 from replication.adapter import Adapter
-from replication.pair import Pair
+from replication.pair import Pair, Violation
 from replication.random_faults import FAULTS, run_faults
 
 # The adapters use client libraries from Debian's packages, even if another Python interpreter runs the lab.
@@ -10,4 +10,4 @@ DEBIAN_MODULES = "/usr/lib/python3/dist-packages"
 if DEBIAN_MODULES not in sys.path:
     sys.path.append(DEBIAN_MODULES)
 
-__all__ = ["FAULTS", "Adapter", "Pair", "run_faults"]
+__all__ = ["FAULTS", "Adapter", "Pair", "Violation", "run_faults"]

@@ -52,6 +52,17 @@ protected:
     Readinesses both{Readiness{}, Readiness{}};
 };
 
+TEST_F(PairWithADatabase, ReplicaThatIsNotCurrentIsNotBlamedOnDrbd) {
+    group().resources[1].traits.replicated = true;
+    CopyRecord& record = decision.copies["server"];
+    record.ids = {7, 8};
+    EXPECT_EQ(lacks_of_beta(), "");
+    record.ids = {7, 0};
+    EXPECT_THAT(lacks_of_beta(), HasSubstr("the copy of server on this node is not current"));
+    record.kept = NodeIndex::b;
+    EXPECT_THAT(lacks_of_beta(), HasSubstr("the copy of server on this node is preserved"));
+}
+
 TEST_F(PairWithADatabase, DifferentUidIsReportedOnceForTheStandby) {
     both.own->settings =
         both.peer->settings = {{"data", {Setting::user, "mysql", "107"}}, {"server", {Setting::user, "mysql", "107"}}};
