@@ -50,7 +50,8 @@ class Outages:
         stored = set(self.setup.ask(self.setup.client.keys, self.setup.other(primary)))
         lost = {ack.key for ack in acks} - stored - self.missing
         self.missing |= lost
-        return {"what": fault, "value": round(outage, 1), "lost": len(lost), "acknowledged": len(times), "from": began, "to": times[-1]}
+        return {"what": fault, "value": round(outage, 1), "lost": len(lost), "acknowledged": len(times),
+                "from": began, "to": times[-1]}
 
 
 def outages(setup, runs, pace):

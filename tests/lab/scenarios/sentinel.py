@@ -49,14 +49,16 @@ class Clients:
         from replication.redis_adapter import PASSWORD
         self.pair, self.redis, self.password = pair, redis, PASSWORD
         self.sentinel = redis.sentinel.Sentinel([(ADDRESSES[node.name], 26379) for node in pair.nodes], password=PASSWORD,
-                                                socket_timeout=2, sentinel_kwargs={"password": SENTINEL_PASSWORD, "socket_timeout": 1})
+                                                socket_timeout=2,
+                                                sentinel_kwargs={"password": SENTINEL_PASSWORD, "socket_timeout": 1})
         self.primary = self.sentinel.master_for("mymaster")
         self.ioredis_log = os.path.join(pair.lab.base, "ioredis.log") if "LAB_IOREDIS" in os.environ else None
         if self.ioredis_log:
             command = ["node", "-e", IOREDIS_CLIENT, os.environ["LAB_IOREDIS"], SENTINEL_PASSWORD, PASSWORD,
                        *(ADDRESSES[node.name] for node in pair.nodes)]
             with open(self.ioredis_log, "w") as log:
-                pair.lab.reap_later(subprocess.Popen(pair.lab.client.command(command), stdout=log, stderr=log, preexec_fn=dies_with_us))
+                process = subprocess.Popen(pair.lab.client.command(command), stdout=log, stderr=log, preexec_fn=dies_with_us)
+            pair.lab.reap_later(process)
 
     def wait(self, what, condition):
         def attempt():
@@ -116,12 +118,12 @@ def sentinel_clients_follow_the_primary(run):
         subscription = clients.direct(run.alpha).pubsub()
         clients.wait("the subscription", lambda: subscription.subscribe("+switch-master") or subscription.get_message(timeout=10))
         pair.wait("a move", lambda: run.alpha.ctl("move", "data", "--to", "beta").returncode == 0)
-        run.expect(clients.wait("+switch-master", lambda: next_switch(subscription)) == alpha + beta, "the move is announced wrongly")
+        run.expect(clients.wait("+switch-master", lambda: next_switch(subscription)) == alpha + beta, "wrong move message")
         clients.write_on(run.beta)
 
         pair.settle("beta")
         run.beta.power_cut()
-        run.expect(clients.wait("+switch-master", lambda: next_switch(subscription)) == beta + alpha, "the failover is announced wrongly")
+        run.expect(clients.wait("+switch-master", lambda: next_switch(subscription)) == beta + alpha, "wrong failover message")
         clients.write_on(run.alpha)
         run.beta.power_on()
         start_sentinel(run.beta)
