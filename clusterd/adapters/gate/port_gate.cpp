@@ -169,10 +169,11 @@ void PortGate::install_later() {
 
 void PortGate::report_problem(std::string const& why) {
     bool const is_new = problem_.empty();
-    problem_ = fmt::format("the firewall for the ports of replicated resources is not installed: {}. A primary server is still "
-                           "killed when the permit to run resources expires, but max-loss is not enforced. Install nftables, and "
-                           "run clusterd as root",
-                           why);
+    problem_ = fmt::format(
+        "the firewall for the ports of replicated resources is not installed: {}. A primary server is still "
+        "killed when the permit to run resources expires, but max-loss is not enforced. Install nftables, and "
+        "run clusterd as root",
+        why);
     if (is_new && options_.notify) options_.notify(problem_);
 }
 
@@ -198,9 +199,10 @@ bool PortGate::is_intact() {
 void PortGate::restore_if_damaged() {
     if (state_ != State::installed || is_intact()) return;
     if (options_.notify) {
-        options_.notify(fmt::format("another program removed the nftables rules for the ports of replicated resources (table {}). "
-                                    "The rules are being restored. Check whether something runs `nft flush ruleset`",
-                                    table_->name()));
+        options_.notify(
+            fmt::format("another program removed the nftables rules for the ports of replicated resources (table {}). "
+                        "The rules are being restored. Check whether something runs `nft flush ruleset`",
+                        table_->name()));
     }
     if (boot_now() - installed_at_ < undisturbed) return install_later();
     retry_ = Duration{0};
