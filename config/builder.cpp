@@ -61,6 +61,7 @@ Spec SpecBuilder::build(Element const& root) {
     for (TypeInfo const& type : resource_types())
         if (type.validate_file != nullptr && attributes_.contains(&type)) type.validate_file(spec_, validation_);
     check_warm();
+    check_both_nodes();
     check_possible();
     check_room();
     check_addresses();
@@ -253,7 +254,10 @@ void SpecBuilder::group(Element const& e) {
     made.priority = static_cast<int>(given.integer("priority"));
     made.apart = given.text("apart");
     made.after = given.text("after");
+    made.follows_replica = given.text("follows-replica");
     std::size_t const index = spec_.groups.size();
+    if (given.given("follows-replica"))
+        replica_references_.push_back({given.what(), "follows-replica", made.follows_replica, given.line("follows-replica"), index, {}});
     if (given.given("preferred"))
         node_references_.push_back({given.what(), "preferred", given.text("preferred"), given.line("preferred"), index, {}});
     for (char const* attribute : {"apart", "after"})

@@ -23,6 +23,7 @@ public:
 
 private:
     using Element = tinyxml2::XMLElement;
+    struct Reference;
     using Children = std::vector<std::pair<std::string_view, std::function<void(Element const&)>>>;
 
     // ---- elements, in builder.cpp ----
@@ -59,6 +60,10 @@ private:
     void check_addresses();
     void check_warm();
     void check_above_warm(GroupSpec const& g, ResourceSpec const& r, std::set<std::string> const& warm);
+    void check_both_nodes();  // this and the next three: builder_both_nodes.cpp
+    void check_clone(GroupSpec const& group, ResourceSpec const& clone);
+    void check_replicated(GroupSpec const& group, ResourceSpec const& resource);
+    void check_followed_replica(Reference const& reference);
     void check_fences();
     void check_link_addresses();
     void check_interfaces();  // this and the next three: builder_networks.cpp
@@ -96,7 +101,7 @@ private:
     std::vector<int> node_lines_, network_lines_;
     std::map<std::string, Named> names_;
     std::set<std::string> network_names_;
-    std::vector<Reference> node_references_, group_references_, depends_;
+    std::vector<Reference> node_references_, group_references_, replica_references_, depends_;
     std::vector<AddressUse> link_addresses_, ip_addresses_, ping_addresses_;
     std::set<std::pair<std::string, std::string>> unknown_resources_;  // (group, name) of resources whose type is refused
     std::vector<std::pair<std::string, int>> fenced_nodes_;  // of spec_.fences: the node's name, and where it stands

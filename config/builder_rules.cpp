@@ -74,6 +74,7 @@ void SpecBuilder::check_warm() {
             if (is_warm(r)) warm.insert(r.name);
         if (warm.empty()) continue;
         for (ResourceSpec const& r : g.resources) {
+            if (is_clone(r) || r.traits.replicated) continue;  // check_both_nodes() has stricter rules for them
             if (!warm.contains(r.name)) check_above_warm(g, r, warm);
             else if (ResourceSpec const* const needed = keeps_from_being_warm(g, r))
                 problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: warm=\"yes\" lets the resource run on both nodes at once, but the resource depends on " + quoted(needed->name) + " (" + needed->type +
@@ -87,7 +88,7 @@ void SpecBuilder::check_above_warm(GroupSpec const& g, ResourceSpec const& r, st
     auto const named = names_in(r.depends);
     std::set<std::string> const direct(named.begin(), named.end());
     for (std::string const& below : direct) {
-        if (!warm.contains(below)) continue;
+        if (!warm.contains(below) || is_clone(*std::ranges::find(g.resources, below, &ResourceSpec::name))) continue;
         for (std::string const& needed : with_dependencies(g, below)) {
             if (warm.contains(needed) || direct.contains(needed)) continue;
             return problems_.error(r.line, "<" + r.type + " name=" + quoted(r.name) + ">: the resource depends on " + quoted(below) + ", which has warm=\"yes\" and so may run without " + quoted(needed) + "; add " + quoted(needed) + " to the attribute 'depends' of this resource");

@@ -44,6 +44,15 @@ inline Attribute warm_attribute() {
             .default_value = "no"};
 }
 
+// It has no default value, so that the attributes of existing resources stay the same in an upgrade.
+inline Attribute runs_attribute() {
+    return {.name = "runs",
+            .kind = AttributeKind::choice,
+            .description = "where the resource runs. owner (the default): only on the node that owns the group; both: on both "
+                           "nodes at once, as a clone",
+            .choices = {"owner", "both"}};
+}
+
 inline Attribute server_address_attribute() {
     return {.name = "address", .kind = AttributeKind::address, .description = "the server's IP address", .required = true};
 }

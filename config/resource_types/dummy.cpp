@@ -1,4 +1,5 @@
 // The descriptor of the resource type <dummy>.
+#include "config/common_attributes.hpp"
 #include "config/types.hpp"
 
 namespace clusterd {
@@ -25,6 +26,7 @@ TypeInfo dummy_type() {
         {.name = "crash-after",
          .kind = AttributeKind::duration,
          .description = "the time between the start of the resource and a simulated failure"},
+        runs_attribute(),
     };
     return {
         .name = "dummy",

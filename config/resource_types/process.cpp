@@ -34,6 +34,7 @@ TypeInfo process_type() {
                         "connections; http: the process responds to an HTTP request; file: the file exists",
          .default_value = "started"},
         warm_attribute(),
+        runs_attribute(),
     };
     return {
         .name = "process",

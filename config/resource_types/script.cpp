@@ -31,6 +31,7 @@ TypeInfo script_type() {
          .default_value = "10s",
          .min = "100ms",
          .max = "1d"},
+        runs_attribute(),
     };
     return {
         .name = "script",

@@ -25,6 +25,7 @@ TypeInfo service_type() {
                         "unit would wait for open connections to close",
          .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
         warm_attribute(),
+        runs_attribute(),
     };
     return {
         .name = "service",
