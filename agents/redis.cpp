@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/net/connection.hpp"
 #include "agents/database_login.hpp"
-#include "agents/redis_answer.hpp"
+#include "clusterd/platform/databases/redis_answer.hpp"
 #include "agents/text.hpp"
 #include "config/attributes.hpp"
 

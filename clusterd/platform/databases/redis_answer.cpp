@@ -1,5 +1,5 @@
 // See redis_answer.hpp.
-#include "agents/redis_answer.hpp"
+#include "clusterd/platform/databases/redis_answer.hpp"
 
 #include <charconv>
 
@@ -53,6 +53,7 @@ std::optional<RedisReply> read(std::string_view bytes, int depth) {
                 if (!element) return std::nullopt;
                 if (element->size == 0) return not_redis;
                 if (i == 0) reply.text = element->text;
+                reply.elements.push_back(element->text);
                 reply.size += element->size;
             }
             return reply;

@@ -1,0 +1,126 @@
+#include "resources/replication/redis/client.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+
+#include <fmt/format.h>
+
+#include <thread>
+
+namespace clusterd::redis {
+namespace {
+
+constexpr std::size_t longest_response = 1U << 20;
+constexpr std::size_t longest_quoted_error = 200;
+
+std::string request_for(Command const& command) {
+    std::string request = fmt::format("*{}\r\n", command.size());
+    for (std::string const& word : command) request += fmt::format("${}\r\n{}\r\n", word.size(), word);
+    return request;
+}
+
+// The server runs a long script, and accepts commands again afterwards.
+bool is_busy(Result<RedisReply> const& reply) {
+    return reply && reply->error && reply->text.starts_with("BUSY ");
+}
+
+}  // namespace
+
+Error Client::drop(std::string const& problem) {
+    close();
+    return {"Redis at " + server_.where + " " + problem};
+}
+
+Result<RedisReply> Client::receive(Instant deadline) {
+    for (;;) {
+        if (std::optional<RedisReply> reply = read_redis_reply(received_)) {
+            if (reply->size == 0) return drop("sent an invalid response");
+            received_.erase(0, reply->size);
+            return std::move(*reply);
+        }
+        if (received_.size() > longest_response) return drop("sent a response of more than 1 MiB");
+        Connection::Heard const heard = connection_->hear(received_, deadline);
+        if (heard == Connection::Heard::late) return drop("did not respond in time");
+        if (heard != Connection::Heard::more) return drop("closed the connection");
+    }
+}
+
+Result<RedisReply> Client::exchange(std::string const& request, Instant deadline) {
+    if (connection_->say(request, deadline).result != Health::ok) return drop("does not accept commands");
+    return receive(deadline);
+}
+
+Result<Done> Client::open(Instant deadline) {
+    trouble_ = Trouble::other;
+    if (connection_) return Done{};
+    auto const password = settings_.read_password();
+    if (!password) return password.failure();
+    received_.clear();
+    if (CheckOutcome const opened = connection_.emplace(server_).open(deadline); opened.result != Health::ok) {
+        close();
+        trouble_ = Trouble::unreachable;
+        return Error{"cannot connect to Redis at " + opened.message};
+    }
+    auto const login = exchange(request_for(password->empty() ? Command{"ROLE"} : Command{"AUTH", "default", *password}), deadline);
+    if (!login) return login.failure();
+    if (!login->error) return Done{};
+    // Other errors are not quoted, because Redis repeats the arguments of a command that it does not know.
+    if (!login->text.starts_with("NOAUTH") && !login->text.starts_with("WRONGPASS"))
+        return drop("does not accept a new client; the server may be busy with a script, or may have reached maxclients");
+    trouble_ = Trouble::login_refused;
+    if (password->empty()) return drop("requires a password; add the attribute 'password-file'");
+    return drop("rejects the password in " + settings_.password_file +
+                "; the file must be the same on both nodes, and must have the password of the Redis user 'default'");
+}
+
+Result<RedisReply> Client::ask(Command const& command, Instant deadline) {
+    bool may_be_stale = connection_.has_value();
+    for (;;) {
+        if (auto const opened = open(deadline); !opened) return opened.failure();
+        Result<RedisReply> reply = exchange(request_for(command), deadline);
+        bool const has_time = ms_left(deadline) > 0;
+        if (!reply && has_time && std::exchange(may_be_stale, false)) continue;
+        if (is_busy(reply) && ms_left(deadline) > 20) {
+            std::this_thread::sleep_for(std::chrono::milliseconds(10));
+            continue;
+        }
+        if (!reply || !reply->error) return reply;
+        return Error{fmt::format("Redis at {} refused {}: {}", server_.where, command.front(), reply->text.substr(0, longest_quoted_error))};
+    }
+}
+
+Result<Done> Client::run(Command const& command, Instant deadline) {
+    auto const reply = ask(command, deadline);
+    if (!reply) return reply.failure();
+    return Done{};
+}
+
+Result<Info> Client::info(Instant deadline) {
+    auto const reply = ask({"INFO", "server", "memory", "persistence", "stats", "replication", "keyspace"}, deadline);
+    if (!reply) return reply.failure();
+    Info info(reply->text);
+    if (info.text("role").empty()) return drop("does not report its role");
+    return info;
+}
+
+Result<std::string> Client::setting(std::string const& name, Instant deadline) {
+    auto const reply = ask({"CONFIG", "GET", name}, deadline);
+    if (!reply) return reply.failure();
+    if (reply->elements.size() != 2) return Error{"Redis has no setting " + name + "; clusterd needs Redis 7.0 or later"};
+    return reply->elements[1];
+}
+
+void Client::prompt_acknowledgement(Instant deadline) {
+    if (!open(deadline)) return;
+    // REPLCONF GETACK has no response unless it is refused, so ROLE marks the end. Only the response to ROLE is an array.
+    auto const reply = exchange(request_for({"REPLCONF", "GETACK", "*"}) + request_for({"ROLE"}), deadline);
+    if (reply && reply->elements.empty()) close();
+}
+
+Result<Done> Client::shut_down(Instant deadline) {
+    if (auto const opened = open(deadline); !opened) return opened.failure();
+    auto const refusal = exchange(request_for({"SHUTDOWN", "SAVE", "NOW"}), deadline);
+    if (!refusal) return Done{};
+    return Error{"Redis could not save its data; check the free space in " + settings_.data + ", and the server's log"};
+}
+
+}  // namespace clusterd::redis

@@ -1,0 +1,53 @@
+// A connection to the resource's Redis server on one of the nodes. It is opened when it is needed.
+//
+// Redis reads from all its connections in turn, and every new connection begins with a round trip. So a command from an earlier
+// connection, which may be that of a previous agent host, cannot take effect after a command that is sent here.
+#pragma once
+
+#include "clusterd/platform/databases/redis_answer.hpp"
+#include "clusterd/platform/net/connection.hpp"
+#include "resources/replication/redis/info.hpp"
+#include "resources/replication/redis/settings.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace clusterd::redis {
+
+using Command = std::vector<std::string>;
+
+class Client {
+public:
+    enum class Trouble : std::uint8_t { unreachable, login_refused, other };
+
+    Client(Settings const& settings, std::string const& address) : settings_(settings), server_(endpoint(address, settings.port)) {}
+
+    // An error reply is a failure. If the server has closed an idle connection, the command is sent again on a new one.
+    Result<RedisReply> ask(Command const& command, Instant deadline);
+    Result<Done> run(Command const& command, Instant deadline);
+    Result<Info> info(Instant deadline);
+    Result<std::string> setting(std::string const& name, Instant deadline);
+    // Makes a replica confirm its offset to its primary now. Otherwise it does so only once a second.
+    void prompt_acknowledgement(Instant deadline);
+    // Sends SHUTDOWN, to which a server responds only if it refuses.
+    Result<Done> shut_down(Instant deadline);
+
+    void close() { connection_.reset(); }
+    // The cause of the last failure.
+    [[nodiscard]] Trouble trouble() const { return trouble_; }
+
+private:
+    Result<Done> open(Instant deadline);
+    Result<RedisReply> exchange(std::string const& request, Instant deadline);
+    Result<RedisReply> receive(Instant deadline);
+    Error drop(std::string const& problem);
+
+    Settings const& settings_;
+    Endpoint const server_;
+    std::optional<Connection> connection_;
+    std::string received_;
+    Trouble trouble_ = Trouble::other;
+};
+
+}  // namespace clusterd::redis

@@ -1,0 +1,124 @@
+#include "resources/replication/redis/data_directory.hpp"
+
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "resources/replication/redis/preflight.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <algorithm>
+#include <cstring>
+
+namespace clusterd::redis {
+namespace {
+
+Error file_failure(std::string const& action, std::string const& path) {
+    return {fmt::format("cannot {} {}: {}", action, path, std::strerror(errno))};
+}
+
+UniqueFd open_subdirectory(std::string const& path) {
+    return UniqueFd(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+}
+
+std::vector<std::string> names_in(UniqueFd const& directory) {
+    std::vector<std::string> names;
+    for (auto const& entry : unit_files::entries_of_directory(fmt::format("/proc/self/fd/{}", directory.get())))
+        names.push_back(entry.filename());
+    return names;
+}
+
+// The directories that clusterd creates are flat.
+void remove_subdirectory(std::string const& path) {
+    UniqueFd const directory = open_subdirectory(path);
+    if (!directory) return;
+    for (std::string const& name : names_in(directory)) unlinkat(directory.get(), name.c_str(), 0);
+    rmdir(path.c_str());
+}
+
+}  // namespace
+
+std::string DataDirectory::read(std::string const& name, std::size_t limit) const {
+    UniqueFd const file(open(path(name).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    if (!file) return {};
+    auto const content = os::read_up_to(file.get(), limit + 1);
+    return content && content->size() <= limit ? *content : std::string();
+}
+
+Result<Done> DataDirectory::write_for_server(std::string const& name, std::string const& content) const {
+    std::optional<Account> const account = server_account(settings_);
+    if (!account) return Error{"there is no user " + settings_.user};
+    if (read(name, content.size()) == content) return Done{};
+    auto const hand_over = [&](int file) { return fchown(file, account->user, account->group) == 0 ? fsync(file) : -1; };
+    return os::replace_file(path(name), content, {.sync = hand_over});
+}
+
+bool DataDirectory::has_data_files() const {
+    auto const may_have_data = [](std::filesystem::path const& entry) {
+        std::string const name = entry.filename();
+        return name == old_data_directory || (!name.starts_with("clusterd") && name != "lost+found");
+    };
+    auto const entries = unit_files::entries_of_directory(settings_.data);
+    return std::any_of(entries.begin(), entries.end(), may_have_data);
+}
+
+std::string DataDirectory::stamp_of(std::string const& name) const {
+    struct stat file {};
+    if (stat(path(name).c_str(), &file) != 0) return {};
+    return fmt::format("{} {}.{:09}", file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
+}
+
+std::optional<CleanStop> DataDirectory::clean_stop() const {
+    std::optional<CleanStop> stop = decode_clean_stop(read(clean_stop_file, longest_record));
+    if (!stop || stop->stamp.empty() || stop->stamp != stamp_of(stop->snapshot)) return std::nullopt;
+    return stop;
+}
+
+Result<Done> DataDirectory::record_clean_stop(CleanStop stop) const {
+    stop.stamp = stamp_of(stop.snapshot);
+    return os::replace_file(path(clean_stop_file), encode(stop));
+}
+
+Result<Done> DataDirectory::forget_clean_stop() const {
+    std::string const file = path(clean_stop_file);
+    if (unlink(file.c_str()) != 0 && errno != ENOENT) return file_failure("remove", file);
+    return os::sync_directory_of(file);
+}
+
+Result<Done> DataDirectory::keep_old_data(std::string const& snapshot, std::string const& aof_directory) const {
+    if (has_old_data()) return Done{};
+    std::string const kept = path(old_data_directory);
+    std::string const draft = kept + ".tmp";
+    remove_subdirectory(draft);
+    if (mkdir(draft.c_str(), 0700) != 0) return file_failure("create", draft);
+    UniqueFd const target = open_subdirectory(draft);
+    if (!target) return file_failure("open", draft);
+    if (linkat(AT_FDCWD, path(snapshot).c_str(), target.get(), snapshot.c_str(), 0) != 0 && errno != ENOENT)
+        return file_failure("make a hard link to", path(snapshot));
+    UniqueFd const source = open_subdirectory(path(aof_directory));
+    for (std::string const& name : names_in(source)) {
+        if (linkat(source.get(), name.c_str(), target.get(), name.c_str(), 0) != 0 && errno != ENOENT)
+            return file_failure("make a hard link to", path(aof_directory + "/" + name));
+    }
+    if (names_in(target).empty()) {
+        remove_subdirectory(draft);
+        return Done{};
+    }
+    if (fsync(target.get()) != 0 || rename(draft.c_str(), kept.c_str()) != 0) return file_failure("create", kept);
+    return os::sync_directory_of(kept);
+}
+
+bool DataDirectory::has_old_data() const {
+    return static_cast<bool>(open_subdirectory(path(old_data_directory)));
+}
+
+void DataDirectory::discard_old_data() const {
+    // The rename makes sure that an incomplete set of files is never taken for the old data.
+    std::string const kept = path(old_data_directory);
+    std::string const draft = kept + ".tmp";
+    remove_subdirectory(draft);
+    if (rename(kept.c_str(), draft.c_str()) == 0) remove_subdirectory(draft);
+}
+
+}  // namespace clusterd::redis

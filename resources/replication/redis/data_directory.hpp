@@ -1,0 +1,46 @@
+// The files that clusterd keeps in a Redis server's data directory.
+//
+// The directory belongs to the server's user, and clusterd runs as root. So no symbolic link in the directory is followed.
+#pragma once
+
+#include "clusterd/platform/os/unique_fd.hpp"
+#include "resources/replication/redis/records.hpp"
+#include "resources/replication/redis/settings.hpp"
+
+namespace clusterd::redis {
+
+inline constexpr char const* configuration_file = "clusterd.conf";
+inline constexpr char const* clean_stop_file = "clusterd.stopped";
+inline constexpr char const* output_file = "clusterd-server.log";
+inline constexpr char const* old_data_directory = "clusterd-old";
+
+class DataDirectory {
+public:
+    explicit DataDirectory(Settings const& settings) : settings_(settings) {}
+
+    [[nodiscard]] std::string path(std::string const& name) const { return settings_.data + "/" + name; }
+    // Only the server's user can read the file. If the content is unchanged, this also succeeds on a full disk.
+    Result<Done> write_for_server(std::string const& name, std::string const& content) const;
+    // A file that cannot be read, or is longer than `limit`, counts as empty.
+    [[nodiscard]] std::string read(std::string const& name, std::size_t limit) const;
+    // Whether there are files that Redis may load.
+    [[nodiscard]] bool has_data_files() const;
+
+    // It is absent if the RDB file has been changed since, for example by the restore of a backup.
+    [[nodiscard]] std::optional<CleanStop> clean_stop() const;
+    Result<Done> record_clean_stop(CleanStop stop) const;
+    Result<Done> forget_clean_stop() const;
+
+    // Makes hard links to the RDB file and the append-only files, which Redis replaces by renaming. The links of an earlier rebuild
+    // that did not finish stay as they are.
+    Result<Done> keep_old_data(std::string const& snapshot, std::string const& aof_directory) const;
+    [[nodiscard]] bool has_old_data() const;
+    void discard_old_data() const;
+
+private:
+    [[nodiscard]] std::string stamp_of(std::string const& name) const;
+
+    Settings const& settings_;
+};
+
+}  // namespace clusterd::redis

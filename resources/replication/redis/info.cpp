@@ -1,0 +1,79 @@
+#include "resources/replication/redis/info.hpp"
+
+#include <charconv>
+#include <sstream>
+
+namespace clusterd::redis {
+namespace {
+
+std::uint64_t number_or_zero(std::string const& digits) {
+    std::uint64_t value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    return value;
+}
+
+// Finds a value in a list such as "ip=10.0.0.2,port=6379".
+std::string value_in(std::string const& list, std::string const& name) {
+    std::istringstream items(list);
+    for (std::string item; std::getline(items, item, ',');)
+        if (item.starts_with(name + "=")) return item.substr(name.size() + 1);
+    return {};
+}
+
+}  // namespace
+
+Info::Info(std::string_view response) {
+    std::istringstream lines{std::string(response)};
+    for (std::string line; std::getline(lines, line);) {
+        if (line.ends_with('\r')) line.pop_back();
+        std::size_t const colon = line.find(':');
+        if (colon != std::string::npos) fields_[line.substr(0, colon)] = line.substr(colon + 1);
+    }
+}
+
+std::string Info::text(std::string const& field) const {
+    auto const found = fields_.find(field);
+    return found == fields_.end() ? std::string() : found->second;
+}
+
+std::uint64_t Info::number(std::string const& field) const {
+    return number_or_zero(text(field));
+}
+
+std::uint64_t Info::keys() const {
+    std::uint64_t sum = 0;
+    for (auto const& [field, value] : fields_)
+        if (field.starts_with("db")) sum += number_or_zero(value_in(value, "keys"));
+    return sum;
+}
+
+bool Info::aof_is_busy() const {
+    if (number("aof_enabled") == 0) return false;
+    return number("aof_rewrite_in_progress") != 0 || number("aof_rewrite_scheduled") != 0 || number("aof_buffer_length") != 0;
+}
+
+bool Info::aof_has_failed() const {
+    return number("aof_enabled") != 0 && (text("aof_last_write_status") != "ok" || text("aof_last_bgrewrite_status") != "ok");
+}
+
+std::optional<std::uint64_t> Info::acknowledged_by(std::string const& address, int port) const {
+    std::optional<std::uint64_t> offset;
+    // A connection from before the replica's restart may still be listed. The newest connection comes last.
+    for (int index = 0; fields_.contains("slave" + std::to_string(index)); ++index) {
+        std::string const replica = text("slave" + std::to_string(index));
+        if (value_in(replica, "ip") != address || value_in(replica, "port") != std::to_string(port)) continue;
+        offset.reset();
+        if (value_in(replica, "state") == "online") offset = number_or_zero(value_in(replica, "offset"));
+    }
+    return offset;
+}
+
+bool Info::can_continue_from(LogPosition const& replica) const {
+    std::uint64_t const next_byte = replica.offset + 1;
+    bool const before_promotion = replica.history == text("master_replid2") && next_byte <= number("second_repl_offset");
+    if (replica.history != text("master_replid") && !before_promotion) return false;
+    std::uint64_t const first_byte = number("repl_backlog_first_byte_offset");
+    return number("repl_backlog_active") != 0 && next_byte >= first_byte && next_byte <= first_byte + number("repl_backlog_histlen");
+}
+
+}  // namespace clusterd::redis

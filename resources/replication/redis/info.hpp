@@ -1,0 +1,42 @@
+// Reads the response to Redis's command INFO. Pure. The RESP parser limits the text to 64 KiB.
+#pragma once
+
+#include "clusterd/core/model/copies.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace clusterd::redis {
+
+class Info {
+public:
+    explicit Info(std::string_view response);
+
+    // A missing field is empty, or 0.
+    [[nodiscard]] std::string text(std::string const& field) const;
+    [[nodiscard]] std::uint64_t number(std::string const& field) const;
+
+    [[nodiscard]] bool is_primary() const { return text("role") == "master"; }
+    [[nodiscard]] bool is_loading() const { return number("loading") != 0; }
+    [[nodiscard]] bool link_is_up() const { return text("master_link_status") == "up"; }
+    [[nodiscard]] bool is_in_full_sync() const { return number("master_sync_in_progress") != 0 || is_loading(); }
+    [[nodiscard]] LogPosition position() const { return {text("master_replid"), number("master_repl_offset")}; }
+    [[nodiscard]] std::uint64_t keys() const;
+    [[nodiscard]] bool has_data() const { return keys() != 0 || number("number_of_functions") != 0; }
+
+    // The append-only file is being rewritten, or lacks commands that are still in memory.
+    [[nodiscard]] bool aof_is_busy() const;
+    [[nodiscard]] bool aof_has_failed() const;
+
+    // The offset that the replica with this announced address and port has confirmed. It is absent unless that replica is online.
+    [[nodiscard]] std::optional<std::uint64_t> acknowledged_by(std::string const& address, int port) const;
+    // Whether this primary can continue from a replica's position with a partial resynchronisation.
+    [[nodiscard]] bool can_continue_from(LogPosition const& replica) const;
+
+private:
+    std::map<std::string, std::string> fields_;
+};
+
+}  // namespace clusterd::redis

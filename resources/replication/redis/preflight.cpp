@@ -1,0 +1,80 @@
+#include "resources/replication/redis/preflight.hpp"
+
+#include "clusterd/platform/net/connection.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "resources/common/inspection_tools.hpp"
+
+#include <fmt/format.h>
+
+#include <pwd.h>
+#include <sys/stat.h>
+#include <array>
+#include <cstring>
+
+namespace clusterd::redis {
+namespace {
+
+constexpr char const* disable_unit = "if that is the package's own service, run: systemctl disable --now redis-server";
+
+std::optional<Obstacle> directory_obstacle(Settings const& settings, Account const& account) {
+    std::string const owner = settings.user.empty() ? std::to_string(account.user) : settings.user;
+    struct stat directory {};
+    if (stat(settings.data.c_str(), &directory) != 0)
+        return Obstacle{fmt::format("cannot use the data directory {}: {}", settings.data, std::strerror(errno)),
+                        fmt::format("mount its filesystem, or run: install -d -m 750 -o {} {}", owner, settings.data)};
+    if (!S_ISDIR(directory.st_mode)) return Obstacle{settings.data + " is not a directory", "correct the attribute 'data'"};
+    if (directory.st_uid != account.user)
+        return Obstacle{fmt::format("the data directory {} does not belong to the user {}", settings.data, owner),
+                        fmt::format("set the attribute 'user', or run: chown -R {}: {}", owner, settings.data)};
+    return std::nullopt;
+}
+
+// Redis makes its data directory its working directory.
+std::string server_working_in(std::string const& directory) {
+    for (std::filesystem::path const& process : unit_files::entries_of_directory("/proc")) {
+        std::error_code error;
+        if (!std::filesystem::equivalent(process / "cwd", directory, error)) continue;
+        auto const name = os::read_file(process / "comm", 64);
+        if (name && (name->starts_with("redis-server") || name->starts_with("valkey-server"))) return process.filename();
+    }
+    return {};
+}
+
+}  // namespace
+
+std::optional<Account> server_account(Settings const& settings) {
+    if (settings.user.empty()) return Account{geteuid(), getegid()};
+    passwd entry{};
+    passwd* found = nullptr;
+    std::array<char, 16384> buffer{};
+    getpwnam_r(settings.user.c_str(), &entry, buffer.data(), buffer.size(), &found);
+    if (found == nullptr) return std::nullopt;
+    return Account{entry.pw_uid, entry.pw_gid};
+}
+
+std::optional<Obstacle> installation_obstacle(Settings const& settings) {
+    if (find_program(settings.program).empty())
+        return Obstacle{"the program " + settings.program + " is not installed",
+                        "install the package redis-server, or set the attribute 'program'"};
+    std::optional<Account> const account = server_account(settings);
+    if (!account) return Obstacle{"there is no user " + settings.user, "create the user, or set the attribute 'user'"};
+    if (!settings.config.empty() && access(settings.config.c_str(), R_OK) != 0)
+        return Obstacle{fmt::format("cannot read {}: {}", settings.config, std::strerror(errno)),
+                        "copy the file from the other node, or correct the attribute 'config'"};
+    return directory_obstacle(settings, *account);
+}
+
+std::optional<Obstacle> rival_obstacle(Settings const& settings) {
+    if (std::string const pid = server_working_in(settings.data); !pid.empty())
+        return Obstacle{fmt::format("another Redis server (process {}) uses the data directory {}", pid, settings.data),
+                        fmt::format("stop that server; {}", disable_unit)};
+    Endpoint const own_port = endpoint("127.0.0.1", settings.port);
+    if (Connection(own_port).open(boot_now() + std::chrono::seconds(1)).result == Health::ok)
+        return Obstacle{fmt::format("another program is listening on port {}", settings.port),
+                        fmt::format("choose another port, or stop that program; {}", disable_unit)};
+    return std::nullopt;
+}
+
+}  // namespace clusterd::redis

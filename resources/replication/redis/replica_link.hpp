@@ -1,0 +1,41 @@
+// The connection from the replica on this node to the primary on the peer.
+//
+// Redis decides between a partial and a full resynchronisation by itself, whenever it connects. So the replica can log in to the
+// primary only during follow() and rejoin(). A link that breaks stays down until the core asks for a new one.
+#pragma once
+
+#include "resources/replication/redis/server.hpp"
+
+namespace clusterd::redis {
+
+class ReplicaLink {
+public:
+    explicit ReplicaLink(Instance& instance) : instance_(instance) {}
+
+    // Connects if a partial resynchronisation is possible. Otherwise the copy needs a rebuild.
+    Result<Done> follow(Instant deadline);
+    // Begins a full resynchronisation.
+    Result<Done> rejoin(Instant deadline);
+    // This also cancels a rebuild, unless the server is already loading the new data.
+    Result<Done> unfollow(Instant deadline);
+
+    // Advances a rebuild, and fills in the role and the members of `state` that describe the link.
+    Result<Done> look(Info const& replica, CopyState& state, Instant deadline);
+    // The server has stopped, or has been promoted.
+    void reset();
+
+private:
+    Result<Done> allow_login(bool allowed, Instant deadline);
+    Result<Done> connect(Instant deadline);
+    Result<Done> keep_old_data(Instant deadline);
+    Result<Info> primary_info(Instant deadline) const;
+    Result<Done> await_partial_sync(CopyId id, std::uint64_t full_syncs, Instant deadline);
+    Result<Done> advance_rebuild(Info const& replica, Instant deadline);
+
+    Instance& instance_;
+    bool needs_rebuild_ = false;
+    std::string problem_;
+    Instant connecting_since_ = forever;
+};
+
+}  // namespace clusterd::redis

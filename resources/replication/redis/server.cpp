@@ -1,0 +1,165 @@
+#include "resources/replication/redis/server.hpp"
+
+#include "resources/common/inspection_tools.hpp"
+#include "resources/common/one_shot.hpp"
+#include "resources/replication/redis/preflight.hpp"
+
+#include <fmt/format.h>
+
+#include <csignal>
+#include <thread>
+
+namespace clusterd::redis {
+namespace {
+
+// A stopping server waits this long for a replica that confirms nothing new. A replica confirms at least once a second.
+constexpr Duration drain_timeout = std::chrono::milliseconds(1500);
+
+}  // namespace
+
+Instance::Instance(ResourceSpec const& resource, DriverContext const& context)
+    : settings(resource),
+      directory(settings),
+      client(settings, "127.0.0.1"),
+      identity(resource.name),
+      process(resource.name, context),
+      roles(settings.slots ? make_cluster_roles(settings, client) : make_standalone_roles(settings, client)) {}
+
+Server::Server(Instance& instance, GuardClient& guard)
+    : instance_(instance), guard_(guard), output_(instance.directory.path(output_file)) {}
+
+Result<Done> Server::start() {
+    Settings const& settings = instance_.settings;
+    cancelled_start_.clear();
+    stop_requested_ = false;
+    instance_.client.close();
+    // A process that the previous server forked for saving would count as a rival.
+    if (auto const killed = guard_.kill_all(settings.name); !killed) return killed.failure();
+    std::optional<Obstacle> obstacle = installation_obstacle(settings);
+    if (!obstacle) obstacle = rival_obstacle(settings);
+    if (obstacle) return Error{obstacle->problem + "; " + obstacle->next_step};
+
+    auto const password = settings.read_password();
+    if (!password) return password.failure();
+    auto const role_lines = instance_.roles->prepare_start(instance_.directory);
+    if (!role_lines) return role_lines.failure();
+    auto const written = instance_.directory.write_for_server(configuration_file, server_configuration(settings, *password, *role_lines));
+    if (!written) return written.failure();
+
+    instance_.identity.set(Identity::Phase::starting, 0);
+    UniqueFd const output = output_.begin();
+    return instance_.process.start({find_program(settings.program), instance_.directory.path(configuration_file)}, settings.user, {},
+                                   output.get());
+}
+
+CopyState Server::look_while_stopped(std::string const& how_it_ended) const {
+    CopyState state;
+    state.role = CopyRole::stopped;
+    std::optional<CleanStop> const stop = instance_.directory.clean_stop();
+    state.has_data = stop ? stop->has_data : instance_.directory.has_data_files();
+    if (stop) {
+        state.id = stop->id;
+        state.position = stop->position;
+    }
+    state.message = cancelled_start_;
+    if (!state.message.empty() || how_it_ended.empty() || stop_requested_) return state;
+    state.message = "Redis " + how_it_ended;
+    if (instance_.identity.phase() != Identity::Phase::starting) return state;
+    std::string const words = output_.last_words();
+    if (!words.empty())
+        state.message += fmt::format(": {} (see {})", words, instance_.directory.path(output_file));
+    else if (!instance_.settings.config.empty())
+        state.message += "; see the file that the setting 'logfile' in " + instance_.settings.config + " names";
+    return state;
+}
+
+Result<CopyState> Server::cancel_start(std::string const& cause, Instant deadline) {
+    cancelled_start_ = cause;
+    if (auto const killed = kill(deadline); !killed) return killed.failure();
+    return look_while_stopped({});
+}
+
+Result<CopyState> Server::look_while_starting(int pid, Instant deadline) {
+    CopyState state = look_while_stopped({});
+    state.role = CopyRole::starting;
+    auto const info = instance_.client.info(deadline);
+    if (!info && instance_.client.trouble() == Client::Trouble::unreachable) return state;
+    if (!info && instance_.client.trouble() == Client::Trouble::login_refused) return cancel_start(info.error(), deadline);
+    if (!info) return info.failure();
+    if (info->number("process_id") != static_cast<std::uint64_t>(pid))
+        return cancel_start(fmt::format("the server on port {} is not the process that clusterd started; stop the other server, or "
+                                        "use exec if the attribute 'program' names a script",
+                                        instance_.settings.port),
+                            deadline);
+    if (info->is_loading()) state.message = fmt::format("loading the data, {}% done", info->number("loading_loaded_perc"));
+    // A shard of a Redis Cluster calls itself a primary for a moment, although it has no slots.
+    if (info->is_loading() || info->is_primary()) return state;
+    if (auto const finished = finish_start(*info); !finished) return cancel_start(finished.error(), deadline);
+    return state;
+}
+
+// The record of the clean stop is removed before the data can change. Until then, a failed start does not cost the copy its id.
+Result<Done> Server::finish_start(Info const& loaded) {
+    std::optional<CleanStop> const stop = instance_.directory.clean_stop();
+    if (stop && stop->has_data && !loaded.has_data())
+        return Error{fmt::format("Redis loaded none of the {} keys that it saved in {}. If you changed the setting 'appendonly' or a "
+                                 "file name, undo that change. To start without the data, remove {}",
+                                 stop->keys, instance_.directory.path(stop->snapshot), instance_.directory.path(clean_stop_file))};
+    if (auto const forgotten = instance_.directory.forget_clean_stop(); !forgotten) return forgotten.failure();
+    if (!stop || stop->keys != loaded.keys()) {
+        instance_.identity.renew();
+        return Done{};
+    }
+    instance_.identity.set(Identity::Phase::steady, stop->id);
+    loaded_position_ = loaded.position();
+    saved_position_ = stop->position;
+    return Done{};
+}
+
+LogPosition Server::position(Info const& info) const {
+    return info.position() == loaded_position_ ? saved_position_ : info.position();
+}
+
+Result<Info> Server::wait_until_quiet(Instant deadline) {
+    std::optional<std::uint64_t> confirmed;
+    Instant drain_until = boot_now() + drain_timeout;
+    for (;;) {
+        Result<Info> info = instance_.client.info(deadline);
+        if (!info) return info;
+        auto const latest = info->acknowledged_by(instance_.settings.replication.peer_address, instance_.settings.port);
+        if (std::exchange(confirmed, latest) != latest) drain_until = boot_now() + drain_timeout;
+        bool const draining = confirmed && *confirmed < info->position().offset && boot_now() < drain_until;
+        if (!draining && (!info->aof_is_busy() || info->aof_has_failed())) return info;
+        if (ms_left(deadline) == 0) return Error{"Redis did not finish writing its data in time; increase offline-timeout"};
+        std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    }
+}
+
+Result<Done> Server::stop_cleanly(Instant deadline) {
+    auto const snapshot = instance_.client.setting("dbfilename", deadline);
+    if (!snapshot) return snapshot.failure();
+    auto const last = wait_until_quiet(deadline);
+    if (!last) return last.failure();
+    stop_requested_ = true;
+    if (auto const accepted = instance_.client.shut_down(deadline); !accepted) return accepted.failure();
+    if (auto const ended = instance_.process.end(0, deadline); !ended) return ended.failure();
+    auto const status = instance_.process.status();
+    if (!status) return status.failure();
+    if (status->end != exit_in_words(0)) return Error{"Redis " + status->end + " while it was saving its data"};
+    if (last->aof_has_failed())
+        return Error{"Redis could not write its append-only file; check the free space in " + instance_.settings.data};
+    return instance_.directory.record_clean_stop({.id = instance_.identity.id(),
+                                                  .keys = last->keys(),
+                                                  .has_data = last->has_data(),
+                                                  .position = position(*last),
+                                                  .snapshot = *snapshot,
+                                                  .stamp = {}});
+}
+
+Result<Done> Server::kill(Instant deadline) {
+    stop_requested_ = true;
+    instance_.client.close();
+    return instance_.process.end(SIGKILL, deadline);
+}
+
+}  // namespace clusterd::redis

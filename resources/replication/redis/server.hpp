@@ -1,0 +1,53 @@
+// Starts and stops the Redis server on this node, and carries the copy's id from a clean stop to the next start.
+#pragma once
+
+#include "resources/replication/redis/identity.hpp"
+#include "resources/replication/redis/roles.hpp"
+#include "resources/replication/redis/server_output.hpp"
+
+namespace clusterd::redis {
+
+// What the parts of the engine share.
+struct Instance {
+    Instance(ResourceSpec const& resource, DriverContext const& context);
+
+    Settings const settings;
+    DataDirectory const directory;
+    Client client;
+    Identity identity;
+    ServerProcess process;
+    std::unique_ptr<Roles> const roles;
+};
+
+class Server {
+public:
+    Server(Instance& instance, GuardClient& guard);
+
+    Result<Done> start();
+    // The state of a server that has been started. When the data is loaded, the identity leaves the phase `starting`.
+    Result<CopyState> look_while_starting(int pid, Instant deadline);
+    [[nodiscard]] CopyState look_while_stopped(std::string const& how_it_ended) const;
+
+    // Lets the peer's replica catch up, saves the data, and stops the server. No more writes may arrive.
+    Result<Done> stop_cleanly(Instant deadline);
+    Result<Done> kill(Instant deadline);
+
+    // Redis forgets its position when it loads an append-only file, so the position of the clean stop is reported instead.
+    [[nodiscard]] LogPosition position(Info const& info) const;
+    void limit_output() { output_.limit_size(); }
+
+private:
+    Result<Done> finish_start(Info const& loaded);
+    Result<CopyState> cancel_start(std::string const& cause, Instant deadline);
+    Result<Info> wait_until_quiet(Instant deadline);
+
+    Instance& instance_;
+    GuardClient& guard_;
+    ServerOutput output_;
+    std::string cancelled_start_;
+    bool stop_requested_ = false;
+    LogPosition loaded_position_;
+    LogPosition saved_position_;
+};
+
+}  // namespace clusterd::redis
