@@ -1,0 +1,56 @@
+"""The examples of examples.py that replicate Redis. Here they run under systemd, beside the units of Debian's packages."""
+import os
+import re
+
+from containers import HERE, NET
+from exampleclients import Question
+from small_examples import Example
+from tools import run
+
+PASSWORD = "only-for-this-test"
+
+
+def accepts_write(address, port, key="key"):
+    request = f"AUTH {PASSWORD}\r\nSET {key} 1\r\n"
+    if port == 6379:  # twemproxy does not understand inline commands.
+        request = f"*2\r\n$4\r\nAUTH\r\n${len(PASSWORD)}\r\n{PASSWORD}\r\n*3\r\n$3\r\nSET\r\n${len(key)}\r\n{key}\r\n$1\r\n1\r\n"
+    return Question(address, port, request.encode(), lambda said: said.startswith(b"+OK\r\n+OK"))
+
+
+class Redis(Example):
+    group = "cache"
+    question = accepts_write(f"{NET}.100", 6379)
+
+    def prepare(self, world, node):
+        run(["systemctl", "--root", node.root, "disable", "-q", "redis-server.service"])
+        node.write("/etc/clusterd/secrets/redis", PASSWORD + "\n", 0o600)
+        run(["install", "-d", "-o", "redis", "-g", "redis", *(f"{node.root}/var/lib/redis/shard{n}" for n in range(1, 5))])
+
+
+class Presharded(Redis):
+    group = "shard1"
+    question = accepts_write(f"{NET}.101", 7001)
+
+
+class Twemproxy(Redis):
+    group = "proxy"
+
+    def prepare(self, world, node):
+        super().prepare(world, node)
+        with open(os.path.join(HERE, "../../docs/recipes/twemproxy.md")) as page:
+            settings = re.search(r"```yaml\n(.*?)```", page.read(), re.DOTALL).group(1)
+        node.write("/etc/nutcracker/nutcracker.yml", settings.replace("10.0.0.", f"{NET}.").replace("PASSWORD", PASSWORD), 0o600)
+
+
+class Cluster(Redis):
+    group = "shard1"
+    questions = [accepts_write(f"{NET}.{host}", 7001, key="b") for host in (1, 2)]  # The key's slot is 3300.
+
+    def question(self):
+        return any(question() for question in self.questions)
+
+    def adapt(self, text):
+        return text.replace(' link="2"', "")
+
+
+EXAMPLES = {"redis": Redis, "redis-presharded": Presharded, "redis-twemproxy": Twemproxy, "redis-cluster": Cluster}
