@@ -1,5 +1,4 @@
 // The engine and the readiness check of <redis>.
-#include "clusterd/platform/os/clock.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/redis/preflight.hpp"
 #include "resources/replication/redis/replica_link.hpp"
@@ -9,8 +8,6 @@ namespace clusterd {
 namespace redis {
 namespace {
 
-constexpr Duration output_check_interval = std::chrono::seconds(10);
-
 class RedisEngine final : public Engine {
 public:
     RedisEngine(ResourceSpec const& resource, DriverContext const& context)
@@ -19,10 +16,6 @@ public:
     Result<CopyState> look(Instant deadline) override {
         Result<CopyState> state = look_at_process(deadline);
         if (state) state->port = static_cast<std::uint16_t>(instance_.settings.port);
-        if (boot_now() >= next_output_check_) {
-            next_output_check_ = boot_now() + output_check_interval;
-            server_.limit_output();
-        }
         return state;
     }
 
@@ -98,15 +91,15 @@ private:
             return looked.failure();
         }
         state.id = instance_.identity.id();
-        if (state.message.empty() && (info->aof_has_failed() || info->text("rdb_last_bgsave_status") == "err"))
+        if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
+        server_.maintain(*info, deadline);
         return state;
     }
 
     Instance instance_;
     Server server_;
     ReplicaLink link_;
-    Instant next_output_check_ = long_ago;
 };
 
 }  // namespace

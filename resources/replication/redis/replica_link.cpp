@@ -32,9 +32,10 @@ Result<Done> ReplicaLink::allow_login(bool allowed, Instant deadline) {
     return instance_.client.run({"CONFIG", "SET", "masteruser", allowed ? replication_user : blocked_replication_user}, deadline);
 }
 
-Result<Info> ReplicaLink::primary_info(Instant deadline) const {
+Result<Info> ReplicaLink::primary_info(Instant deadline) {
     Client peer(instance_.settings, instance_.settings.replication.peer_address);
     Result<Info> info = peer.info(std::min(deadline, boot_now() + primary_query_timeout));
+    if (!info && peer.trouble() == Client::Trouble::login_refused) problem_ = info.error();
     if (info && !info->is_primary()) return Error{"Redis on " + instance_.settings.replication.peer + " is not the primary"};
     return info;
 }
@@ -88,7 +89,10 @@ Result<Done> ReplicaLink::keep_old_data(Instant deadline) {
 Result<Done> ReplicaLink::rejoin(Instant deadline) {
     if (instance_.identity.phase() != Identity::Phase::steady) return Done{};
     if (auto const primary = primary_info(deadline); !primary) return primary.failure();
-    if (auto const kept = keep_old_data(deadline); !kept) return kept.failure();
+    if (auto const kept = keep_old_data(deadline); !kept) {
+        problem_ = kept.error();
+        return kept.failure();
+    }
     return connect(deadline);
 }
 

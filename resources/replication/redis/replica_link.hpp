@@ -28,7 +28,7 @@ private:
     Result<Done> allow_login(bool allowed, Instant deadline);
     Result<Done> connect(Instant deadline);
     Result<Done> keep_old_data(Instant deadline);
-    Result<Info> primary_info(Instant deadline) const;
+    Result<Info> primary_info(Instant deadline);
     Result<Done> await_partial_sync(CopyId id, std::uint64_t full_syncs, Instant deadline);
     Result<Done> advance_rebuild(Info const& replica, Instant deadline);
 

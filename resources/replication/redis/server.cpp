@@ -14,6 +14,7 @@ namespace {
 
 // A stopping server waits this long for a replica that confirms nothing new. A replica confirms at least once a second.
 constexpr Duration drain_timeout = std::chrono::milliseconds(1500);
+constexpr Duration maintenance_interval = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -62,9 +63,10 @@ CopyState Server::look_while_stopped(std::string const& how_it_ended) const {
         state.position = stop->position;
     }
     state.message = cancelled_start_;
-    if (!state.message.empty() || how_it_ended.empty() || stop_requested_) return state;
-    state.message = "Redis " + how_it_ended;
-    if (instance_.identity.phase() != Identity::Phase::starting) return state;
+    bool const had_started = instance_.identity.phase() != Identity::Phase::starting;
+    if (!state.message.empty() || stop_requested_ || (how_it_ended.empty() && !had_started)) return state;
+    state.message = "Redis " + (how_it_ended.empty() ? "is not running" : how_it_ended);
+    if (had_started) return state;
     std::string const words = output_.last_words();
     if (!words.empty())
         state.message += fmt::format(": {} (see {})", words, instance_.directory.path(output_file));
@@ -118,6 +120,17 @@ Result<Done> Server::finish_start(Info const& loaded) {
 
 LogPosition Server::position(Info const& info) const {
     return info.position() == loaded_position_ ? saved_position_ : info.position();
+}
+
+// After a failed snapshot Redis refuses writes, and may not try again for an hour, although the disk has long had space again.
+void Server::maintain(Info const& info, Instant deadline) {
+    if (boot_now() < next_maintenance_) return;
+    next_maintenance_ = boot_now() + maintenance_interval;
+    output_.limit_size();
+    if (info.snapshot_has_failed())
+        (void)instance_.client.run({"BGSAVE"}, deadline);
+    else if (info.aof_rewrite_has_failed())
+        (void)instance_.client.run({"BGREWRITEAOF"}, deadline);
 }
 
 Result<Info> Server::wait_until_quiet(Instant deadline) {

@@ -34,7 +34,8 @@ public:
 
     // Redis forgets its position when it loads an append-only file, so the position of the clean stop is reported instead.
     [[nodiscard]] LogPosition position(Info const& info) const;
-    void limit_output() { output_.limit_size(); }
+    // Call this at each look at a running server. It limits the log's size, and repeats a save that has failed.
+    void maintain(Info const& info, Instant deadline);
 
 private:
     Result<Done> finish_start(Info const& loaded);
@@ -46,6 +47,7 @@ private:
     ServerOutput output_;
     std::string cancelled_start_;
     bool stop_requested_ = false;
+    Instant next_maintenance_ = long_ago;
     LogPosition loaded_position_;
     LogPosition saved_position_;
 };

@@ -50,6 +50,7 @@ std::string ServerOutput::last_words() const {
     for (std::string line; std::getline(lines, line);) {
         // After ">>>", Redis repeats an invalid line of its configuration, which may contain a password.
         if (line.empty() || line.starts_with(">>>")) continue;
+        if (line.starts_with("[info]") || line.starts_with("[additional info]")) continue;  // These follow the error in an RDB file.
         last.push_back(without_log_prefix(line));
         if (last.size() > quoted_lines) last.pop_front();
     }

@@ -46,8 +46,15 @@ def wait_for_reader(pair, node, role):
     pair.wait(f"the read address to reach a {role} on {node.name}", look)
 
 
-def full_syncs(pair):
-    return int(pair.ask(lambda connection: connection.info("stats")["sync_full"]))
+def begin_on_alpha(run, pair):
+    """Beta gets the group if beta starts a moment earlier."""
+    if pair.settle() is not run.alpha:
+        run.alpha.ctl("move", pair.adapter.group, "--to", "alpha", check=True)
+        pair.settle("alpha")
+
+
+def full_syncs_of_beta(pair):
+    return int(pair.ask(lambda connection: connection.info("stats")["sync_full"], "beta"))
 
 
 def data_files(node):
@@ -56,10 +63,11 @@ def data_files(node):
 
 def move_loses_nothing(run, pair):
     run.step("a move loses no write, even without WAIT, and the old primary follows without a full resynchronisation")
+    full_syncs = full_syncs_of_beta(pair)
     run.alpha.ctl("move", "cache", "--to", "beta", check=True)
     pair.settle("beta")
     run.expect(pair.check() == [], "acknowledged writes were lost in a move")
-    run.expect(full_syncs(pair) == 0, "the old primary needed a full resynchronisation")
+    run.expect(full_syncs_of_beta(pair) == full_syncs, "the old primary needed a full resynchronisation")
     wait_for_reader(pair, run.alpha, "slave")
 
 
@@ -104,6 +112,7 @@ def blackout_ends_by_itself(run, pair, saved):
 def redis_example(run):
     """config/examples/redis.xml survives a move, kill -9, a power cut and a blackout. An empty or old copy is never promoted."""
     with Pair(run, ExampleAdapter(), write_interval_s=0.005) as pair:
+        begin_on_alpha(run, pair)
         wait_for_reader(pair, run.beta, "slave")
         move_loses_nothing(run, pair)
         empty_restart_wipes_nothing(run, pair)
@@ -122,6 +131,7 @@ def redis_max_loss(run):
     """Without WAIT, a failover loses at most the writes of max-loss. A replica on a third machine does not count."""
     adapter = UnconfirmedWrites()
     with Pair(run, adapter, write_interval_s=0.01) as pair:
+        begin_on_alpha(run, pair)
         run.alpha.background("redis-server --port 6390 --dir /run --replicaof 127.0.0.1 6379 --masterauth "
                              '"$(cat /run/lab/redis-password)" --replica-announce-port 6379', "third-replica.log")
         pair.wait("the third replica", lambda: "online" in pair.ask(lambda each: each.info("replication")).get("slave1", ""))
@@ -142,11 +152,32 @@ def wait_for_message(pair, node, text):
     pair.wait(f"the status to mention '{text}'", lambda: text in node.ctl("--json", "status").stdout)
 
 
+def old_files_outlast_failed_transfer(run, pair):
+    run.step("beta needs a full resynchronisation, and the first transfer is broken off")
+    pair.ask(lambda connection: connection("SAVE"), "beta")
+    snapshot = os.stat(run.beta.data_disk.path("redis/dump.rdb")).st_ino
+    primary, frozen = pair.server(run.alpha)[0], pair.server(run.beta)[0]
+    signal_process(frozen, signal.SIGSTOP)
+    pair.ask(lambda connection: (connection("CONFIG", "SET", "rdb-key-save-delay", 600_000_000, "repl-backlog-size", 16384),
+                                 connection("CLIENT", "KILL", "TYPE", "replica"),
+                                 [connection("SET", "ballast", os.urandom(50_000)) for _ in range(20)]))
+    signal_process(frozen, signal.SIGCONT)
+    pair.wait("the rebuild", lambda: pair.copy(run.beta)["role"] == "rebuilding")
+    run.expect(not pair.copy(run.beta)["current"], "a copy that is being replaced counts as current")
+    sender = pair.wait("the transfer", lambda: [each for each in pair.adapter.server_processes(run.alpha) if each.parent == primary])
+    run.expect(os.stat(run.beta.data_disk.path("redis/clusterd-old/dump.rdb")).st_ino == snapshot, "the old snapshot is not kept")
+    pair.ask(lambda connection: connection("CONFIG", "SET", "rdb-key-save-delay", 0, "repl-backlog-size", "16mb"))
+    signal_process(sender[0].pid, signal.SIGKILL)
+    pair.settle("alpha")
+    pair.wait("the old files to be removed", lambda: "clusterd-old" not in data_files(run.beta))
+
+
 @scenario(daemons=False, fresh=True)
-def redis_clean_stop(run):
-    """After a clean stop both copies stay current. A server that would load none of its saved data does not start."""
+def redis_files(run):
+    """A clean stop keeps both copies current. A server that loads none of its data is refused. A rebuild keeps the old files."""
     adapter = RedisAdapter('accept-loss="no" max-loss="20s"')
     with Pair(run, adapter) as pair:
+        begin_on_alpha(run, pair)
         run.alpha.ctl("offline", adapter.group, check=True)
         pair.wait("both servers to stop", lambda: all("clusterd.stopped" in data_files(node) for node in pair.nodes))
         adapter.configure(run.beta, "appendonly yes")
@@ -156,3 +187,4 @@ def redis_clean_stop(run):
         pair.settle("alpha")
         run.expect(pair.check() == [], "acknowledged writes were lost")
         run.expect(pair.counts["refusals"] == 0, "a copy lost its id in a clean stop")
+        old_files_outlast_failed_transfer(run, pair)

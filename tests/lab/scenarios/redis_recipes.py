@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import itertools
+import logging
 import re
 import signal
 
@@ -13,7 +14,7 @@ from tools import LabError, signal_process
 
 SHARDS = range(1, 5)
 KEYS_PER_ROUND = 40
-CLIENT_OPTIONS = {"password": PASSWORD, "socket_timeout": 2, "socket_connect_timeout": 1, "decode_responses": True}
+CLIENT_OPTIONS = {"password": PASSWORD, "socket_timeout": 1, "socket_connect_timeout": 0.2, "decode_responses": True}
 
 
 def shard_address(shard):
@@ -66,7 +67,7 @@ class Shards:
         self.written, self.rounds = [], itertools.count()
         for node in pair.nodes:
             node.start(wait=False)
-        self.settle({1: "alpha", 2: "beta", 3: "alpha", 4: "beta"})
+        self.spread()
         self.client = self.as_client("the client to connect", make_client)
         self.use()
 
@@ -85,8 +86,18 @@ class Shards:
             with contextlib.closing(RedisConnection(address, 7000 + shard)) as connection:
                 return function(connection)
 
+    def spread(self):
+        """A node that starts a moment before its peer gets all groups."""
+        preferred = {1: "alpha", 2: "beta", 3: "alpha", 4: "beta"}
+        self.settle(dict.fromkeys(SHARDS))
+        owners = {group["name"]: group["owner"] for group in self.run.view(self.run.alpha)["groups"]}
+        for group, node in {"proxy": "alpha", **{f"shard{shard}": node for shard, node in preferred.items()}}.items():
+            if owners.get(group, node) != node:
+                self.run.alpha.ctl("move", group, "--to", node, check=True)
+        self.settle(preferred)
+
     def settle(self, primaries, nodes=None):
-        """Waits until the shards have these primaries, and each running node has current copies."""
+        """Waits until the shards have these primaries (None stands for any), and each running node has current copies."""
         nodes = nodes or self.pair.nodes
 
         def look():
@@ -95,7 +106,7 @@ class Shards:
                 for shard, primary in primaries.items():
                     seen = groups[f"shard{shard}"]["resources"][0]["replication"]
                     copies = [copy for copy in seen["copies"] if self.run.node(copy["node"]) in nodes]
-                    if seen["primary"] != primary or not all(copy["current"] for copy in copies):
+                    if primary not in (None, seen["primary"]) or not all(copy["current"] for copy in copies):
                         raise LabError(f"shard{shard}: {seen['summary']}")
                 if any(group["state"] != "online" for group in groups.values()):
                     raise LabError(f"the groups' states: {[group['state'] for group in groups.values()]}")
@@ -177,6 +188,7 @@ def served_slots(shards, node):
 def redis_cluster(run):
     """Redis Cluster keeps its keys through a move and an empty restart, and serves all 16,384 slots after a power cut."""
     cluster = debian_module("redis.cluster")
+    logging.getLogger("redis.cluster").disabled = True  # The client logs a traceback for each attempt that it repeats.
     nodes = [cluster.ClusterNode(f"{config.SERVICE_NET}.{host}", 7001) for host in (1, 2)]
     with Pair(run, ShardsAdapter("redis-cluster"), start=False) as pair:
         shards = Shards(pair, lambda: cluster.RedisCluster(startup_nodes=nodes, **CLIENT_OPTIONS))
