@@ -1,4 +1,5 @@
-// Any bytes as a Redis server's INFO, or as a record of a Redis copy's id. A record that is accepted survives a round trip.
+// Any bytes as a Redis server's INFO or configuration, or as a record of a copy's id. An accepted record survives a round trip.
+#include "resources/replication/redis/config_text.hpp"
 #include "resources/replication/redis/info.hpp"
 #include "resources/replication/redis/records.hpp"
 
@@ -10,6 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     redis::Info const info(text);
     if (info.position().history.size() > size) std::abort();
     if (info.keys() != 0 && !info.has_data()) std::abort();
+    if (redis::last_setting(text, "logfile", "").size() > size) std::abort();
     (void)info.acknowledged_by("10.0.0.2", 6379);
     (void)info.can_continue_from(info.position());
     if (auto const stop = redis::decode_clean_stop(text); stop && redis::decode_clean_stop(encode(*stop)) != stop) std::abort();

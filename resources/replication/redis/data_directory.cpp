@@ -29,7 +29,7 @@ std::vector<std::string> names_in(UniqueFd const& directory) {
     return names;
 }
 
-// The directories that clusterd creates are flat.
+// The directory has only files.
 void remove_subdirectory(std::string const& path) {
     UniqueFd const directory = open_subdirectory(path);
     if (!directory) return;
@@ -37,7 +37,38 @@ void remove_subdirectory(std::string const& path) {
     rmdir(path.c_str());
 }
 
+// The names differ only in a counter, as in appendonly.aof.10.incr.aof.
+std::string newest_increment(UniqueFd const& directory) {
+    std::string newest;
+    for (std::string const& name : names_in(directory))
+        if (name.ends_with(".incr.aof") && !name.starts_with("temp-") && std::pair(name.size(), name) > std::pair(newest.size(), newest))
+            newest = name;
+    return newest;
+}
+
+off_t size_without_final_zeros(UniqueFd const& file, off_t size) {
+    constexpr off_t block_size = 65536;
+    while (size > 0) {
+        off_t const begin = std::max(off_t{0}, size - block_size);
+        std::string block(static_cast<std::size_t>(size - begin), '\0');
+        if (pread(file.get(), block.data(), block.size(), begin) != size - begin) break;
+        if (std::size_t const last = block.find_last_not_of('\0'); last != std::string::npos) return begin + static_cast<off_t>(last) + 1;
+        size = begin;
+    }
+    return size;
+}
+
 }  // namespace
+
+void DataDirectory::trim_unwritten_end(std::string const& aof_directory) const {
+    UniqueFd const directory = open_subdirectory(path(aof_directory));
+    UniqueFd const file(openat(directory.get(), newest_increment(directory).c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    std::optional<Account> const account = server_account(settings_);
+    struct stat status {};
+    if (!file || !account || fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_uid != account->user) return;
+    off_t const size = size_without_final_zeros(file, status.st_size);
+    if (size < status.st_size && ftruncate(file.get(), size) == 0) fsync(file.get());
+}
 
 std::string DataDirectory::read(std::string const& name, std::size_t limit) const {
     UniqueFd const file(open(path(name).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
@@ -107,6 +138,17 @@ Result<Done> DataDirectory::keep_old_data(std::string const& snapshot, std::stri
     }
     if (fsync(target.get()) != 0 || rename(draft.c_str(), kept.c_str()) != 0) return file_failure("create", kept);
     return os::sync_directory_of(kept);
+}
+
+Result<Done> DataDirectory::set_data_aside(std::string const& snapshot, std::string const& aof_directory) const {
+    for (std::string const& name : {snapshot, aof_directory})
+        if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos)
+            return Error{"the settings dbfilename and appenddirname must be plain file names"};
+    if (auto const forgotten = forget_clean_stop(); !forgotten) return forgotten.failure();
+    if (auto const kept = keep_old_data(snapshot, aof_directory); !kept) return kept.failure();
+    if (unlink(path(snapshot).c_str()) != 0 && errno != ENOENT) return file_failure("remove", path(snapshot));
+    remove_subdirectory(path(aof_directory));
+    return Done{};
 }
 
 bool DataDirectory::has_old_data() const {

@@ -26,6 +26,10 @@ public:
     // Whether there are files that Redis may load.
     [[nodiscard]] bool has_data_files() const;
 
+    // After a power cut, the newest append-only file can end in zeros that were never written. Redis repairs a file that is cut
+    // short, but refuses one with such an end. So the zeros are removed.
+    void trim_unwritten_end(std::string const& aof_directory) const;
+
     // It is absent if the RDB file has been changed since, for example by the restore of a backup.
     [[nodiscard]] std::optional<CleanStop> clean_stop() const;
     Result<Done> record_clean_stop(CleanStop stop) const;
@@ -34,6 +38,8 @@ public:
     // Makes hard links to the RDB file and the append-only files, which Redis replaces by renaming. The links of an earlier rebuild
     // that did not finish stay as they are.
     Result<Done> keep_old_data(std::string const& snapshot, std::string const& aof_directory) const;
+    // The same, but the server's own links are removed, so that it starts empty.
+    Result<Done> set_data_aside(std::string const& snapshot, std::string const& aof_directory) const;
     [[nodiscard]] bool has_old_data() const;
     void discard_old_data() const;
 

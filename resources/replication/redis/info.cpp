@@ -53,11 +53,7 @@ bool Info::aof_is_busy() const {
 }
 
 bool Info::aof_has_failed() const {
-    return aof_rewrite_has_failed() || (number("aof_enabled") != 0 && text("aof_last_write_status") != "ok");
-}
-
-bool Info::aof_rewrite_has_failed() const {
-    return number("aof_enabled") != 0 && text("aof_last_bgrewrite_status") != "ok";
+    return number("aof_enabled") != 0 && (text("aof_last_write_status") != "ok" || text("aof_last_bgrewrite_status") != "ok");
 }
 
 std::optional<std::uint64_t> Info::acknowledged_by(std::string const& address, int port) const {

@@ -29,7 +29,6 @@ public:
     // The append-only file is being rewritten, or lacks commands that are still in memory.
     [[nodiscard]] bool aof_is_busy() const;
     [[nodiscard]] bool aof_has_failed() const;
-    [[nodiscard]] bool aof_rewrite_has_failed() const;
     [[nodiscard]] bool snapshot_has_failed() const { return text("rdb_last_bgsave_status") == "err"; }
 
     // The offset that the replica with this announced address and port has confirmed. It is absent unless that replica is online.

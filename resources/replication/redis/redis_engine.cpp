@@ -37,7 +37,15 @@ public:
 
     Result<Done> follow(Instant deadline) override { return link_.follow(deadline); }
     Result<Done> unfollow(Instant deadline) override { return link_.unfollow(deadline); }
-    Result<Done> rejoin(Instant deadline) override { return link_.rejoin(deadline); }
+
+    Result<Done> rejoin(Instant deadline) override {
+        auto const status = instance_.process.status();
+        if (!status) return status.failure();
+        if (status->pid != 0) return link_.rejoin(deadline);
+        link_.reset();
+        // A healthy server may have died since the core asked for its rebuild.
+        return server_.look_while_stopped(status->end).needs_rebuild ? server_.start_without_data() : Done{};
+    }
 
     Result<Done> promote(bool /*waiting*/, Instant deadline) override {
         auto const status = instance_.process.status();

@@ -15,6 +15,8 @@ namespace {
 // A stopping server waits this long for a replica that confirms nothing new. A replica confirms at least once a second.
 constexpr Duration drain_timeout = std::chrono::milliseconds(1500);
 constexpr Duration maintenance_interval = std::chrono::seconds(5);
+// If damaged files are not replaced within this time, the start is tried again, because an administrator may have repaired them.
+constexpr Duration damage_retry_after = std::chrono::seconds(15);
 
 }  // namespace
 
@@ -33,6 +35,7 @@ Result<Done> Server::start() {
     Settings const& settings = instance_.settings;
     cancelled_start_.clear();
     stop_requested_ = false;
+    damage_seen_ = forever;
     instance_.client.close();
     // A process that the previous server forked for saving would count as a rival.
     if (auto const killed = guard_.kill_all(settings.name); !killed) return killed.failure();
@@ -47,13 +50,14 @@ Result<Done> Server::start() {
     auto const written = instance_.directory.write_for_server(configuration_file, server_configuration(settings, *password, *role_lines));
     if (!written) return written.failure();
 
+    instance_.directory.trim_unwritten_end(settings.configured("appenddirname", "appendonlydir"));
     instance_.identity.set(Identity::Phase::starting, 0);
-    UniqueFd const output = output_.begin();
+    UniqueFd const output = output_.begin(settings.configured("logfile", ""), server_account(settings).value_or(Account{}).user);
     return instance_.process.start({find_program(settings.program), instance_.directory.path(configuration_file)}, settings.user, {},
                                    output.get());
 }
 
-CopyState Server::look_while_stopped(std::string const& how_it_ended) const {
+CopyState Server::look_while_stopped(std::string const& how_it_ended) {
     CopyState state;
     state.role = CopyRole::stopped;
     std::optional<CleanStop> const stop = instance_.directory.clean_stop();
@@ -67,12 +71,18 @@ CopyState Server::look_while_stopped(std::string const& how_it_ended) const {
     if (!state.message.empty() || stop_requested_ || (how_it_ended.empty() && !had_started)) return state;
     state.message = "Redis " + (how_it_ended.empty() ? "is not running" : how_it_ended);
     if (had_started) return state;
-    std::string const words = output_.last_words();
-    if (!words.empty())
-        state.message += fmt::format(": {} (see {})", words, instance_.directory.path(output_file));
-    else if (!instance_.settings.config.empty())
-        state.message += "; see the file that the setting 'logfile' in " + instance_.settings.config + " names";
+    StartFailure const failure = output_.start_failure();
+    state.message += ": " + failure.last_words;
+    if (failure.damaged_data) damage_seen_ = std::min(damage_seen_, boot_now());
+    state.needs_rebuild = failure.damaged_data && boot_now() - damage_seen_ < damage_retry_after;
     return state;
+}
+
+Result<Done> Server::start_without_data() {
+    Settings const& settings = instance_.settings;
+    auto const moved = instance_.directory.set_data_aside(settings.configured("dbfilename", "dump.rdb"),
+                                                          settings.configured("appenddirname", "appendonlydir"));
+    return moved ? start() : moved;
 }
 
 Result<CopyState> Server::cancel_start(std::string const& cause, Instant deadline) {
@@ -124,13 +134,15 @@ LogPosition Server::position(Info const& info) const {
 
 // After a failed snapshot Redis refuses writes, and may not try again for an hour, although the disk has long had space again.
 void Server::maintain(Info const& info, Instant deadline) {
+    // A write that failed halfway can leave a hole in the append-only file, so that file is replaced too.
+    aof_needs_rewrite_ = aof_needs_rewrite_ || info.aof_has_failed();
     if (boot_now() < next_maintenance_) return;
     next_maintenance_ = boot_now() + maintenance_interval;
     output_.limit_size();
     if (info.snapshot_has_failed())
         (void)instance_.client.run({"BGSAVE"}, deadline);
-    else if (info.aof_rewrite_has_failed())
-        (void)instance_.client.run({"BGREWRITEAOF"}, deadline);
+    else if (aof_needs_rewrite_ && instance_.client.run({"BGREWRITEAOF"}, deadline))
+        aof_needs_rewrite_ = false;
 }
 
 Result<Info> Server::wait_until_quiet(Instant deadline) {

@@ -26,7 +26,9 @@ public:
     Result<Done> start();
     // The state of a server that has been started. When the data is loaded, the identity leaves the phase `starting`.
     Result<CopyState> look_while_starting(int pid, Instant deadline);
-    [[nodiscard]] CopyState look_while_stopped(std::string const& how_it_ended) const;
+    [[nodiscard]] CopyState look_while_stopped(std::string const& how_it_ended);
+    // For a server that cannot load its files. The empty server is then rebuilt like any other replica.
+    Result<Done> start_without_data();
 
     // Lets the peer's replica catch up, saves the data, and stops the server. No more writes may arrive.
     Result<Done> stop_cleanly(Instant deadline);
@@ -47,6 +49,8 @@ private:
     ServerOutput output_;
     std::string cancelled_start_;
     bool stop_requested_ = false;
+    bool aof_needs_rewrite_ = false;
+    Instant damage_seen_ = forever;
     Instant next_maintenance_ = long_ago;
     LogPosition loaded_position_;
     LogPosition saved_position_;

@@ -13,12 +13,12 @@ namespace {
 
 constexpr off_t largest_output = 8 << 20;
 constexpr off_t kept_output = 1 << 20;
-constexpr off_t examined_output = 2048;
+constexpr off_t examined_output = 4096;
 constexpr std::size_t quoted_lines = 2;
 
 std::string tail_of(UniqueFd const& file, off_t earliest, off_t length) {
     off_t const size = lseek(file.get(), 0, SEEK_END);
-    if (size < 0 || lseek(file.get(), std::max(earliest, size - length), SEEK_SET) < 0) return {};
+    if (size < 0 || lseek(file.get(), std::max({off_t{0}, earliest, size - length}), SEEK_SET) < 0) return {};
     auto const text = os::read_up_to(file.get(), static_cast<std::size_t>(length));
     return text ? *text : std::string();
 }
@@ -29,28 +29,20 @@ std::string without_log_prefix(std::string const& line) {
     return mark == std::string::npos ? line : line.substr(mark + 3);
 }
 
-}  // namespace
-
-UniqueFd ServerOutput::open_file(int flags) const {
-    UniqueFd file(open(path_.c_str(), flags | O_RDWR | O_APPEND | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
+UniqueFd open_plain_file(std::string const& path, int flags) {
+    UniqueFd file(open(path.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
     struct stat status {};
     if (!file || fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink != 1) return {};
     return file;
 }
 
-UniqueFd ServerOutput::begin() {
-    UniqueFd file = open_file(O_CREAT);
-    begun_at_ = file ? lseek(file.get(), 0, SEEK_END) : 0;
-    return file;
-}
-
-std::string ServerOutput::last_words() const {
-    std::istringstream lines(tail_of(open_file(0), begun_at_, examined_output));
+std::string last_lines(std::string const& text) {
+    std::istringstream lines(text);
     std::deque<std::string> last;
     for (std::string line; std::getline(lines, line);) {
         // After ">>>", Redis repeats an invalid line of its configuration, which may contain a password.
         if (line.empty() || line.starts_with(">>>")) continue;
-        if (line.starts_with("[info]") || line.starts_with("[additional info]")) continue;  // These follow the error in an RDB file.
+        if (line.starts_with("[info]") || line.starts_with("[additional info]")) continue;  // These follow an error in an RDB file.
         last.push_back(without_log_prefix(line));
         if (last.size() > quoted_lines) last.pop_front();
     }
@@ -60,12 +52,45 @@ std::string ServerOutput::last_words() const {
     return words;
 }
 
+// Redis has the same exit status for every failure. If another version uses other words, the damage is only not repaired.
+bool reports_damaged_data(std::string const& text) {
+    auto const phrases = {"Bad file format reading the append only file", "Unexpected end of file reading the append only file",
+                          "Internal error in RDB reading", "Wrong signature trying to load DB"};
+    return std::any_of(phrases.begin(), phrases.end(), [&](char const* phrase) { return text.find(phrase) != std::string::npos; });
+}
+
+}  // namespace
+
+UniqueFd ServerOutput::open_log() const {
+    UniqueFd file = open_plain_file(log_.path, O_RDONLY);
+    struct stat status {};
+    if (!file || fstat(file.get(), &status) != 0 || status.st_uid != user_) return {};
+    return file;
+}
+
+UniqueFd ServerOutput::begin(std::string log, uid_t user) {
+    log_.path = std::move(log);
+    user_ = user;
+    log_.begun_at = lseek(open_log().get(), 0, SEEK_END);
+    UniqueFd file = open_plain_file(output_.path, O_WRONLY | O_APPEND | O_CREAT);
+    output_.begun_at = lseek(file.get(), 0, SEEK_END);
+    return file;
+}
+
+StartFailure ServerOutput::start_failure() const {
+    std::string const logged = tail_of(open_log(), log_.begun_at, examined_output);
+    std::string const text =
+        logged.empty() ? tail_of(open_plain_file(output_.path, O_RDONLY), output_.begun_at, examined_output) : logged;
+    if (text.empty()) return {"see the server's log"};
+    return {last_lines(text) + "; see " + (logged.empty() ? output_ : log_).path, reports_damaged_data(text)};
+}
+
 void ServerOutput::limit_size() {
-    UniqueFd const file = open_file(0);
+    UniqueFd const file = open_plain_file(output_.path, O_RDWR | O_APPEND);
     if (!file || lseek(file.get(), 0, SEEK_END) <= largest_output) return;
     std::string const newest = tail_of(file, 0, kept_output);
     if (ftruncate(file.get(), 0) == 0) (void)os::write_all(file.get(), newest);
-    begun_at_ = 0;
+    output_.begun_at = 0;
 }
 
 }  // namespace clusterd::redis

@@ -1,4 +1,5 @@
-// The file that receives a Redis server's standard output and error. It is the server's log, unless `logfile` names another.
+// What a Redis server writes. Its standard output and error go to a file of clusterd, and its log goes there too unless the
+// setting `logfile` names another file.
 #pragma once
 
 #include "clusterd/platform/os/unique_fd.hpp"
@@ -8,22 +9,32 @@
 
 namespace clusterd::redis {
 
+struct StartFailure {
+    std::string last_words;  // One line, which also names the log.
+    bool damaged_data = false;
+};
+
 class ServerOutput {
 public:
-    explicit ServerOutput(std::string path) : path_(std::move(path)) {}
+    explicit ServerOutput(std::string path) : output_{std::move(path)} {}
 
-    // Opens the file for a new server. The descriptor is empty if the file cannot be created.
-    UniqueFd begin();
-    // The end of what the latest server has written, as one line.
-    [[nodiscard]] std::string last_words() const;
-    // Cuts the file down to its newest MiB when it has grown beyond 8 MiB.
+    // Opens the file for a new server; the descriptor is empty if that fails. `log` is read only if it belongs to `user`.
+    UniqueFd begin(std::string log, uid_t user);
+    // What the latest server wrote before it exited during its start.
+    [[nodiscard]] StartFailure start_failure() const;
+    // Cuts clusterd's file down to its newest MiB when it has grown beyond 8 MiB.
     void limit_size();
 
 private:
-    [[nodiscard]] UniqueFd open_file(int flags) const;
+    struct File {
+        std::string path;
+        off_t begun_at = 0;
+    };
+    [[nodiscard]] UniqueFd open_log() const;
 
-    std::string const path_;
-    off_t begun_at_ = 0;
+    File output_;
+    File log_;
+    uid_t user_ = 0;
 };
 
 }  // namespace clusterd::redis

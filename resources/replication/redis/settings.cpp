@@ -1,5 +1,6 @@
 #include "resources/replication/redis/settings.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
 
@@ -8,6 +9,8 @@
 #include <sstream>
 
 namespace clusterd::redis {
+
+constexpr std::size_t longest_configuration = 1U << 20;
 
 Settings::Settings(ResourceSpec const& resource) : name(resource.name), replication(replication_settings(resource)) {
     Attributes const given(resource.attributes);
@@ -31,13 +34,9 @@ Result<std::string> Settings::read_password() const {
     return password;
 }
 
-std::string config_argument(std::string_view text) {
-    std::string argument = "\"";
-    for (char const c : text) {
-        bool const is_plain = c >= ' ' && c <= '~' && c != '"' && c != '\\';
-        argument += is_plain ? std::string(1, c) : fmt::format("\\x{:02x}", static_cast<unsigned char>(c));
-    }
-    return argument + '"';
+std::string Settings::configured(std::string const& setting, std::string fallback) const {
+    auto const text = os::read_file(config, longest_configuration);
+    return text ? last_setting(*text, setting, std::move(fallback)) : fallback;
 }
 
 std::string server_configuration(Settings const& settings, std::string const& password, std::string const& role_lines) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "config/redis_slots.hpp"
+#include "resources/replication/redis/config_text.hpp"
 #include "resources/replication/server_process.hpp"
 
 #include <string>
@@ -19,6 +20,8 @@ struct Settings {
 
     // The first line of the password file. It is empty if the resource has no such file.
     [[nodiscard]] Result<std::string> read_password() const;
+    // A setting of the administrator's file, for the times when there is no server to ask.
+    [[nodiscard]] std::string configured(std::string const& setting, std::string fallback) const;
 
     std::string name;
     std::string data;
@@ -31,9 +34,6 @@ struct Settings {
     std::optional<RedisSlots> slots;  // Only a shard of a Redis Cluster has slots.
     std::vector<int> cluster_ports;   // The ports of all shards.
 };
-
-// Any text as one argument in a Redis configuration file.
-std::string config_argument(std::string_view text);
 
 // The last line for a setting wins. So the order is: clusterd's defaults, the administrator's file, and what clusterd relies on.
 std::string server_configuration(Settings const& settings, std::string const& password, std::string const& role_lines);

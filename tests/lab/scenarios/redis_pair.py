@@ -17,7 +17,7 @@ class ExampleAdapter(RedisAdapter):
     accepts_loss = True
 
     def __init__(self):
-        super().__init__(append_only=())
+        super().__init__(append_only=("beta",))
 
     def cluster_xml(self, quorum):
         return example_xml("redis", quorum, self.permit_s)
@@ -73,7 +73,7 @@ def move_loses_nothing(run, pair):
 
 def empty_restart_wipes_nothing(run, pair):
     run.step("a primary that restarts empty after kill -9 does not wipe its replica")
-    run.beta.run(["rm", "/var/lib/redis/dump.rdb"])
+    run.beta.run(["sh", "-c", "rm -r /var/lib/redis/dump.rdb /var/lib/redis/appendonlydir"])
     signal_process(pair.server(run.beta)[0], signal.SIGKILL)
     pair.settle("alpha")
     pair.check()
@@ -87,8 +87,12 @@ def stale_primary_is_refused(run, pair):
     pair.wait_for_write()
     pair.check()
     wait_for_reader(pair, run.beta, "master")
-    run.step("the new primary loses power too, and the old primary returns with old data: it is not promoted")
-    saved = pair.ask(lambda connection: (pair.adapter.keys(connection), connection("SAVE"))[0])
+    run.step("the new primary loses power too, which leaves zeros in its AOF; the old primary returns, and is not promoted")
+    pair.wait("beta's append-only file to be complete",
+              lambda: pair.ask(lambda connection: connection.info("persistence"))["aof_rewrite_in_progress"] == "0")
+    saved = pair.ask(pair.adapter.keys)
+    signal_process(pair.server(run.beta)[0], signal.SIGSTOP)
+    run.beta.run(["sh", "-c", "cd /var/lib/redis/appendonlydir; truncate -s +70000 $(ls -v *.incr.aof | tail -1); sync -f ."])
     run.beta.power_cut()
     run.alpha.power_on()
     pair.wait("alpha to have quorum", lambda: run.view(run.alpha)["role"] == "alone")
@@ -172,9 +176,18 @@ def old_files_outlast_failed_transfer(run, pair):
     pair.wait("the old files to be removed", lambda: "clusterd-old" not in data_files(run.beta))
 
 
+def damaged_files_are_replaced(run, pair):
+    run.step("the primary is killed, and its append-only file is damaged")
+    server = pair.server(run.alpha)[0]
+    signal_process(server, signal.SIGSTOP)
+    run.alpha.run(["sh", "-c", "echo damage | tee -a /var/lib/redis/appendonlydir/*.incr.aof"])
+    signal_process(server, signal.SIGKILL)
+    pair.settle("beta")
+
+
 @scenario(daemons=False, fresh=True)
 def redis_files(run):
-    """A clean stop keeps both copies current. A server that loads none of its data is refused. A rebuild keeps the old files."""
+    """A clean stop keeps both copies current, and an empty load is refused. A rebuild keeps old files and replaces bad ones."""
     adapter = RedisAdapter('accept-loss="no" max-loss="20s"')
     with Pair(run, adapter) as pair:
         begin_on_alpha(run, pair)
@@ -188,3 +201,4 @@ def redis_files(run):
         run.expect(pair.check() == [], "acknowledged writes were lost")
         run.expect(pair.counts["refusals"] == 0, "a copy lost its id in a clean stop")
         old_files_outlast_failed_transfer(run, pair)
+        damaged_files_are_replaced(run, pair)

@@ -1,6 +1,6 @@
 // What the Redis engine reads from its server, and what it writes for it. The lab tests the engine with real servers.
+#include "resources/replication/redis/config_text.hpp"
 #include "resources/replication/redis/info.hpp"
-#include "resources/replication/redis/settings.hpp"
 
 #include <gtest/gtest.h>
 
@@ -38,6 +38,11 @@ TEST(RedisInfo, KeysOfAllDatabasesAndFunctionsAreData) {
 
 TEST(RedisSettings, TextCannotAddALineToTheConfiguration) {
     EXPECT_EQ(config_argument("a b\"\nreplicaof no one\\"), R"("a b\x22\x0areplicaof no one\x5c")");
+}
+
+TEST(RedisSettings, TheLastLineWins) {
+    EXPECT_EQ(last_setting("logfile /a\n logfile \"/b c\"\n# logfile /d\n", "logfile", "none"), "/b c");
+    EXPECT_EQ(last_setting("port 1\n", "logfile", "none"), "none");
 }
 
 }  // namespace
