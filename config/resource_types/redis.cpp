@@ -51,8 +51,9 @@ void require_each_slot_once(std::vector<RedisShard> const& shards, Validation& f
     for (RedisShard const& shard : shards) {
         if (shard.slots.first > next) report_gap(shard, next, shard.slots.first - 1);
         if (shard.slots.first < next)
-            file.error(*shard.resource, fmt::format("another <redis> also has the hash slot {}; give each slot to one resource only",
-                                                    shard.slots.first));
+            file.error(
+                *shard.resource,
+                fmt::format("another <redis> also has the hash slot {}; give each slot to one resource only", shard.slots.first));
         next = std::max(next, shard.slots.last + 1);
     }
     if (next < redis_slot_count) report_gap(shards.back(), next, redis_slot_count - 1);
@@ -76,7 +77,8 @@ void validate_redis_cluster(Spec& spec, Validation& file) {
         Attributes const given(shard.resource->attributes);
         ports += (ports.empty() ? "" : " ") + given.text("port");
         if (given.text("link") != Attributes(shards.front().resource->attributes).text("link"))
-            file.error(*shard.resource, "all shards of a Redis Cluster must use the same link; give them the same attribute 'link'");
+            file.error(*shard.resource,
+                       "all shards of a Redis Cluster must use the same link; give them the same attribute 'link'");
     }
     for (RedisShard const& shard : shards) shard.resource->attributes["cluster-ports"] = ports;
 }
@@ -115,8 +117,9 @@ TypeInfo redis_type() {
     };
     return {
         .name = "redis",
-        .description = "a Redis or Valkey server on both nodes: the primary on the node that owns the group, and its replica on "
-                       "the other node",
+        .description =
+            "a Redis or Valkey server on both nodes: the primary on the node that owns the group, and its replica on "
+            "the other node",
         .attributes = with_replication_attributes(std::move(attributes), "auto"),
         .example = R"(<redis name="cache" data="/var/lib/redis" config="/etc/redis/redis.conf" )"
                    R"(password-file="/etc/clusterd/secrets/redis"/>)",

@@ -84,7 +84,8 @@ Result<RedisReply> Client::ask(Command const& command, Instant deadline) {
             continue;
         }
         if (!reply || !reply->error) return reply;
-        return Error{fmt::format("Redis at {} refused {}: {}", server_.where, command.front(), reply->text.substr(0, longest_quoted_error))};
+        return Error{
+            fmt::format("Redis at {} refused {}: {}", server_.where, command.front(), reply->text.substr(0, longest_quoted_error))};
     }
 }
 

@@ -61,7 +61,9 @@ cluster-require-full-coverage no
         return server_.run({"CLUSTER", "ADDSLOTSRANGE", first, last}, deadline);
     }
 
-    Result<Done> end_writes(Instant deadline) override { return server_.run({"CLIENT", "PAUSE", longest_pause_ms, "WRITE"}, deadline); }
+    Result<Done> end_writes(Instant deadline) override {
+        return server_.run({"CLIENT", "PAUSE", longest_pause_ms, "WRITE"}, deadline);
+    }
 
     // Redis refuses to turn a primary that has keys into a replica.
     bool demotion_needs_stop() const override { return true; }

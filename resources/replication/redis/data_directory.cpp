@@ -41,7 +41,8 @@ void remove_subdirectory(std::string const& path) {
 std::string newest_increment(UniqueFd const& directory) {
     std::string newest;
     for (std::string const& name : names_in(directory))
-        if (name.ends_with(".incr.aof") && !name.starts_with("temp-") && std::pair(name.size(), name) > std::pair(newest.size(), newest))
+        if (name.ends_with(".incr.aof") && !name.starts_with("temp-") &&
+            std::pair(name.size(), name) > std::pair(newest.size(), newest))
             newest = name;
     return newest;
 }
@@ -52,7 +53,8 @@ off_t size_without_final_zeros(UniqueFd const& file, off_t size) {
         off_t const begin = std::max(off_t{0}, size - block_size);
         std::string block(static_cast<std::size_t>(size - begin), '\0');
         if (pread(file.get(), block.data(), block.size(), begin) != size - begin) break;
-        if (std::size_t const last = block.find_last_not_of('\0'); last != std::string::npos) return begin + static_cast<off_t>(last) + 1;
+        if (std::size_t const last = block.find_last_not_of('\0'); last != std::string::npos)
+            return begin + static_cast<off_t>(last) + 1;
         size = begin;
     }
     return size;
@@ -64,7 +66,7 @@ void DataDirectory::trim_unwritten_end(std::string const& aof_directory) const {
     UniqueFd const directory = open_subdirectory(path(aof_directory));
     UniqueFd const file(openat(directory.get(), newest_increment(directory).c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     std::optional<Account> const account = server_account(settings_);
-    struct stat status {};
+    struct stat status{};
     if (!file || !account || fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_uid != account->user) return;
     off_t const size = size_without_final_zeros(file, status.st_size);
     if (size < status.st_size && ftruncate(file.get(), size) == 0) fsync(file.get());
@@ -95,7 +97,7 @@ bool DataDirectory::has_data_files() const {
 }
 
 std::string DataDirectory::stamp_of(std::string const& name) const {
-    struct stat file {};
+    struct stat file{};
     if (stat(path(name).c_str(), &file) != 0) return {};
     return fmt::format("{} {}.{:09}", file.st_size, file.st_mtim.tv_sec, file.st_mtim.tv_nsec);
 }

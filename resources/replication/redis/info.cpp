@@ -73,7 +73,8 @@ bool Info::can_continue_from(LogPosition const& replica) const {
     bool const before_promotion = replica.history == text("master_replid2") && next_byte <= number("second_repl_offset");
     if (replica.history != text("master_replid") && !before_promotion) return false;
     std::uint64_t const first_byte = number("repl_backlog_first_byte_offset");
-    return number("repl_backlog_active") != 0 && next_byte >= first_byte && next_byte <= first_byte + number("repl_backlog_histlen");
+    return number("repl_backlog_active") != 0 && next_byte >= first_byte &&
+           next_byte <= first_byte + number("repl_backlog_histlen");
 }
 
 }  // namespace clusterd::redis

@@ -20,7 +20,7 @@ constexpr char const* disable_unit = "if that is the package's own service, run:
 
 std::optional<Obstacle> directory_obstacle(Settings const& settings, Account const& account) {
     std::string const owner = settings.user.empty() ? std::to_string(account.user) : settings.user;
-    struct stat directory {};
+    struct stat directory{};
     if (stat(settings.data.c_str(), &directory) != 0)
         return Obstacle{fmt::format("cannot use the data directory {}: {}", settings.data, std::strerror(errno)),
                         fmt::format("mount its filesystem, or run: install -d -m 750 -o {} {}", owner, settings.data)};

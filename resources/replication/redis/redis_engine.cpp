@@ -51,7 +51,8 @@ public:
         auto const status = instance_.process.status();
         if (!status) return status.failure();
         // The server may have changed since the core checked the copy's id.
-        if (status->pid == 0 || instance_.identity.phase() != Identity::Phase::steady) return Error{"Redis is not running as a replica"};
+        if (status->pid == 0 || instance_.identity.phase() != Identity::Phase::steady)
+            return Error{"Redis is not running as a replica"};
         link_.reset();
         return instance_.roles->promote(deadline);
     }

@@ -124,7 +124,8 @@ Result<Done> ReplicaLink::advance_rebuild(Info const& replica, Instant deadline)
         connecting_since_ = std::min(connecting_since_, now);
     else if (link != "handshake")
         connecting_since_ = forever;
-    bool const unreachable = link != "handshake" && connecting_since_ != forever && now - connecting_since_ > rebuild_connect_timeout;
+    bool const unreachable =
+        link != "handshake" && connecting_since_ != forever && now - connecting_since_ > rebuild_connect_timeout;
     if (!unreachable && replica.number("master_sync_last_io_seconds_ago") <= longest_transfer_pause_s) return Done{};
     problem_ = "the transfer of the primary's data failed; check the link, the free space in " + instance_.settings.data +
                ", and the server's log";

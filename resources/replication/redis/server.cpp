@@ -47,14 +47,15 @@ Result<Done> Server::start() {
     if (!password) return password.failure();
     auto const role_lines = instance_.roles->prepare_start(instance_.directory);
     if (!role_lines) return role_lines.failure();
-    auto const written = instance_.directory.write_for_server(configuration_file, server_configuration(settings, *password, *role_lines));
+    auto const written =
+        instance_.directory.write_for_server(configuration_file, server_configuration(settings, *password, *role_lines));
     if (!written) return written.failure();
 
     instance_.directory.trim_unwritten_end(settings.configured("appenddirname", "appendonlydir"));
     instance_.identity.set(Identity::Phase::starting, 0);
     UniqueFd const output = output_.begin(settings.configured("logfile", ""), server_account(settings).value_or(Account{}).user);
-    return instance_.process.start({find_program(settings.program), instance_.directory.path(configuration_file)}, settings.user, {},
-                                   output.get());
+    return instance_.process.start({find_program(settings.program), instance_.directory.path(configuration_file)}, settings.user,
+                                   {}, output.get());
 }
 
 CopyState Server::look_while_stopped(std::string const& how_it_ended) {
@@ -114,9 +115,10 @@ Result<CopyState> Server::look_while_starting(int pid, Instant deadline) {
 Result<Done> Server::finish_start(Info const& loaded) {
     std::optional<CleanStop> const stop = instance_.directory.clean_stop();
     if (stop && stop->has_data && !loaded.has_data())
-        return Error{fmt::format("Redis loaded none of the {} keys that it saved in {}. If you changed the setting 'appendonly' or a "
-                                 "file name, undo that change. To start without the data, remove {}",
-                                 stop->keys, instance_.directory.path(stop->snapshot), instance_.directory.path(clean_stop_file))};
+        return Error{
+            fmt::format("Redis loaded none of the {} keys that it saved in {}. If you changed the setting 'appendonly' or a "
+                        "file name, undo that change. To start without the data, remove {}",
+                        stop->keys, instance_.directory.path(stop->snapshot), instance_.directory.path(clean_stop_file))};
     if (auto const forgotten = instance_.directory.forget_clean_stop(); !forgotten) return forgotten.failure();
     if (!stop || stop->keys != loaded.keys()) {
         instance_.identity.renew();
@@ -134,15 +136,16 @@ LogPosition Server::position(Info const& info) const {
 
 // After a failed snapshot Redis refuses writes, and may not try again for an hour, although the disk has long had space again.
 void Server::maintain(Info const& info, Instant deadline) {
-    // A write that failed halfway can leave a hole in the append-only file, so that file is replaced too.
-    aof_needs_rewrite_ = aof_needs_rewrite_ || info.aof_has_failed();
-    if (boot_now() < next_maintenance_) return;
-    next_maintenance_ = boot_now() + maintenance_interval;
-    output_.limit_size();
-    if (info.snapshot_has_failed())
-        (void)instance_.client.run({"BGSAVE"}, deadline);
-    else if (aof_needs_rewrite_ && instance_.client.run({"BGREWRITEAOF"}, deadline))
-        aof_needs_rewrite_ = false;
+    if (boot_now() >= next_size_check_) {
+        next_size_check_ = boot_now() + maintenance_interval;
+        output_.limit_size();
+    }
+    if (boot_now() < next_save_ || (!info.snapshot_has_failed() && !info.aof_has_failed())) return;
+    next_save_ = boot_now() + maintenance_interval;
+    if (info.snapshot_has_failed()) (void)instance_.client.run({"BGSAVE", "SCHEDULE"}, deadline);
+    // A write that failed halfway can leave a hole in the append-only file, so that file is replaced. While the disk is full the
+    // rewrite fails too, and Redis remembers that failure even for the next agent host.
+    if (info.aof_has_failed()) (void)instance_.client.run({"BGREWRITEAOF"}, deadline);
 }
 
 Result<Info> Server::wait_until_quiet(Instant deadline) {

@@ -49,9 +49,9 @@ private:
     ServerOutput output_;
     std::string cancelled_start_;
     bool stop_requested_ = false;
-    bool aof_needs_rewrite_ = false;
     Instant damage_seen_ = forever;
-    Instant next_maintenance_ = long_ago;
+    Instant next_size_check_ = long_ago;
+    Instant next_save_ = long_ago;
     LogPosition loaded_position_;
     LogPosition saved_position_;
 };

@@ -31,7 +31,7 @@ std::string without_log_prefix(std::string const& line) {
 
 UniqueFd open_plain_file(std::string const& path, int flags) {
     UniqueFd file(open(path.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
-    struct stat status {};
+    struct stat status{};
     if (!file || fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink != 1) return {};
     return file;
 }
@@ -63,7 +63,7 @@ bool reports_damaged_data(std::string const& text) {
 
 UniqueFd ServerOutput::open_log() const {
     UniqueFd file = open_plain_file(log_.path, O_RDONLY);
-    struct stat status {};
+    struct stat status{};
     if (!file || fstat(file.get(), &status) != 0 || status.st_uid != user_) return {};
     return file;
 }

@@ -40,8 +40,9 @@ std::string Settings::configured(std::string const& setting, std::string fallbac
 }
 
 std::string server_configuration(Settings const& settings, std::string const& password, std::string const& role_lines) {
-    std::string text = "# clusterd writes this file at each start of the server. Changes to it are lost.\n"
-                       "repl-backlog-size 16mb\n";
+    std::string text =
+        "# clusterd writes this file at each start of the server. Changes to it are lost.\n"
+        "repl-backlog-size 16mb\n";
     if (!settings.config.empty()) text += "include " + config_argument(settings.config) + "\n";
     text += fmt::format(R"(daemonize no
 supervised no

@@ -73,7 +73,7 @@ def move_loses_nothing(run, pair):
 
 def empty_restart_wipes_nothing(run, pair):
     run.step("a primary that restarts empty after kill -9 does not wipe its replica")
-    run.beta.run(["sh", "-c", "rm -r /var/lib/redis/dump.rdb /var/lib/redis/appendonlydir"])
+    run.beta.run(["sh", "-c", "rm -rf /var/lib/redis/dump.rdb /var/lib/redis/appendonlydir"])
     signal_process(pair.server(run.beta)[0], signal.SIGKILL)
     pair.settle("alpha")
     pair.check()
@@ -168,7 +168,8 @@ def old_files_outlast_failed_transfer(run, pair):
     signal_process(frozen, signal.SIGCONT)
     pair.wait("the rebuild", lambda: pair.copy(run.beta)["role"] == "rebuilding")
     run.expect(not pair.copy(run.beta)["current"], "a copy that is being replaced counts as current")
-    sender = pair.wait("the transfer", lambda: [each for each in pair.adapter.server_processes(run.alpha) if each.parent == primary])
+    sender = pair.wait("the transfer",
+                       lambda: [each for each in pair.adapter.server_processes(run.alpha) if each.parent == primary])
     run.expect(os.stat(run.beta.data_disk.path("redis/clusterd-old/dump.rdb")).st_ino == snapshot, "the old snapshot is not kept")
     pair.ask(lambda connection: connection("CONFIG", "SET", "rdb-key-save-delay", 0, "repl-backlog-size", "16mb"))
     signal_process(sender[0].pid, signal.SIGKILL)
@@ -187,7 +188,7 @@ def damaged_files_are_replaced(run, pair):
 
 @scenario(daemons=False, fresh=True)
 def redis_files(run):
-    """A clean stop keeps both copies current, and an empty load is refused. A rebuild keeps old files and replaces bad ones."""
+    """A clean stop keeps both copies current. An empty load is refused. A rebuild keeps old files, and replaces bad ones."""
     adapter = RedisAdapter('accept-loss="no" max-loss="20s"')
     with Pair(run, adapter) as pair:
         begin_on_alpha(run, pair)

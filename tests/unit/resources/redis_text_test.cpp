@@ -8,9 +8,10 @@ namespace clusterd::redis {
 namespace {
 
 TEST(RedisInfo, CountsOnlyTheNewestConnectionOfThePeersReplica) {
-    std::string const others = "slave0:ip=10.0.0.2,port=6379,state=online,offset=10,lag=9\r\n"
-                               "slave1:ip=10.0.0.22,port=6379,state=online,offset=90,lag=0\r\n"
-                               "slave2:ip=10.0.0.2,port=6380,state=online,offset=91,lag=0\r\n";
+    std::string const others =
+        "slave0:ip=10.0.0.2,port=6379,state=online,offset=10,lag=9\r\n"
+        "slave1:ip=10.0.0.22,port=6379,state=online,offset=90,lag=0\r\n"
+        "slave2:ip=10.0.0.2,port=6380,state=online,offset=91,lag=0\r\n";
     EXPECT_EQ(Info(others).acknowledged_by("10.0.0.2", 6379), 10U);
     EXPECT_EQ(Info(others).acknowledged_by("10.0.0.3", 6379), std::nullopt);
     EXPECT_EQ(Info(others + "slave3:ip=10.0.0.2,port=6379,state=online,offset=50\r\n").acknowledged_by("10.0.0.2", 6379), 50U);
@@ -19,8 +20,9 @@ TEST(RedisInfo, CountsOnlyTheNewestConnectionOfThePeersReplica) {
 }
 
 TEST(RedisInfo, PredictsAPartialResynchronisation) {
-    Info const primary("master_replid:new\r\nmaster_replid2:old\r\nmaster_repl_offset:300\r\nsecond_repl_offset:201\r\n"
-                       "repl_backlog_active:1\r\nrepl_backlog_first_byte_offset:101\r\nrepl_backlog_histlen:200\r\n");
+    Info const primary(
+        "master_replid:new\r\nmaster_replid2:old\r\nmaster_repl_offset:300\r\nsecond_repl_offset:201\r\n"
+        "repl_backlog_active:1\r\nrepl_backlog_first_byte_offset:101\r\nrepl_backlog_histlen:200\r\n");
     EXPECT_TRUE(primary.can_continue_from({"new", 300}));
     EXPECT_TRUE(primary.can_continue_from({"old", 200}));
     EXPECT_TRUE(primary.can_continue_from({"old", 100}));
