@@ -1,7 +1,7 @@
 // One connection to a PostgreSQL server through libpq. No call waits for the server past the deadline.
 #pragma once
 
-#include "agents/postgres_library.hpp"
+#include "clusterd/platform/databases/postgres_library.hpp"
 #include "clusterd/core/model/time.hpp"
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // See postgres_library.hpp.
-#include "agents/postgres_library.hpp"
+#include "clusterd/platform/databases/postgres_library.hpp"
 
 #include <dlfcn.h>
 #include <unistd.h>
@@ -42,6 +42,10 @@ Result<PostgresLibrary> open_libpq() {
     find(library.field_count, "PQnfields");
     find(library.is_null, "PQgetisnull");
     find(library.get_value, "PQgetvalue");
+    find(library.row_count, "PQntuples");
+    find(library.backend_pid, "PQbackendPID");
+    find(library.encrypt_password, "PQencryptPasswordConn");
+    find(library.free_memory, "PQfreemem");
     find(library.clear, "PQclear");
     if (!missing.empty()) return Error{"the installed libpq is too old: libpq has no function " + missing};
     return library;

@@ -1,4 +1,4 @@
-// libpq, loaded when the first postgres check runs (docs/internals/decisions/0018-libpq.md).
+// libpq, loaded when a postgres check or resource first needs it (docs/internals/decisions/0018-libpq.md).
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
@@ -30,6 +30,10 @@ struct PostgresLibrary {
     decltype(&::PQnfields) field_count;
     decltype(&::PQgetisnull) is_null;
     decltype(&::PQgetvalue) get_value;
+    decltype(&::PQntuples) row_count;
+    decltype(&::PQbackendPID) backend_pid;
+    decltype(&::PQencryptPasswordConn) encrypt_password;
+    decltype(&::PQfreemem) free_memory;
     decltype(&::PQclear) clear;
 };
 

@@ -1,0 +1,115 @@
+#include "resources/replication/postgres/data_directory.hpp"
+
+#include "clusterd/platform/os/files.hpp"
+#include "resources/replication/server_process.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/stat.h>
+#include <algorithm>
+#include <cstring>
+#include <filesystem>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr char const* id_file = "clusterd.id";
+constexpr std::uint64_t first_user_oid = 16384;
+
+bool names_user_object(std::string const& file) {
+    return number_in(file.substr(0, file.find_first_of("._"))) >= first_user_oid;
+}
+
+}  // namespace
+
+Result<Done> write_as(Account const& owner, std::string const& path, std::string const& content) {
+    ActingAs const acting(owner);
+    if (auto const present = os::read_file(path, largest_text); present && *present == content) return Done{};
+    struct stat status{};
+    return os::replace_file(path, content, {.mode = stat(path.c_str(), &status) == 0 ? status.st_mode & 0777U : 0600U});
+}
+
+Result<std::string> read_as(Account const& owner, std::string const& path) {
+    ActingAs const acting(owner);
+    return os::read_file(path, largest_text);
+}
+
+bool DataDirectory::contains(std::string const& name) const {
+    ActingAs const acting(owner_);
+    struct stat status{};
+    return lstat((path_ + "/" + name).c_str(), &status) == 0;
+}
+
+std::vector<std::string> DataDirectory::list(std::string const& name) const {
+    ActingAs const acting(owner_);
+    std::vector<std::string> names;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(path_ + "/" + name, error), end; !error && entry != end; entry.increment(error))
+        names.push_back(entry->path().filename());
+    return names;
+}
+
+std::string DataDirectory::read(std::string const& name) const {
+    auto const text = read_as(owner_, path_ + "/" + name);
+    return text ? *text : std::string();
+}
+
+Result<Done> DataDirectory::write(std::string const& name, std::string const& content) const {
+    return write_as(owner_, path_ + "/" + name, content);
+}
+
+Result<Done> DataDirectory::remove(std::string const& name) const {
+    ActingAs const acting(owner_);
+    std::string const file = path_ + "/" + name;
+    if (unlink(file.c_str()) == 0) return os::sync_directory_of(file);
+    if (errno == ENOENT) return Done{};
+    return Error{fmt::format("cannot remove {}: {}", file, std::strerror(errno))};
+}
+
+CopyId DataDirectory::id(std::string const& node) const {
+    std::string const text = read(id_file);
+    std::string const ending = " " + node + "\n";
+    return text.ends_with(ending) ? number_in(text.substr(0, text.size() - ending.size())) : 0;
+}
+
+Result<Done> DataDirectory::draw_id(std::string const& node) const {
+    return write(id_file, fmt::format("{} {}\n", draw_copy_id(), node));
+}
+
+Result<Done> DataDirectory::drop_id() const {
+    return remove(id_file);
+}
+
+Timeline DataDirectory::newest_timeline(Timeline timeline) const {
+    while (contains(fmt::format("pg_wal/{:08X}.history", timeline + 1))) ++timeline;
+    return timeline;
+}
+
+// After a reboot, the number in the lock file may belong to any process. A server works in its data directory.
+int DataDirectory::running_server() const {
+    int const pid = lock_file().pid;
+    ActingAs const acting(owner_);
+    std::error_code error;
+    return pid != 0 && std::filesystem::equivalent(fmt::format("/proc/{}/cwd", pid), path_, error) ? pid : 0;
+}
+
+bool DataDirectory::has_user_files() const {
+    std::vector<std::string> const databases = list("base");
+    if (databases.empty()) return !list().empty();
+    if (!list("pg_tblspc").empty()) return true;
+    return std::any_of(databases.begin(), databases.end(), [this](std::string const& database) {
+        if (names_user_object(database)) return true;
+        std::vector<std::string> const files = list("base/" + database);
+        return std::any_of(files.begin(), files.end(), names_user_object);
+    });
+}
+
+bool DataDirectory::has_outside_parts() const {
+    ActingAs const acting(owner_);
+    struct stat data{};
+    struct stat wal{};
+    if (stat(path_.c_str(), &data) != 0 || lstat((path_ + "/pg_wal").c_str(), &wal) != 0) return false;
+    return S_ISLNK(wal.st_mode) || wal.st_dev != data.st_dev || !list("pg_tblspc").empty();
+}
+
+}  // namespace clusterd::postgres

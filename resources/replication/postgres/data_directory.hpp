@@ -1,0 +1,54 @@
+// The files of one copy. Every access is made as the database's owner.
+#pragma once
+
+#include "clusterd/core/model/copies.hpp"
+#include "resources/replication/postgres/account.hpp"
+#include "resources/replication/postgres/formats.hpp"
+
+namespace clusterd::postgres {
+
+inline constexpr char const* promotions_file = "clusterd.promotions";
+
+// Replaces a file atomically, unless it has this content already. An existing file keeps its mode.
+Result<Done> write_as(Account const& owner, std::string const& path, std::string const& content);
+Result<std::string> read_as(Account const& owner, std::string const& path);
+
+class DataDirectory {
+public:
+    DataDirectory() = default;
+    DataDirectory(std::string path, Account owner) : path_(std::move(path)), owner_(std::move(owner)) {}
+
+    std::string const& path() const { return path_; }
+    Account const& owner() const { return owner_; }
+    bool contains(std::string const& name) const;
+    // The names in a subdirectory. The list is empty if the subdirectory cannot be read.
+    std::vector<std::string> list(std::string const& name = ".") const;
+    // The text is empty if the file cannot be read.
+    std::string read(std::string const& name) const;
+    Result<Done> write(std::string const& name, std::string const& content) const;
+    Result<Done> remove(std::string const& name) const;
+
+    // The file also names the node, so a copy of the peer's directory does not have the peer's id.
+    CopyId id(std::string const& node) const;
+    Result<Done> draw_id(std::string const& node) const;
+    Result<Done> drop_id() const;
+
+    Promotions promotions() const { return parse_promotions(read(promotions_file)); }
+    Result<Done> set_promotions(Promotions const& promotions) const { return write(promotions_file, format_promotions(promotions)); }
+    // The last of the timelines after `timeline` whose history files are present. A promotion chooses the next number.
+    Timeline newest_timeline(Timeline timeline) const;
+
+    LockFile lock_file() const { return parse_lock_file(read("postmaster.pid")); }
+    // The id of a process that runs a server on this directory, or 0.
+    int running_server() const;
+    // A user has created a database or a table. It is also true if the directory has unknown content.
+    bool has_user_files() const;
+    // Tablespaces or the WAL are stored elsewhere, so a copy of this directory would share them with the original.
+    bool has_outside_parts() const;
+
+private:
+    std::string path_;
+    Account owner_;
+};
+
+}  // namespace clusterd::postgres

@@ -1,0 +1,286 @@
+// The engine of <postgres>. docs/types/postgres.md describes what it does to the server.
+#include "resources/replication/engine.hpp"
+
+#include "config/attributes.hpp"
+#include "resources/common/readiness_check.hpp"
+#include "resources/replication/postgres/follower.hpp"
+#include "resources/replication/postgres/launch.hpp"
+#include "resources/replication/postgres/primary.hpp"
+#include "resources/replication/postgres/rebuild.hpp"
+#include "resources/replication/replicated_driver.hpp"
+
+#include <csignal>
+
+namespace clusterd::postgres {
+namespace {
+
+// The size of a shutdown checkpoint record. A replica that has this much of it has all of it, also across a page boundary.
+constexpr Lsn shutdown_record_size = 114;
+constexpr Duration data_check_interval = std::chrono::seconds(1);
+constexpr Duration launch_timeout = std::chrono::seconds(30);
+// The core does not start a copy that needs a rebuild, so a stopped copy asks for one only this long. After that it can be started
+// again, in case it turns out to be the only copy left.
+constexpr Duration rebuild_request_period = std::chrono::milliseconds(1500);
+constexpr int failed_starts_before_rebuild = 3;
+
+class PostgresEngine final : public Engine {
+public:
+    PostgresEngine(ResourceSpec resource, DriverContext context)
+        : resource_(std::move(resource)), context_(std::move(context)), process_(resource_.name, context_) {}
+
+    Result<CopyState> look(Instant deadline) override {
+        CopyState state;
+        state.port = static_cast<std::uint16_t>(Attributes(resource_.attributes).number("port", 5432));
+        finish_background_task();
+        auto const status = process_.status();
+        if (!status) return status.failure();
+        if (auto const found = locate(); !found) {
+            if (status->pid != 0) return found.failure();
+            state.role = CopyRole::stopped;
+            state.has_data = true;  // The directory may be on a disk that is not mounted.
+            state.message = found.error();
+            return state;
+        }
+        state.id = installation_.data.id(installation_.pair.node);
+        if (task_ && task_->task() != Rebuild::Task::clean_up) {
+            state.role = task_->task() == Rebuild::Task::create ? CopyRole::starting : CopyRole::rebuilding;
+            state.message = task_->progress();
+        } else if (status->pid == 0) {
+            describe_stopped(*status, state);
+        } else if (auto const described = describe_running(status->pid, state, deadline); !described) {
+            return described.failure();
+        }
+        state.has_data = has_data(state.role, deadline);
+        return state;
+    }
+
+    Result<Done> start(Instant deadline) override {
+        abandon();
+        located_ = false;
+        start_failure_.clear();
+        Result<Done> done = end_leftovers();
+        if (done) done = locate();
+        if (done) done = check_installation(installation_);
+        if (done) done = check_no_other_server(installation_);
+        if (done) done = create_work_directory(installation_);
+        if (!done) return done;
+        if (!installation_.data.list().empty()) return launch(deadline);
+        task_.emplace(installation_, context_, Rebuild::Task::create);
+        return Done{};
+    }
+
+    Result<Done> stop(Instant deadline) override {
+        abandon();
+        if (auto const ended = process_.end(SIGINT, deadline); !ended) return ended.failure();
+        stopped_on_request_ = true;
+        return end_leftovers();
+    }
+
+    Result<Done> follow(Instant /*deadline*/) override {
+        follower_.follow();
+        return Done{};
+    }
+
+    Result<Done> unfollow(Instant deadline) override { return follower_.unfollow(deadline); }
+
+    Result<Done> rejoin(Instant deadline) override {
+        if (auto const found = locate(); !found) return found.failure();
+        if (installation_.data.has_outside_parts())
+            return Error{installation_.data.path() + " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
+                                                     "Replace this copy with pg_basebackup, as docs/types/postgres.md describes"};
+        Rebuild::Task const task = follower_.way() == WayBack::rewind ? Rebuild::Task::rewind : Rebuild::Task::base_backup;
+        Result<Done> done = installation_.data.drop_id();
+        if (done) done = stop(deadline);
+        if (done) done = check_no_other_server(installation_);
+        if (!done) return done;
+        failed_starts_ = 0;
+        task_.emplace(installation_, context_, task, follower_.compared_history());
+        return Done{};
+    }
+
+    Result<Done> promote(bool waiting, Instant deadline) override {
+        follower_.reset();
+        rebuild_failure_.clear();
+        return primary_.promote(waiting, deadline);
+    }
+
+    Result<Done> set_waiting(bool waiting, Instant deadline) override { return primary_.set_waiting(waiting, deadline); }
+
+    // A fast shutdown ends the log with a checkpoint, and waits until the connected replica has confirmed it.
+    Result<LogPosition> demote(Instant deadline) override {
+        if (auto const found = locate(); !found) return found.failure();
+        if (auto const stopped = stop(deadline); !stopped) return stopped.failure();
+        auto control = Tools(installation_, context_).control_data(installation_.data, deadline);
+        if (!control) return control.failure();
+        std::string const state = (*control)["Database cluster state"];
+        bool const was_primary = state == "shut down";
+        if (!was_primary && state != "shut down in recovery") return Error{"the server did not shut down cleanly; see " + installation_.log_file()};
+        demoted_ = true;
+        LogEnd const end{
+            .system = std::to_string(static_cast<std::int64_t>(number_in((*control)["Database system identifier"]))),
+            .timeline = static_cast<Timeline>(
+                number_in((*control)[was_primary ? "Latest checkpoint's TimeLineID" : "Min recovery ending loc's timeline"])),
+            .lsn = was_primary ? lsn_in((*control)["Latest checkpoint location"]) + shutdown_record_size
+                               : lsn_in((*control)["Minimum recovery ending location"]),
+            .promotions = installation_.data.promotions()};
+        return LogPosition{end.history(), end.lsn};
+    }
+
+    void distrust_copy() override {
+        if (locate()) (void)installation_.data.drop_id();
+    }
+
+    void abandon() override {
+        task_.reset();
+        forget_server();
+    }
+
+private:
+    Result<Done> locate() {
+        if (located_) return Done{};
+        auto found = find_installation(resource_);
+        if (!found) return found.failure();
+        installation_ = std::move(*found);
+        located_ = true;
+        return Done{};
+    }
+
+    // An earlier agent host may have left a tool that is still writing.
+    Result<Done> end_leftovers() {
+        auto const left = context_.guard.kill_all(resource_.name);
+        if (!left) return left.failure();
+        if (*left != 0) return Error{"processes of the previous server did not exit after SIGKILL"};
+        return Done{};
+    }
+
+    void forget_server() {
+        server_.disconnect();
+        follower_.reset();
+        launched_ = false;
+        answered_ = false;
+    }
+
+    Result<Done> launch(Instant deadline) {
+        Tools tools(installation_, context_);
+        auto const log_size = launch_server(installation_, tools, process_, std::exchange(demoted_, false), deadline);
+        if (!log_size) return log_size.failure();
+        log_start_ = *log_size;
+        launched_ = true;
+        stopped_on_request_ = false;
+        has_data_ = false;
+        next_data_check_ = long_ago;
+        return Done{};
+    }
+
+    void finish_background_task() {
+        std::optional<Result<Done>> outcome = task_ ? task_->poll() : std::nullopt;
+        if (!outcome) return;
+        Rebuild::Task const task = task_->task();
+        task_.reset();
+        if (task == Rebuild::Task::clean_up) return;
+        if (task != Rebuild::Task::create) rebuild_failure_ = *outcome ? "" : outcome->error();
+        if (!*outcome && task != Rebuild::Task::create) rebuild_wanted_until_ = boot_now() + rebuild_request_period;
+        if (*outcome) outcome = launch(boot_now() + launch_timeout);
+        if (*outcome) return;
+        start_failure_ = outcome->error();
+        (void)end_leftovers();
+    }
+
+    void describe_stopped(ServerProcess::Status const& status, CopyState& state) {
+        // Data with which the server cannot start is replaced, but only if the core knows that the peer has a better copy.
+        if (launched_ && !answered_ && ++failed_starts_ >= failed_starts_before_rebuild)
+            rebuild_wanted_until_ = boot_now() + rebuild_request_period;
+        if (start_failure_.empty() && !status.end.empty() && !stopped_on_request_) {
+            std::string const cause = logged_failure(installation_, log_start_);
+            start_failure_ = "postgres " + status.end + (cause.empty() ? "" : ": " + cause) + "; see " + installation_.log_file();
+        }
+        forget_server();
+        state.role = CopyRole::stopped;
+        state.needs_rebuild = boot_now() < rebuild_wanted_until_;
+        state.message = start_failure_;
+    }
+
+    Result<Done> describe_running(int pid, CopyState& state, Instant deadline) {
+        state.role = CopyRole::starting;
+        if (!answered_) {
+            LockFile const lock = installation_.data.lock_file();
+            state.message = "recovering";
+            if (lock.pid != pid || !lock.ready) return Done{};
+        }
+        // A recovery conflict or an administrator can end a connection of a healthy server.
+        auto view = server_.view(deadline);
+        if (!view && ms_left(deadline) > 0) view = server_.view(deadline);
+        if (!view && (answered_ || !launched_)) return view.failure();
+        if (!view) {
+            state.message = view.error() + ". pg_hba.conf must admit this user with the method peer";
+            return Done{};
+        }
+        if (!std::exchange(answered_, true) && !task_ && Rebuild::has_leftovers(installation_))
+            task_.emplace(installation_, context_, Rebuild::Task::clean_up);
+        failed_starts_ = 0;
+        state.role = view->primary ? CopyRole::primary : CopyRole::replica;
+        state.position = {view->end.history(), view->end.lsn};
+        if (view->primary)
+            primary_.look(*view, state, deadline);
+        else
+            follower_.look(*view, state, deadline);
+        if (state.streaming) rebuild_failure_.clear();
+        if (state.needs_rebuild && !rebuild_failure_.empty()) state.message = "the last rebuild failed: " + rebuild_failure_;
+        return Done{};
+    }
+
+    bool has_data(CopyRole role, Instant deadline) {
+        bool const answers = role == CopyRole::primary || role == CopyRole::replica;
+        bool const same_role = std::exchange(data_checked_as_, role) == role;
+        if (same_role && ((has_data_ && answers) || boot_now() < next_data_check_)) return has_data_;
+        next_data_check_ = boot_now() + data_check_interval;
+        has_data_ = installation_.data.has_user_files();
+        if (has_data_ || !answers) return has_data_;
+        auto const objects = server_.has_user_objects(deadline);
+        if (!objects) data_checked_as_ = CopyRole::unknown;
+        has_data_ = !objects || *objects;
+        return has_data_;
+    }
+
+    ResourceSpec const resource_;
+    DriverContext const context_;
+    ServerProcess process_;
+    Installation installation_;
+    bool located_ = false;
+    LocalServer server_{installation_};
+    Primary primary_{installation_, server_};
+    Follower follower_{installation_, server_};
+    std::optional<Rebuild> task_;
+
+    bool launched_ = false;  // This engine has started the server that runs.
+    bool answered_ = false;  // That server has finished starting.
+    bool demoted_ = false;
+    bool stopped_on_request_ = false;
+    std::size_t log_start_ = 0;
+    int failed_starts_ = 0;
+    std::string start_failure_;
+    std::string rebuild_failure_;
+    Instant rebuild_wanted_until_ = long_ago;
+
+    bool has_data_ = false;
+    CopyRole data_checked_as_ = CopyRole::unknown;
+    Instant next_data_check_ = long_ago;
+};
+
+}  // namespace
+}  // namespace clusterd::postgres
+
+namespace clusterd {
+
+DriverPtr make_postgres_driver(ResourceSpec const& resource, DriverContext context) {
+    auto engine = std::make_unique<postgres::PostgresEngine>(resource, context);
+    return make_replicated_driver(resource, std::move(context), std::move(engine));
+}
+
+void check_postgres_readiness(ReadinessCheck& check) {
+    auto const found = postgres::find_installation(check.resource);
+    auto const usable = found ? postgres::check_installation(*found) : found.failure();
+    if (!usable) check.fail(usable.error(), {});
+}
+
+}  // namespace clusterd

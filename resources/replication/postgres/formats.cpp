@@ -1,0 +1,183 @@
+#include "resources/replication/postgres/formats.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr std::string_view access_line_comment = "# managed by clusterd";
+constexpr std::size_t longest_failure = 300;
+
+std::vector<std::string_view> lines_in(std::string_view text) {
+    std::vector<std::string_view> lines;
+    while (!text.empty()) {
+        std::size_t const end = std::min(text.find('\n'), text.size());
+        lines.push_back(text.substr(0, end));
+        text.remove_prefix(std::min(end + 1, text.size()));
+    }
+    return lines;
+}
+
+std::string_view trimmed(std::string_view text) {
+    std::size_t const first = text.find_first_not_of(" \t\r");
+    if (first == std::string_view::npos) return {};
+    return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
+}
+
+// Removes the first word from `text`, and returns it.
+std::string_view take_word(std::string_view& text, char const* separators = " \t") {
+    text = trimmed(text);
+    std::string_view const word = text.substr(0, text.find_first_of(separators));
+    text = trimmed(text.substr(word.size()));
+    return word;
+}
+
+std::string take_setting_name(std::string_view& line) {
+    std::string name(take_word(line, " \t="));
+    for (char& letter : name) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    if (line.starts_with('=')) line = trimmed(line.substr(1));
+    return name;
+}
+
+std::string setting_value(std::string_view text) {
+    if (!text.starts_with('\'')) return std::string(take_word(text, " \t#"));
+    std::string value;
+    for (std::size_t index = 1; index < text.size(); ++index) {
+        bool const escape = text[index] == '\\' || text.substr(index, 2) == "''";
+        if (!escape && text[index] == '\'') break;
+        if (escape && index + 1 < text.size()) ++index;
+        value += text[index];
+    }
+    return value;
+}
+
+std::string with_backslashes(std::string_view text, char special) {
+    std::string escaped;
+    for (char const letter : text) {
+        if (letter == special || letter == '\\') escaped += '\\';
+        escaped += letter;
+    }
+    return escaped;
+}
+
+}  // namespace
+
+std::uint64_t number_in(std::string_view text, int base) {
+    std::uint64_t number = 0;
+    auto const [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+    return error == std::errc() && end == text.data() + text.size() ? number : 0;
+}
+
+Lsn lsn_in(std::string_view text) {
+    std::size_t const slash = text.find('/');
+    if (slash == std::string_view::npos) return 0;
+    return number_in(text.substr(0, slash), 16) << 32U | number_in(text.substr(slash + 1), 16);
+}
+
+std::string sql_literal(std::string_view text) {
+    std::string literal = "E'";
+    for (char const letter : text) literal.append(letter == '\'' || letter == '\\' ? 2 : 1, letter);
+    return literal + "'";
+}
+
+std::string connection_value(std::string_view text) {
+    return "'" + with_backslashes(text, '\'') + "'";
+}
+
+std::string password_file_line(std::string_view role, std::string_view password) {
+    return fmt::format("*:*:*:{}:{}\n", role, with_backslashes(password, ':'));
+}
+
+LockFile parse_lock_file(std::string_view text) {
+    std::vector<std::string_view> lines = lines_in(text);
+    lines.resize(8);
+    if (lines[0].starts_with('-')) lines[0].remove_prefix(1);  // A server in single-user mode writes a negative number.
+    return {.pid = static_cast<int>(number_in(lines[0]) & 0x7fffffffU),
+            .socket_directory = std::string(lines[4]),
+            .ready = trimmed(lines[7]) == "ready"};
+}
+
+ControlData parse_control_data(std::string_view text) {
+    ControlData values;
+    for (std::string_view const line : lines_in(text)) {
+        std::size_t const colon = line.find(':');
+        if (colon != std::string_view::npos) values.emplace(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+    }
+    return values;
+}
+
+std::map<Timeline, Lsn> parse_switch_points(std::string_view text) {
+    std::map<Timeline, Lsn> points;
+    for (std::string_view line : lines_in(text)) {
+        auto const timeline = static_cast<Timeline>(number_in(take_word(line)));
+        if (timeline != 0) points[timeline] = lsn_in(take_word(line));
+    }
+    return points;
+}
+
+Promotions parse_promotions(std::string_view text) {
+    Promotions promotions;
+    for (std::string_view line : lines_in(text)) {
+        auto const timeline = static_cast<Timeline>(number_in(take_word(line)));
+        if (timeline != 0) promotions[timeline] = number_in(take_word(line), 16);
+    }
+    return promotions;
+}
+
+std::string format_promotions(Promotions const& promotions) {
+    std::string text;
+    for (auto const& [timeline, name] : promotions) text += fmt::format("{} {:016x}\n", timeline, name);
+    return text;
+}
+
+std::optional<std::string> setting_in(std::string_view text, std::string_view name) {
+    std::optional<std::string> value;
+    for (std::string_view line : lines_in(text))
+        if (take_setting_name(line) == name) value = setting_value(line);
+    return value;
+}
+
+std::string with_settings(std::string_view text, std::map<std::string, std::string> const& settings) {
+    std::string changed;
+    for (std::string_view const line : lines_in(text)) {
+        std::string_view rest = line;
+        if (!settings.contains(take_setting_name(rest))) changed.append(line).append("\n");
+    }
+    for (auto const& [name, value] : settings) changed += fmt::format("{} = '{}'\n", name, value);
+    return changed;
+}
+
+std::string with_access_lines(std::string_view text, std::string const& role, std::vector<std::string> addresses) {
+    std::string changed;
+    std::sort(addresses.begin(), addresses.end());
+    for (std::string const& address : addresses) {
+        int const prefix = address.find(':') == std::string::npos ? 32 : 128;
+        changed += fmt::format("host postgres,replication {} {}/{} scram-sha-256 {}\n", role, address.substr(0, address.find('%')),
+                               prefix, access_line_comment);
+    }
+    for (std::string_view const line : lines_in(text))
+        if (!trimmed(line).ends_with(access_line_comment)) changed.append(line).append("\n");
+    return changed;
+}
+
+std::string failure_in(std::string_view output) {
+    std::vector<std::string_view> lines = lines_in(output);
+    std::erase_if(lines, [](std::string_view line) { return trimmed(line).empty(); });
+    std::string_view best = lines.empty() ? std::string_view() : lines.front();
+    // Refused clients also cause FATAL lines, but they do not explain why the server ended.
+    std::erase_if(lines, [](std::string_view line) { return line.find("the database system is") != std::string_view::npos; });
+    for (std::string_view const marker : {"error: ", "FATAL: ", "PANIC: "}) {
+        auto const has_marker = [marker](std::string_view line) { return line.find(marker) != std::string_view::npos; };
+        auto const found = std::find_if(lines.rbegin(), lines.rend(), has_marker);
+        if (found != lines.rend()) best = found->substr(found->find(marker) + marker.size());
+    }
+    std::string failure(trimmed(best).substr(0, longest_failure));
+    std::replace_if(failure.begin(), failure.end(), [](unsigned char letter) { return letter < ' ' || letter > '~'; }, '?');
+    return failure;
+}
+
+}  // namespace clusterd::postgres

@@ -1,0 +1,163 @@
+#include "resources/replication/postgres/launch.hpp"
+
+#include "clusterd/platform/os/files.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <cstring>
+#include <filesystem>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr off_t log_tail_size = 8192;
+
+// A replica does not start if one of these is lower than on the primary that wrote its log. The second name is pg_controldata's.
+constexpr std::pair<char const*, char const*> inherited_limits[] = {
+    {"max_connections", "max_connections setting"},
+    {"max_worker_processes", "max_worker_processes setting"},
+    {"max_wal_senders", "max_wal_senders setting"},
+    {"max_prepared_transactions", "max_prepared_xacts setting"},
+    {"max_locks_per_transaction", "max_locks_per_xact setting"}};
+
+// The log of a crashed primary may end where a replica cannot accept connections, such as in a transaction with many savepoints.
+// Single-user mode recovers without admitting clients, and ends the log with a checkpoint. It keeps the WAL that pg_rewind needs.
+constexpr char const* recover_then_serve =
+    R"(program=$1 data=$2; shift 2; )"
+    R"("$program" --single "$@" -c wal_keep_size=1TB template1 </dev/null >/dev/null && : >"$data/standby.signal" && )"
+    R"(exec "$program" "$@")";
+
+Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instant deadline) {
+    Arguments settings{fmt::format("port={}", found.port),
+                       "listen_addresses=*",
+                       "hot_standby=on",
+                       "wal_log_hints=on",
+                       "restart_after_crash=off",
+                       "recovery_target_timeline=latest",
+                       "wal_retrieve_retry_interval=1s",
+                       "wal_receiver_timeout=10s",
+                       fmt::format("max_slot_wal_keep_size={}MB", found.slot_limit_mib)};
+    if (!found.cluster.empty()) {
+        auto const port = tools.configured(found.data, "port", deadline);
+        if (!port) return port.failure();
+        if (*port != std::to_string(found.port))
+            return Error{fmt::format("{}/postgresql.conf sets the port {}, but the attribute 'port' is {}. Make them equal",
+                                     found.configuration, *port, found.port)};
+    }
+    if (found.pair.mode == ReplicationMode::async) return settings;
+    auto const level = tools.configured(found.data, "synchronous_commit", deadline);
+    if (!level) return level.failure();
+    append(settings, {"fsync=on", *level == "remote_apply" ? "synchronous_commit=remote_apply" : "synchronous_commit=on"});
+    return settings;
+}
+
+Result<Arguments> raised_limits(Installation const& found, Tools& tools, ControlData& control, Instant deadline) {
+    Arguments raised;
+    for (auto const& [name, label] : inherited_limits) {
+        auto const value = tools.configured(found.data, name, deadline);
+        if (!value) return value.failure();
+        if (number_in(*value) < number_in(control[label])) raised.push_back(fmt::format("{}={}", name, number_in(control[label])));
+    }
+    return raised;
+}
+
+Result<Done> prepare_files(Installation const& found, Tools& tools, ControlData& control, Instant deadline) {
+    DataDirectory const& data = found.data;
+    auto const hba_file = tools.configured(data, "hba_file", deadline);
+    if (!hba_file) return hba_file.failure();
+    if (auto const admitted = admit_peer(found, *hba_file); !admitted) return admitted.failure();
+    std::map<std::string, std::string> const settings{
+        {"primary_conninfo", ""},
+        {"primary_slot_name", ""},
+        {"synchronous_standby_names", found.pair.mode == ReplicationMode::strict ? absent_standby : ""}};
+    auto const automatic = data.contains("postgresql.auto.conf") ? read_as(data.owner(), data.path() + "/postgresql.auto.conf")
+                                                                 : Result<std::string>(std::string());
+    if (!automatic) return automatic.failure();
+    if (auto const written = data.write("postgresql.auto.conf", with_settings(*automatic, settings)); !written) return written.failure();
+    // A timeline that clusterd did not begin means that somebody else has promoted this copy.
+    Promotions const promotions = data.promotions();
+    bool const foreign = !promotions.empty() && number_in(control["Latest checkpoint's TimeLineID"]) > promotions.rbegin()->first;
+    if (!foreign && data.id(found.pair.node) != 0) return Done{};
+    return data.draw_id(found.pair.node);
+}
+
+UniqueFd open_log(Installation const& found, int flags) {
+    ActingAs const acting(found.data.owner());
+    return UniqueFd(open(found.log_file().c_str(), flags | O_CLOEXEC | O_NOCTTY, 0640));
+}
+
+}  // namespace
+
+Result<Done> check_no_other_server(Installation const& found) {
+    std::string const how = found.cluster.empty() ? "pg_ctl stop -D " + found.data.path() : "pg_ctlcluster " + found.cluster + " stop";
+    if (int const pid = found.data.running_server(); pid != 0)
+        return Error{fmt::format("a server that clusterd did not start (process {}) uses {}. Stop that server: {}", pid,
+                                 found.data.path(), how)};
+    UniqueFd const probe(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    int const yes = 1;
+    setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(static_cast<std::uint16_t>(found.port));
+    if (bind(probe.get(), reinterpret_cast<sockaddr const*>(&address), sizeof address) == 0 || errno != EADDRINUSE) return Done{};
+    return Error{fmt::format("another program uses port {0}. Stop that program ('ss -ltnp sport = :{0}' names it), or change the "
+                             "attribute 'port'",
+                             found.port)};
+}
+
+Result<bool> admit_peer(Installation const& found, std::string const& hba_file) {
+    Account const& owner = found.data.owner();
+    auto const text = read_as(owner, hba_file);
+    if (!text) return text.failure();
+    std::string const wanted = with_access_lines(*text, replication_role, {found.pair.own_address, found.pair.peer_address});
+    if (wanted == *text) return false;
+    std::error_code error;
+    std::string const real = std::filesystem::canonical(hba_file, error);
+    auto const written = write_as(owner, error ? hba_file : real, wanted);
+    if (written) return true;
+    return Error{fmt::format("cannot add the replication role to {}: {}. The user {} must be able to replace that file", hba_file,
+                             written.error(), owner.name)};
+}
+
+Result<std::size_t> launch_server(Installation const& found, Tools& tools, ServerProcess& process, bool keep_log_end,
+                                  Instant deadline) {
+    auto control = tools.control_data(found.data, deadline);
+    if (!control) return control.failure();
+    auto const settings = fixed_settings(found, tools, deadline);
+    if (!settings) return settings.failure();
+    auto const raised = raised_limits(found, tools, *control, deadline);
+    if (!raised) return raised.failure();
+    if (auto const prepared = prepare_files(found, tools, *control, deadline); !prepared) return prepared.failure();
+
+    std::string const state = (*control)["Database cluster state"];
+    bool const crashed = state == "in production" || state == "shutting down" || state == "in crash recovery";
+    bool const lowers_limits = state == "shut down" && !keep_log_end && !raised->empty();
+    bool const recovers = (crashed || lowers_limits) && !found.data.contains("backup_label");
+    auto const signalled = recovers ? found.data.remove("standby.signal") : found.data.write("standby.signal", "");
+    if (!signalled) return signalled.failure();
+
+    Arguments command{found.program("postgres")};
+    if (recovers) command = {"/bin/sh", "-c", recover_then_serve, "sh", found.program("postgres"), found.data.path()};
+    append(command, found.server_arguments(found.data));
+    append_settings(command, *settings);
+    if (crashed || !recovers) append_settings(command, *raised);
+    UniqueFd const log = open_log(found, O_WRONLY | O_CREAT | O_APPEND);
+    if (!log) return Error{fmt::format("the user {} cannot write {}: {}", found.data.owner().name, found.log_file(), std::strerror(errno))};
+    off_t const log_size = lseek(log.get(), 0, SEEK_END);
+    if (auto const started = process.start(std::move(command), found.data.owner().name, {}, log.get()); !started) return started.failure();
+    return static_cast<std::size_t>(std::max<off_t>(log_size, 0));
+}
+
+std::string logged_failure(Installation const& found, std::size_t from) {
+    UniqueFd const log = open_log(found, O_RDONLY | O_NONBLOCK);
+    if (!log) return {};
+    lseek(log.get(), std::max(static_cast<off_t>(from), lseek(log.get(), 0, SEEK_END) - log_tail_size), SEEK_SET);
+    auto const tail = os::read_up_to(log.get(), log_tail_size);
+    if (!tail || (tail->find("FATAL: ") == std::string::npos && tail->find("PANIC: ") == std::string::npos)) return {};
+    return failure_in(*tail);
+}
+
+}  // namespace clusterd::postgres

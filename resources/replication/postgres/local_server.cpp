@@ -1,0 +1,154 @@
+#include "resources/replication/postgres/local_server.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr char const* control_application = "clusterd-control";
+
+constexpr char const* replica_query = R"(
+    SELECT current_setting('primary_conninfo') <> '',
+           EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming'),
+           pg_last_wal_replay_lsn(),
+           EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'startup'
+                   AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream')),
+           pg_is_wal_replay_paused())";
+
+// Any replication client can choose its name. The peer's replica is the one that holds the slot and logged in with clusterd's role.
+constexpr std::string_view primary_query = R"(
+    WITH named AS (SELECT r.pid, r.state, r.flush_lsn, r.usename = '{1}' AND s.slot_name IS NOT DISTINCT FROM '{0}' AS is_peer
+                   FROM pg_stat_replication r LEFT JOIN pg_replication_slots s ON s.active_pid = r.pid
+                   WHERE lower(r.application_name) = '{0}' AND r.state IN ('catchup', 'streaming'))
+    SELECT (SELECT max(flush_lsn) FROM named WHERE is_peer AND state = 'streaming'),
+           (SELECT count(pg_terminate_backend(pid)) FROM named WHERE NOT is_peer))";
+
+constexpr std::string_view user_objects_query = R"(
+    SELECT EXISTS (SELECT FROM pg_authid WHERE oid >= 16384 AND rolname <> '{}')
+        OR EXISTS (SELECT FROM pg_depend WHERE objid >= 16384)
+        OR EXISTS (SELECT FROM pg_namespace WHERE oid >= 16384 AND nspname !~ '^pg_')
+        OR EXISTS (SELECT FROM pg_largeobject_metadata))";
+
+}  // namespace
+
+void LocalServer::disconnect() {
+    control_.close();
+    replication_.close();
+}
+
+Result<Done> LocalServer::open(Connection& connection, Instant deadline, bool replication) const {
+    Account const& owner = installation_.data.owner();
+    std::string const sockets = installation_.data.lock_file().socket_directory;
+    if (sockets.empty()) return Error{"the server has no Unix socket. Set unix_socket_directories"};
+    auto const opened = connection.open({{"host", sockets},
+                                         {"port", std::to_string(installation_.port)},
+                                         {"user", owner.name},
+                                         {"application_name", control_application},
+                                         {"replication", replication ? "database" : "false"},
+                                         {"options", "-c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off "
+                                                     "-c log_replication_commands=off"}},
+                                        &owner, deadline);
+    if (opened) return Done{};
+    return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
+}
+
+Result<Done> LocalServer::connect(Instant deadline) {
+    if (control_.is_open()) return Done{};
+    alone_ = false;
+    if (auto const opened = open(control_, deadline); !opened) return opened.failure();
+    auto const row = control_.query("SELECT system_identifier FROM pg_control_system()", deadline);
+    if (row) {
+        system_ = row->text(0);
+        return Done{};
+    }
+    control_.close();
+    return row.failure();
+}
+
+Result<Row> LocalServer::query(std::string const& statement, Instant deadline) {
+    if (auto const connected = connect(deadline); !connected) return connected.failure();
+    return control_.query(statement, deadline);
+}
+
+Result<Done> LocalServer::await(std::string const& condition, std::string const& what, Instant deadline) {
+    for (;;) {
+        auto const row = control_.query(condition, deadline);
+        if (!row) return row.failure();
+        if (row->is_true(0)) return Done{};
+        if (!pause_before(deadline)) return Error{"timed out waiting for " + what};
+    }
+}
+
+Result<ServerView> LocalServer::view(Instant deadline) {
+    auto const row = query(
+        "SELECT NOT pg_is_in_recovery(), current_setting('synchronous_standby_names'), "
+        "CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END, "
+        "CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) END",
+        deadline);
+    if (!row) return row.failure();
+    ServerView view;
+    view.primary = row->is_true(0);
+    view.synchronous_standby = row->text(1);
+    view.end = {system_, static_cast<Timeline>(number_in(row->text(3), 16)), lsn_in(row->text(2)), installation_.data.promotions()};
+    auto const added = view.primary ? add_primary_view(view, deadline) : add_replica_view(view, deadline);
+    if (!added) return added.failure();
+    return view;
+}
+
+Result<Done> LocalServer::add_primary_view(ServerView& view, Instant deadline) {
+    replication_.close();
+    auto const row = control_.query(fmt::format(primary_query, view.end.replica_name(), replication_role), deadline);
+    if (!row) return row.failure();
+    if (!row->text(0).empty() && row->text(1) == "0") view.acknowledged = lsn_in(row->text(0));
+    return Done{};
+}
+
+Result<Done> LocalServer::add_replica_view(ServerView& view, Instant deadline) {
+    if (!replication_.is_open()) {
+        if (auto const opened = open(replication_, deadline, true); !opened) return opened.failure();
+    }
+    auto const identity = replication_.query("IDENTIFY_SYSTEM", deadline);
+    if (!identity) return identity.failure();
+    view.end.timeline = static_cast<Timeline>(number_in(identity->text(1)));
+    view.end.lsn = lsn_in(identity->text(2));
+    auto const row = control_.query(replica_query, deadline);
+    if (!row) return row.failure();
+    view.has_source = row->is_true(0);
+    view.streaming = row->is_true(1);
+    view.replayed = std::min(lsn_in(row->text(2)), view.end.lsn);
+    view.replay_idle = row->is_true(3);
+    view.replay_paused = row->is_true(4);
+    return Done{};
+}
+
+Result<bool> LocalServer::has_user_objects(Instant deadline) {
+    auto const row = query(fmt::format(user_objects_query, replication_role), deadline);
+    if (!row) return row.failure();
+    return row->is_true(0);
+}
+
+Result<Done> LocalServer::end_earlier_connections(Instant deadline) {
+    if (auto const connected = connect(deadline); !connected) return connected.failure();
+    if (alone_) return Done{};
+    auto const ended = await(fmt::format("SELECT count(pg_terminate_backend(pid)) = 0 FROM pg_stat_activity WHERE application_name = "
+                                         "'{}' AND usename = session_user AND pid NOT IN (pg_backend_pid(), {})",
+                                         control_application, replication_.backend_pid()),
+                             "the end of clusterd's earlier connections", deadline);
+    alone_ = static_cast<bool>(ended);
+    return ended;
+}
+
+Result<Done> LocalServer::set(std::string const& name, std::string const& value, Instant deadline) {
+    if (auto const ended = end_earlier_connections(deadline); !ended) return ended.failure();
+    auto changed = control_.query(fmt::format("ALTER SYSTEM SET {} = {}", name, sql_literal(value)), deadline);
+    if (changed) changed = control_.query("SELECT pg_reload_conf()", deadline);
+    if (!changed) return Error{fmt::format("cannot set {}: {}", name, changed.error())};
+    // The server ignores a reload if one of its files has a syntax error.
+    Instant const soon = std::min(deadline, boot_now() + std::chrono::seconds(5));
+    return await(fmt::format("SELECT current_setting('{}') = {}", name, sql_literal(value)),
+                 "the new value of " + name + ". Look for errors in the view pg_file_settings", soon);
+}
+
+}  // namespace clusterd::postgres

@@ -1,0 +1,149 @@
+#include "resources/replication/postgres/primary.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/postgres/commit_waiting.hpp"
+#include "resources/replication/postgres/launch.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr Duration repair_interval = std::chrono::seconds(1);
+
+// The functions are those that pg_rewind needs. The peer requests a checkpoint before it runs pg_rewind.
+constexpr std::string_view role_statements = R"(
+    DO $$ BEGIN IF to_regrole('{0}') IS NULL THEN CREATE ROLE {0}; END IF; END $$;
+    ALTER ROLE {0} LOGIN REPLICATION PASSWORD {1};
+    GRANT pg_checkpoint TO {0};
+    GRANT CONNECT ON DATABASE postgres TO {0};
+    GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
+        pg_read_binary_file(text, bigint, bigint, boolean) TO {0})";
+
+// A slot that has exceeded its limit is useless until it is created again.
+constexpr std::string_view slot_statements = R"(
+    SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = '{0}' AND wal_status = 'lost' AND NOT active;
+    SELECT pg_create_physical_replication_slot('{0}', true) WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '{0}'))";
+
+}  // namespace
+
+Result<Done> drop_old_slots(LocalServer& server, Instant deadline) {
+    std::string const slots = " FROM pg_replication_slots WHERE slot_name ~ '^clusterd_[0-9a-f]{16}$'";
+    auto const unused = server.await("SELECT count(pg_terminate_backend(active_pid)) = 0" + slots, "an old slot to be released", deadline);
+    if (!unused) return unused.failure();
+    auto const dropped = server.query("SELECT pg_drop_replication_slot(slot_name)" + slots, deadline);
+    if (!dropped) return dropped.failure();
+    return Done{};
+}
+
+// Everything here precedes the first write: the timeline's name, the slot that keeps its log, and the setting for commits.
+Result<Done> Primary::begin_timeline(ServerView const& view, bool waiting, Instant deadline) {
+    LogEnd next = view.end;
+    next.timeline = installation_.data.newest_timeline(view.end.timeline) + 1;
+    next.promotions.erase(next.promotions.lower_bound(next.timeline), next.promotions.end());
+    next.promotions[next.timeline] = draw_copy_id();
+    if (auto const named = installation_.data.set_promotions(next.promotions); !named) return named.failure();
+    if (auto const slot = server_.query(fmt::format(slot_statements, next.replica_name()), deadline); !slot) return slot.failure();
+    if (waiting == !view.synchronous_standby.empty()) return Done{};
+    return server_.set("synchronous_standby_names", waiting ? absent_standby : "", deadline);
+}
+
+// The startup process may notice the request and then sleep for wal_retrieve_retry_interval. Each further request wakes it.
+Result<Done> Primary::await_promotion(Instant deadline) {
+    for (;;) {
+        auto const requested = server_.query("SELECT pg_promote(false)", deadline);
+        pause_before(deadline);
+        auto const promoted = server_.query("SELECT NOT pg_is_in_recovery()", deadline);
+        if (!promoted) return promoted.failure();
+        if (promoted->is_true(0)) return installation_.data.contains("promote") ? installation_.data.remove("promote") : Done{};
+        if (!requested) return requested.failure();
+        if (!pause_before(deadline)) return Error{"the server is still replaying its log. Increase the attribute 'online-timeout'"};
+    }
+}
+
+Result<Done> Primary::promote(bool waiting, Instant deadline) {
+    if (auto const ended = server_.end_earlier_connections(deadline); !ended) return ended.failure();
+    auto const before = server_.view(deadline);
+    if (!before) return before.failure();
+    if (!before->primary) {
+        Result<Done> done = drop_old_slots(server_, deadline);
+        if (done) done = begin_timeline(*before, waiting, deadline);
+        if (done) done = await_promotion(deadline);
+        if (!done) return done;
+    }
+    auto const after = server_.view(deadline);
+    if (!after) return after.failure();
+    if (!after->end.promotions.contains(after->end.timeline)) {
+        // A restore_command can reveal timelines of which the data directory has no trace.
+        Promotions promotions = after->end.promotions;
+        promotions[after->end.timeline] = draw_copy_id();
+        if (auto const named = installation_.data.set_promotions(promotions); !named) return named.failure();
+    }
+    password_.clear();
+    next_repair_ = long_ago;
+    waiting_ = false;
+    // A strict server has waited since its start, so it needs no proof. The replica gets its turn with set_waiting().
+    if (waiting && before->synchronous_standby.empty()) return set_waiting(true, deadline);
+    return Done{};
+}
+
+Result<Done> Primary::set_waiting(bool waiting, Instant deadline) {
+    waiting_ = false;
+    if (!waiting) return stop_waiting(server_, deadline);
+    auto const view = server_.view(deadline);
+    if (!view) return view.failure();
+    auto const started = start_waiting(server_, view->end.replica_name(), deadline);
+    waiting_ = static_cast<bool>(started);
+    return started;
+}
+
+Result<Done> Primary::provide_role(Instant deadline) {
+    auto const password = installation_.password();
+    if (!password) return password.failure();
+    auto const exists = server_.query(fmt::format("SELECT to_regrole('{}') IS NOT NULL", replication_role), deadline);
+    if (!exists) return exists.failure();
+    if (exists->is_true(0) && *password == password_) return Done{};
+    auto const verifier = server_.verifier(*password);
+    if (!verifier) return verifier.failure();
+    // A failed statement must not bring the verifier into the server's log.
+    auto const made = server_.query("SET LOCAL lock_timeout = '200ms'; SET LOCAL log_min_error_statement = panic;" +
+                                        fmt::format(role_statements, replication_role, sql_literal(*verifier)),
+                                    deadline);
+    if (!made) return made.failure();
+    password_ = *password;
+    return Done{};
+}
+
+Result<Done> Primary::provide_access(ServerView const& view, Instant deadline) {
+    if (auto const role = provide_role(deadline); !role) return role.failure();
+    if (auto const slot = server_.query(fmt::format(slot_statements, view.end.replica_name()), deadline); !slot) return slot.failure();
+    auto const file = server_.query("SHOW hba_file", deadline);
+    if (!file) return file.failure();
+    auto const changed = admit_peer(installation_, file->text(0));
+    if (!changed) return changed.failure();
+    if (!*changed) return Done{};
+    auto const reloaded = server_.query("SELECT pg_reload_conf()", deadline);
+    if (!reloaded) return reloaded.failure();
+    return Done{};
+}
+
+void Primary::look(ServerView const& view, CopyState& state, Instant deadline) {
+    bool const names_replica = view.synchronous_standby == view.end.replica_name();
+    if (!waiting_) waiting_ = names_replica;
+    state.acknowledged = view.acknowledged;
+    if (view.acknowledged) problem_.clear();
+    if (!view.acknowledged && boot_now() >= next_repair_) {
+        next_repair_ = boot_now() + repair_interval;
+        auto const provided = provide_access(view, deadline);
+        problem_ = provided ? "" : "cannot prepare the server for its replica: " + provided.error();
+    }
+    state.message = problem_;
+    if (!*waiting_ || names_replica) return;
+    // Somebody else has changed the setting. Without a confirmed offset, the core marks the replica and enters sync again.
+    state.acknowledged.reset();
+    state.message = "synchronous_standby_names was changed by something other than clusterd";
+    // In strict mode the core does not react to that, so the setting is put back here.
+    if (installation_.pair.mode == ReplicationMode::strict) (void)server_.set("synchronous_standby_names", view.end.replica_name(), deadline);
+}
+
+}  // namespace clusterd::postgres

@@ -1,0 +1,229 @@
+#include "resources/replication/postgres/rebuild.hpp"
+
+#include "clusterd/platform/os/files.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <cstdio>
+#include <cstring>
+#include <ctime>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr Duration longest_step = std::chrono::hours(24 * 7);
+constexpr Duration longest_silence = std::chrono::seconds(8);
+constexpr Duration shortest_catch_up_limit = std::chrono::minutes(5);
+constexpr Duration peer_statement_timeout = std::chrono::seconds(3);
+
+// This name is not the synchronous standby's, because a copy that may still be thrown away must not confirm a commit.
+constexpr char const* rebuild_application = "clusterd-rebuild";
+
+bool is_configuration_file(std::string const& name) {
+    return name.ends_with(".conf") || name.ends_with(".crt") || name.ends_with(".key") || name.ends_with(".pem") || name == "conf.d";
+}
+
+// Root does it only if the owner may not write to the parent of the data directory.
+Result<Done> exchange_with_data(Installation const& found, std::string const& name) {
+    UniqueFd const work(open(found.work.path().c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    auto const exchange = [&] { return renameat2(work.get(), name.c_str(), AT_FDCWD, found.data.path().c_str(), RENAME_EXCHANGE) == 0; };
+    bool done = false;
+    {
+        ActingAs const acting(found.data.owner());
+        done = exchange();
+    }
+    if (!done && errno == EACCES) done = exchange();
+    if (!done || fsync(work.get()) != 0) return Error{fmt::format("cannot replace {}: {}", found.data.path(), std::strerror(errno))};
+    return os::sync_directory_of(found.data.path());
+}
+
+}  // namespace
+
+Rebuild::Rebuild(Installation const& installation, DriverContext const& context, Task task, std::string compared_history)
+    : installation_(installation),
+      task_(task),
+      compared_history_(std::move(compared_history)),
+      new_copy_(installation.work.path() + "/new", installation.work.owner()),
+      tools_(installation, context),
+      began_(boot_now()),
+      step_("preparing"),
+      primary_seen_(began_),
+      outcome_(std::async(std::launch::async, [this] { return run(); })) {}
+
+Rebuild::~Rebuild() {
+    cancelled_ = true;
+    tools_.cancel();
+    if (outcome_.valid()) outcome_.wait();
+}
+
+std::optional<Result<Done>> Rebuild::poll() {
+    if (outcome_.wait_for(Duration::zero()) != std::future_status::ready) {
+        if (task_ == Task::rewind || task_ == Task::base_backup) watch_primary();
+        return std::nullopt;
+    }
+    Result<Done> outcome = outcome_.get();
+    if (!outcome && !cancel_cause_.empty()) return Error{cancel_cause_};
+    return outcome;
+}
+
+// The tools would wait for a primary that has vanished for a very long time.
+void Rebuild::watch_primary() {
+    auto const survey = surveyor_.poll(installation_);
+    if (!survey || cancelled_) return;
+    if (*survey) {
+        primary_seen_ = boot_now();
+        backup_progress_ = (*survey)->backup_progress;
+        std::lock_guard const lock(mutex_);
+        if (source_history_.empty() || source_history_ == (*survey)->log.end.history()) return;
+        cancel_cause_ = "the primary was restarted";
+    } else {
+        if (boot_now() - primary_seen_ < longest_silence) return;
+        cancel_cause_ = survey->error();
+    }
+    cancelled_ = true;
+    tools_.cancel();
+}
+
+std::string Rebuild::progress() const {
+    std::lock_guard const lock(mutex_);
+    return backup_progress_.empty() ? step_ : step_ + ": " + backup_progress_;
+}
+
+Result<Done> Rebuild::step(std::string const& description, Arguments command, Duration limit) {
+    if (!description.empty()) {
+        std::lock_guard const lock(mutex_);
+        step_ = description;
+    }
+    auto const output = tools_.run(std::move(command), boot_now() + limit);
+    if (!output) return output.failure();
+    return Done{};
+}
+
+Result<Done> Rebuild::remove_new_copy() {
+    if (!has_leftovers(installation_)) return Done{};
+    return step({}, {"rm", "-rf", "--one-file-system", "--", new_copy_.path()}, longest_step);
+}
+
+Result<Done> Rebuild::run() {
+    if (auto const removed = remove_new_copy(); !removed || task_ == Task::clean_up) return removed;
+    Result<Done> outcome = task_ == Task::create ? create() : rebuild();
+    if (!outcome) (void)remove_new_copy();
+    return outcome;
+}
+
+Result<Done> Rebuild::create() {
+    auto const made = step("creating an empty database",
+                           {installation_.program("initdb"), "--pgdata", new_copy_.path(), "--encoding=UTF8", "--locale=C.UTF-8",
+                            "--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums"},
+                           longest_step);
+    if (!made) return made.failure();
+    return install(!installation_.data.list().empty());
+}
+
+Result<Done> Rebuild::rebuild() {
+    if (auto const stored = installation_.store_password(); !stored) return stored.failure();
+    auto const survey = survey_peer(installation_, boot_now() + peer_statement_timeout);
+    if (!survey) return survey.failure();
+    {
+        std::lock_guard const lock(mutex_);
+        source_history_ = survey->log.end.history();
+    }
+    auto control = tools_.control_data(installation_.data, boot_now() + longest_step);
+    // The server prints the identifier as a signed number, and pg_controldata prints it as an unsigned number.
+    auto const system = static_cast<std::int64_t>(control ? number_in((*control)["Database system identifier"]) : 0);
+    bool const same_system = std::to_string(system) == survey->log.end.system;
+    Result<Done> made = Error{};
+    if (task_ == Task::rewind && compared_history_ == survey->log.end.history()) {
+        made = rewind(*survey);
+        if (made) made = catch_up(*survey, same_system);
+    }
+    if (!made) {
+        made = base_backup(*survey);
+        if (made) made = catch_up(*survey, same_system);
+    }
+    if (!made) return made;
+    // The primary's log says nothing about a different database, so its data may exist nowhere else.
+    return install(!same_system && installation_.data.has_user_files());
+}
+
+// pg_rewind destroys its target if it fails, so it works on a copy. Some filesystems share the unchanged blocks.
+Result<Done> Rebuild::rewind(Survey const& survey) {
+    std::string const& peer = installation_.pair.peer;
+    auto const copied = step("copying the old data before the rewind",
+                             {"cp", "-a", "--reflink=auto", "-T", "--", installation_.data.path(), new_copy_.path()}, longest_step);
+    if (!copied) return copied.failure();
+    // Before the first checkpoint of the new timeline, pg_rewind reports that there is nothing to do.
+    for (Timeline seen = survey.checkpoint_timeline; seen != survey.log.end.timeline;) {
+        if (cancelled_) return Error{"the rewind was cancelled"};
+        (void)run_on_peer(installation_, "CHECKPOINT", boot_now() + peer_statement_timeout);
+        auto const again = survey_peer(installation_, boot_now() + peer_statement_timeout);
+        if (!again) return again.failure();
+        seen = again->checkpoint_timeline;
+    }
+    auto const rewound = step("rewinding to the log of " + peer,
+                              {installation_.program("pg_rewind"), "--target-pgdata", new_copy_.path(), "--no-ensure-shutdown",
+                               "--source-server", installation_.peer_connection(rebuild_application)},
+                              longest_step);
+    if (!rewound) return rewound.failure();
+    if (!new_copy_.contains("backup_label")) return Error{"pg_rewind found nothing to rewind"};
+    // The copy becomes consistent with a record after the end of the rewind, and an idle primary would not write one.
+    auto const written = run_on_peer(installation_, "SELECT pg_logical_emit_message(true, 'clusterd', '')", boot_now() + peer_statement_timeout);
+    if (!written) return written.failure();
+    return Done{};
+}
+
+Result<Done> Rebuild::base_backup(Survey const& survey) {
+    if (auto const removed = remove_new_copy(); !removed) return removed.failure();
+    return step("taking a base backup from " + installation_.pair.peer,
+                {installation_.program("pg_basebackup"), "--pgdata", new_copy_.path(), "--checkpoint=fast", "--wal-method=stream",
+                 "--slot", survey.log.end.replica_name(), "--no-password", "--no-manifest", "--dbname",
+                 installation_.peer_connection(rebuild_application)},
+                longest_step);
+}
+
+// Both tools bring the peer's configuration files. They stay only in a first replica, whose own files are then put aside.
+Result<Done> Rebuild::keep_configuration(bool same_system) {
+    std::string const target = same_system ? new_copy_.path() : installation_.work.path();
+    Arguments command{"cp", "-a", "--remove-destination", "--target-directory", target, "--"};
+    std::size_t const without_files = command.size();
+    for (std::string const& name : installation_.data.list())
+        if (is_configuration_file(name)) command.push_back(installation_.data.path() + "/" + name);
+    if (command.size() == without_files) return Done{};
+    if (auto const copied = step({}, command, longest_step); !copied) return copied.failure();
+    Arguments flush{"sync", "--"};
+    for (std::size_t index = without_files; index < command.size(); ++index)
+        flush.push_back(target + command[index].substr(command[index].rfind('/')));
+    return step({}, flush, longest_step);
+}
+
+// The server replays the log until the copy is consistent, and exits. It admits no client.
+Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
+    if (new_copy_.promotions() != survey.log.end.promotions) return Error{"the primary was restarted"};
+    Result<Done> done = new_copy_.drop_id();
+    if (done) done = keep_configuration(same_system);
+    if (done) done = new_copy_.write("standby.signal", "");
+    if (!done) return done;
+    Arguments command{installation_.program("postgres")};
+    append(command, installation_.server_arguments(new_copy_));
+    append_settings(command, {"hot_standby=off", "listen_addresses=", fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()),
+                              "ssl=off", "archive_mode=off", "logging_collector=off", "log_destination=stderr", "wal_log_hints=on",
+                              "recovery_target=immediate", "recovery_target_action=shutdown", "recovery_target_timeline=latest",
+                              "recovery_min_apply_delay=0", "wal_retrieve_retry_interval=200ms",
+                              "primary_slot_name=" + survey.log.end.replica_name(),
+                              "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
+    return step("replaying the log of " + installation_.pair.peer, std::move(command), shortest_catch_up_limit + (boot_now() - began_) * 10);
+}
+
+// The old copy takes the place of the new one. Under the name "new", the next clean-up removes it.
+Result<Done> Rebuild::install(bool keep_old) {
+    if (cancelled_) return Error{"the rebuild was cancelled"};
+    if (auto const drawn = new_copy_.draw_id(installation_.pair.node); !drawn) return drawn.failure();
+    if (!keep_old) return exchange_with_data(installation_, "new");
+    std::string const name = fmt::format("replaced-{}", std::time(nullptr));
+    auto const renamed = step({}, {"mv", "-T", "--", new_copy_.path(), installation_.work.path() + "/" + name}, longest_step);
+    if (!renamed) return renamed.failure();
+    return exchange_with_data(installation_, name);
+}
+
+}  // namespace clusterd::postgres
