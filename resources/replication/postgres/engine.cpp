@@ -23,6 +23,11 @@ constexpr Duration launch_timeout = std::chrono::seconds(30);
 constexpr Duration rebuild_request_period = std::chrono::milliseconds(1500);
 constexpr int failed_starts_before_rebuild = 3;
 
+// No look can notice a hung server during a call. The core repeats a change of a setting that has failed.
+Instant setting_deadline(Instant deadline) {
+    return std::min(deadline, boot_now() + std::chrono::seconds(5));
+}
+
 class PostgresEngine final : public Engine {
 public:
     PostgresEngine(ResourceSpec resource, DriverContext context)
@@ -81,7 +86,7 @@ public:
         return Done{};
     }
 
-    Result<Done> unfollow(Instant deadline) override { return follower_.unfollow(deadline); }
+    Result<Done> unfollow(Instant deadline) override { return follower_.unfollow(setting_deadline(deadline)); }
 
     Result<Done> rejoin(Instant deadline) override {
         if (auto const found = locate(); !found) return found.failure();
@@ -104,7 +109,7 @@ public:
         return primary_.promote(waiting, deadline);
     }
 
-    Result<Done> set_waiting(bool waiting, Instant deadline) override { return primary_.set_waiting(waiting, deadline); }
+    Result<Done> set_waiting(bool waiting, Instant deadline) override { return primary_.set_waiting(waiting, setting_deadline(deadline)); }
 
     // A fast shutdown ends the log with a checkpoint, and waits until the connected replica has confirmed it.
     Result<LogPosition> demote(Instant deadline) override {
