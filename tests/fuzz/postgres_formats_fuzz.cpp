@@ -1,0 +1,21 @@
+// Any bytes as one of PostgreSQL's small files, or as the output of its programs.
+#include "resources/replication/postgres/formats.hpp"
+
+#include <cstdlib>
+
+extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
+    using namespace clusterd::postgres;
+    std::string_view const text(reinterpret_cast<char const*>(data), size);
+    lsn_in(text);
+    parse_control_data(text);
+    parse_switch_points(text);
+    setting_in(text, "data_directory");
+    if (parse_lock_file(text).pid < 0) std::abort();
+    Promotions const promotions = parse_promotions(text);
+    if (parse_promotions(format_promotions(promotions)) != promotions) std::abort();
+    if (setting_in(with_settings(text, {{"primary_conninfo", ""}}), "primary_conninfo") != "") std::abort();
+    std::string const admitted = with_access_lines(text, "role", {"10.0.0.1"});
+    if (with_access_lines(admitted, "role", {"10.0.0.1"}) != admitted) std::abort();
+    if (failure_in(text).find('\n') != std::string::npos) std::abort();
+    return 0;
+}
