@@ -66,7 +66,8 @@ TypeInfo postgres_type() {
     };
     return {
         .name = "postgres",
-        .description = "a PostgreSQL server on both nodes: the primary on the group's owner, and a streaming replica on the other node",
+        .description =
+            "a PostgreSQL server on both nodes: the primary on the group's owner, and a streaming replica on the other node",
         .needs_root = true,
         .attributes = with_replication_attributes(std::move(attributes), "no"),
         .example = R"(<postgres name="pg" cluster="15/main" password-file="/etc/clusterd/secrets/pg"/>)",

@@ -28,7 +28,8 @@ public:
     // Commits once. Returns true if the commit is waiting for a standby, and false if it has finished.
     Result<bool> waits(Instant deadline) {
         if (auto const sent = connection_.send(log_write); !sent) return sent.failure();
-        std::string const waiting = fmt::format("SELECT wait_event = 'SyncRep' FROM pg_stat_get_activity({})", connection_.backend_pid());
+        std::string const waiting =
+            fmt::format("SELECT wait_event = 'SyncRep' FROM pg_stat_get_activity({})", connection_.backend_pid());
         while (!connection_.has_answer()) {
             auto const seen = server_.query(waiting, deadline);
             if (!seen) return seen.failure();
@@ -69,10 +70,11 @@ Result<Done> await_waiting_commit(ProbeCommit& probe, Instant deadline) {
 
 // The file is read as well, because an earlier agent host may have ended between its change and the reload.
 Result<bool> was_turned_off(LocalServer& server, Instant deadline) {
-    auto const row = server.query(fmt::format("SELECT current_setting('{0}') = '' OR EXISTS (SELECT FROM pg_file_settings WHERE name = "
-                                              "'{0}' AND applied AND setting = '')",
-                                              standby_setting),
-                                  deadline);
+    auto const row =
+        server.query(fmt::format("SELECT current_setting('{0}') = '' OR EXISTS (SELECT FROM pg_file_settings WHERE name = "
+                                 "'{0}' AND applied AND setting = '')",
+                                 standby_setting),
+                     deadline);
     if (!row) return row.failure();
     return row->is_true(0);
 }

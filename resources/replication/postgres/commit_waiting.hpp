@@ -1,7 +1,7 @@
 // Turns the waiting of commits for the replica on and off, and proves that the change is in effect.
 //
-// Commits obey a flag that the checkpointer sets when it reads synchronous_standby_names. A busy checkpointer does that late, and no
-// view shows the flag. The only evidence is what happens to a commit.
+// Commits obey a flag that the checkpointer sets when it reads synchronous_standby_names. A busy checkpointer does that late, and
+// no view shows the flag. The only evidence is what happens to a commit.
 #pragma once
 
 #include "resources/replication/postgres/local_server.hpp"

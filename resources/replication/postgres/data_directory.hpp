@@ -34,7 +34,9 @@ public:
     Result<Done> drop_id() const;
 
     Promotions promotions() const { return parse_promotions(read(promotions_file)); }
-    Result<Done> set_promotions(Promotions const& promotions) const { return write(promotions_file, format_promotions(promotions)); }
+    Result<Done> set_promotions(Promotions const& promotions) const {
+        return write(promotions_file, format_promotions(promotions));
+    }
     // The last of the timelines after `timeline` whose history files are present. A promotion chooses the next number.
     Timeline newest_timeline(Timeline timeline) const;
 

@@ -91,8 +91,9 @@ public:
     Result<Done> rejoin(Instant deadline) override {
         if (auto const found = locate(); !found) return found.failure();
         if (installation_.data.has_outside_parts())
-            return Error{installation_.data.path() + " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
-                                                     "Replace this copy with pg_basebackup, as docs/types/postgres.md describes"};
+            return Error{installation_.data.path() +
+                         " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
+                         "Replace this copy with pg_basebackup, as docs/types/postgres.md describes"};
         Rebuild::Task const task = follower_.way() == WayBack::rewind ? Rebuild::Task::rewind : Rebuild::Task::base_backup;
         Result<Done> done = installation_.data.drop_id();
         if (done) done = stop(deadline);
@@ -109,7 +110,9 @@ public:
         return primary_.promote(waiting, deadline);
     }
 
-    Result<Done> set_waiting(bool waiting, Instant deadline) override { return primary_.set_waiting(waiting, setting_deadline(deadline)); }
+    Result<Done> set_waiting(bool waiting, Instant deadline) override {
+        return primary_.set_waiting(waiting, setting_deadline(deadline));
+    }
 
     // A fast shutdown ends the log with a checkpoint, and waits until the connected replica has confirmed it.
     Result<LogPosition> demote(Instant deadline) override {
@@ -119,15 +122,15 @@ public:
         if (!control) return control.failure();
         std::string const state = (*control)["Database cluster state"];
         bool const was_primary = state == "shut down";
-        if (!was_primary && state != "shut down in recovery") return Error{"the server did not shut down cleanly; see " + installation_.log_file()};
+        if (!was_primary && state != "shut down in recovery")
+            return Error{"the server did not shut down cleanly; see " + installation_.log_file()};
         demoted_ = true;
-        LogEnd const end{
-            .system = std::to_string(static_cast<std::int64_t>(number_in((*control)["Database system identifier"]))),
-            .timeline = static_cast<Timeline>(
-                number_in((*control)[was_primary ? "Latest checkpoint's TimeLineID" : "Min recovery ending loc's timeline"])),
-            .lsn = was_primary ? lsn_in((*control)["Latest checkpoint location"]) + shutdown_record_size
-                               : lsn_in((*control)["Minimum recovery ending location"]),
-            .promotions = installation_.data.promotions()};
+        LogEnd const end{.system = std::to_string(static_cast<std::int64_t>(number_in((*control)["Database system identifier"]))),
+                         .timeline = static_cast<Timeline>(number_in(
+                             (*control)[was_primary ? "Latest checkpoint's TimeLineID" : "Min recovery ending loc's timeline"])),
+                         .lsn = was_primary ? lsn_in((*control)["Latest checkpoint location"]) + shutdown_record_size
+                                            : lsn_in((*control)["Minimum recovery ending location"]),
+                         .promotions = installation_.data.promotions()};
         return LogPosition{end.history(), end.lsn};
     }
 

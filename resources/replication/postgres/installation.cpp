@@ -25,7 +25,8 @@ std::uint64_t version_of(DataDirectory const& data) {
 std::string packaged_programs(std::uint64_t version) {
     std::uint64_t const lowest = version != 0 ? version : oldest_version;
     for (std::uint64_t tried = version != 0 ? version : newest_conceivable_version; tried >= lowest; --tried) {
-        for (std::string const& directory : {fmt::format("/usr/lib/postgresql/{}/bin", tried), fmt::format("/usr/pgsql-{}/bin", tried)})
+        for (std::string const& directory :
+             {fmt::format("/usr/lib/postgresql/{}/bin", tried), fmt::format("/usr/pgsql-{}/bin", tried)})
             if (access((directory + "/postgres").c_str(), X_OK) == 0) return directory;
     }
     return access("/usr/bin/postgres", X_OK) == 0 ? "/usr/bin" : "";
@@ -45,8 +46,8 @@ Result<std::string> real_data_path(std::string const& path, Account const& owner
     std::string const real = std::filesystem::canonical(path, error);
     struct stat status{};
     if (error || stat(real.c_str(), &status) != 0 || !S_ISDIR(status.st_mode))
-        return Error{fmt::format("the data directory {0} does not exist. Mount its disk, or create it: install -d -o {1} -m 700 {0}",
-                                 path, owner.name)};
+        return Error{fmt::format(
+            "the data directory {0} does not exist. Mount its disk, or create it: install -d -o {1} -m 700 {0}", path, owner.name)};
     if (status.st_uid != owner.uid)
         return Error{fmt::format("the data directory {0} does not belong to {1}. Run: chown -R {1}: {0}", path, owner.name)};
     ActingAs const acting(owner);
@@ -84,7 +85,8 @@ Result<Done> check_content(Installation const& found) {
     if (version < oldest_version)
         return Error{fmt::format("{} belongs to PostgreSQL {}. Upgrade it to {} or later", data.path(), version, oldest_version)};
     if (found.cluster.empty() && !data.contains("postgresql.conf"))
-        return Error{data.path() + " has no postgresql.conf. For a cluster of Debian, use the attribute 'cluster' instead of 'data'"};
+        return Error{data.path() +
+                     " has no postgresql.conf. For a cluster of Debian, use the attribute 'cluster' instead of 'data'"};
     return Done{};
 }
 
@@ -92,7 +94,8 @@ Result<Done> check_content(Installation const& found) {
 
 std::string Installation::log_file() const {
     if (cluster.empty()) return work.path() + "/server.log";
-    return "/var/log/postgresql/postgresql-" + cluster.substr(0, cluster.find('/')) + "-" + cluster.substr(cluster.find('/') + 1) + ".log";
+    return "/var/log/postgresql/postgresql-" + cluster.substr(0, cluster.find('/')) + "-" + cluster.substr(cluster.find('/') + 1) +
+           ".log";
 }
 
 std::vector<std::string> Installation::server_arguments(DataDirectory const& directory) const {
@@ -140,7 +143,8 @@ Result<Installation> find_installation(ResourceSpec const& resource) {
     if (!path) return path.failure();
     found.data = DataDirectory(*path, *owner);
     found.work = DataDirectory(*path + ".clusterd", *owner);
-    std::uint64_t const version = found.cluster.empty() ? version_of(found.data) : number_in(found.cluster.substr(0, found.cluster.find('/')));
+    std::uint64_t const version =
+        found.cluster.empty() ? version_of(found.data) : number_in(found.cluster.substr(0, found.cluster.find('/')));
     found.programs = given.text("programs", packaged_programs(version));
     return found;
 }
@@ -148,15 +152,17 @@ Result<Installation> find_installation(ResourceSpec const& resource) {
 Result<Done> check_installation(Installation const& found) {
     if (auto const content = check_content(found); !content) return content.failure();
     if (found.programs.empty())
-        return Error{"the PostgreSQL server for " + found.data.path() + " is not installed. Install it, or set the attribute 'programs'"};
+        return Error{"the PostgreSQL server for " + found.data.path() +
+                     " is not installed. Install it, or set the attribute 'programs'"};
     for (char const* name : {"postgres", "initdb", "pg_controldata", "pg_basebackup", "pg_rewind"})
         if (access(found.program(name).c_str(), X_OK) != 0)
             return Error{found.program(name) + " is missing. Install PostgreSQL, or correct the attribute 'programs'"};
     if (auto const secret = found.password(); !secret) return secret.failure();
     if (!found.cluster.empty() && starts_at_boot(found))
-        return Error{fmt::format("the system starts the cluster {} at boot, but only clusterd may start it. Run: echo manual "
-                                 ">{}/start.conf; systemctl daemon-reload; systemctl stop {}",
-                                 found.cluster, found.configuration, debian_unit(found))};
+        return Error{
+            fmt::format("the system starts the cluster {} at boot, but only clusterd may start it. Run: echo manual "
+                        ">{}/start.conf; systemctl daemon-reload; systemctl stop {}",
+                        found.cluster, found.configuration, debian_unit(found))};
     return Done{};
 }
 

@@ -16,12 +16,11 @@ namespace {
 constexpr off_t log_tail_size = 8192;
 
 // A replica does not start if one of these is lower than on the primary that wrote its log. The second name is pg_controldata's.
-constexpr std::pair<char const*, char const*> inherited_limits[] = {
-    {"max_connections", "max_connections setting"},
-    {"max_worker_processes", "max_worker_processes setting"},
-    {"max_wal_senders", "max_wal_senders setting"},
-    {"max_prepared_transactions", "max_prepared_xacts setting"},
-    {"max_locks_per_transaction", "max_locks_per_xact setting"}};
+constexpr std::pair<char const*, char const*> inherited_limits[] = {{"max_connections", "max_connections setting"},
+                                                                    {"max_worker_processes", "max_worker_processes setting"},
+                                                                    {"max_wal_senders", "max_wal_senders setting"},
+                                                                    {"max_prepared_transactions", "max_prepared_xacts setting"},
+                                                                    {"max_locks_per_transaction", "max_locks_per_xact setting"}};
 
 // The log of a crashed primary may end where a replica cannot accept connections, such as in a transaction with many savepoints.
 // Single-user mode recovers without admitting clients, and ends the log with a checkpoint. It keeps the WAL that pg_rewind needs.
@@ -76,7 +75,8 @@ Result<Done> prepare_files(Installation const& found, Tools& tools, ControlData&
     auto const automatic = data.contains("postgresql.auto.conf") ? read_as(data.owner(), data.path() + "/postgresql.auto.conf")
                                                                  : Result<std::string>(std::string());
     if (!automatic) return automatic.failure();
-    if (auto const written = data.write("postgresql.auto.conf", with_settings(*automatic, settings)); !written) return written.failure();
+    if (auto const written = data.write("postgresql.auto.conf", with_settings(*automatic, settings)); !written)
+        return written.failure();
     // A timeline that clusterd did not begin means that somebody else has promoted this copy.
     Promotions const promotions = data.promotions();
     bool const foreign = !promotions.empty() && number_in(control["Latest checkpoint's TimeLineID"]) > promotions.rbegin()->first;
@@ -92,7 +92,8 @@ UniqueFd open_log(Installation const& found, int flags) {
 }  // namespace
 
 Result<Done> check_no_other_server(Installation const& found) {
-    std::string const how = found.cluster.empty() ? "pg_ctl stop -D " + found.data.path() : "pg_ctlcluster " + found.cluster + " stop";
+    std::string const how =
+        found.cluster.empty() ? "pg_ctl stop -D " + found.data.path() : "pg_ctlcluster " + found.cluster + " stop";
     if (int const pid = found.data.running_server(); pid != 0)
         return Error{fmt::format("a server that clusterd did not start (process {}) uses {}. Stop that server: {}", pid,
                                  found.data.path(), how)};
@@ -103,9 +104,10 @@ Result<Done> check_no_other_server(Installation const& found) {
     address.sin_family = AF_INET;
     address.sin_port = htons(static_cast<std::uint16_t>(found.port));
     if (bind(probe.get(), reinterpret_cast<sockaddr const*>(&address), sizeof address) == 0 || errno != EADDRINUSE) return Done{};
-    return Error{fmt::format("another program uses port {0}. Stop that program ('ss -ltnp sport = :{0}' names it), or change the "
-                             "attribute 'port'",
-                             found.port)};
+    return Error{
+        fmt::format("another program uses port {0}. Stop that program ('ss -ltnp sport = :{0}' names it), or change the "
+                    "attribute 'port'",
+                    found.port)};
 }
 
 Result<bool> admit_peer(Installation const& found, std::string const& hba_file) {
@@ -145,9 +147,12 @@ Result<std::size_t> launch_server(Installation const& found, Tools& tools, Serve
     append_settings(command, *settings);
     if (crashed || !recovers) append_settings(command, *raised);
     UniqueFd const log = open_log(found, O_WRONLY | O_CREAT | O_APPEND);
-    if (!log) return Error{fmt::format("the user {} cannot write {}: {}", found.data.owner().name, found.log_file(), std::strerror(errno))};
+    if (!log)
+        return Error{
+            fmt::format("the user {} cannot write {}: {}", found.data.owner().name, found.log_file(), std::strerror(errno))};
     off_t const log_size = lseek(log.get(), 0, SEEK_END);
-    if (auto const started = process.start(std::move(command), found.data.owner().name, {}, log.get()); !started) return started.failure();
+    if (auto const started = process.start(std::move(command), found.data.owner().name, {}, log.get()); !started)
+        return started.failure();
     return static_cast<std::size_t>(std::max<off_t>(log_size, 0));
 }
 

@@ -47,8 +47,9 @@ Result<Done> LocalServer::open(Connection& connection, Instant deadline, bool re
                                          {"user", owner.name},
                                          {"application_name", control_application},
                                          {"replication", replication ? "database" : "false"},
-                                         {"options", "-c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off "
-                                                     "-c log_replication_commands=off"}},
+                                         {"options",
+                                          "-c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off "
+                                          "-c log_replication_commands=off"}},
                                         &owner, deadline);
     if (opened) return Done{};
     return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
@@ -132,10 +133,11 @@ Result<bool> LocalServer::has_user_objects(Instant deadline) {
 Result<Done> LocalServer::end_earlier_connections(Instant deadline) {
     if (auto const connected = connect(deadline); !connected) return connected.failure();
     if (alone_) return Done{};
-    auto const ended = await(fmt::format("SELECT count(pg_terminate_backend(pid)) = 0 FROM pg_stat_activity WHERE application_name = "
-                                         "'{}' AND usename = session_user AND pid NOT IN (pg_backend_pid(), {})",
-                                         control_application, replication_.backend_pid()),
-                             "the end of clusterd's earlier connections", deadline);
+    auto const ended =
+        await(fmt::format("SELECT count(pg_terminate_backend(pid)) = 0 FROM pg_stat_activity WHERE application_name = "
+                          "'{}' AND usename = session_user AND pid NOT IN (pg_backend_pid(), {})",
+                          control_application, replication_.backend_pid()),
+              "the end of clusterd's earlier connections", deadline);
     alone_ = static_cast<bool>(ended);
     return ended;
 }

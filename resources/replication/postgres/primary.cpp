@@ -29,7 +29,8 @@ constexpr std::string_view slot_statements = R"(
 
 Result<Done> drop_old_slots(LocalServer& server, Instant deadline) {
     std::string const slots = " FROM pg_replication_slots WHERE slot_name ~ '^clusterd_[0-9a-f]{16}$'";
-    auto const unused = server.await("SELECT count(pg_terminate_backend(active_pid)) = 0" + slots, "an old slot to be released", deadline);
+    auto const unused =
+        server.await("SELECT count(pg_terminate_backend(active_pid)) = 0" + slots, "an old slot to be released", deadline);
     if (!unused) return unused.failure();
     auto const dropped = server.query("SELECT pg_drop_replication_slot(slot_name)" + slots, deadline);
     if (!dropped) return dropped.failure();
@@ -116,7 +117,8 @@ Result<Done> Primary::provide_role(Instant deadline) {
 
 Result<Done> Primary::provide_access(ServerView const& view, Instant deadline) {
     if (auto const role = provide_role(deadline); !role) return role.failure();
-    if (auto const slot = server_.query(fmt::format(slot_statements, view.end.replica_name()), deadline); !slot) return slot.failure();
+    if (auto const slot = server_.query(fmt::format(slot_statements, view.end.replica_name()), deadline); !slot)
+        return slot.failure();
     auto const file = server_.query("SHOW hba_file", deadline);
     if (!file) return file.failure();
     auto const changed = admit_peer(installation_, file->text(0));
@@ -143,7 +145,8 @@ void Primary::look(ServerView const& view, CopyState& state, Instant deadline) {
     state.acknowledged.reset();
     state.message = "synchronous_standby_names was changed by something other than clusterd";
     // In strict mode the core does not react to that, so the setting is put back here.
-    if (installation_.pair.mode == ReplicationMode::strict) (void)server_.set("synchronous_standby_names", view.end.replica_name(), deadline);
+    if (installation_.pair.mode == ReplicationMode::strict)
+        (void)server_.set("synchronous_standby_names", view.end.replica_name(), deadline);
 }
 
 }  // namespace clusterd::postgres

@@ -21,20 +21,24 @@ constexpr Duration peer_statement_timeout = std::chrono::seconds(3);
 constexpr char const* rebuild_application = "clusterd-rebuild";
 
 bool is_configuration_file(std::string const& name) {
-    return name.ends_with(".conf") || name.ends_with(".crt") || name.ends_with(".key") || name.ends_with(".pem") || name == "conf.d";
+    return name.ends_with(".conf") || name.ends_with(".crt") || name.ends_with(".key") || name.ends_with(".pem") ||
+           name == "conf.d";
 }
 
 // Root does it only if the owner may not write to the parent of the data directory.
 Result<Done> exchange_with_data(Installation const& found, std::string const& name) {
     UniqueFd const work(open(found.work.path().c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-    auto const exchange = [&] { return renameat2(work.get(), name.c_str(), AT_FDCWD, found.data.path().c_str(), RENAME_EXCHANGE) == 0; };
+    auto const exchange = [&] {
+        return renameat2(work.get(), name.c_str(), AT_FDCWD, found.data.path().c_str(), RENAME_EXCHANGE) == 0;
+    };
     bool done = false;
     {
         ActingAs const acting(found.data.owner());
         done = exchange();
     }
     if (!done && errno == EACCES) done = exchange();
-    if (!done || fsync(work.get()) != 0) return Error{fmt::format("cannot replace {}: {}", found.data.path(), std::strerror(errno))};
+    if (!done || fsync(work.get()) != 0)
+        return Error{fmt::format("cannot replace {}: {}", found.data.path(), std::strerror(errno))};
     return os::sync_directory_of(found.data.path());
 }
 
@@ -168,7 +172,8 @@ Result<Done> Rebuild::rewind(Survey const& survey) {
     if (!rewound) return rewound.failure();
     if (!new_copy_.contains("backup_label")) return Error{"pg_rewind found nothing to rewind"};
     // The copy becomes consistent with a record after the end of the rewind, and an idle primary would not write one.
-    auto const written = run_on_peer(installation_, "SELECT pg_logical_emit_message(true, 'clusterd', '')", boot_now() + peer_statement_timeout);
+    auto const written =
+        run_on_peer(installation_, "SELECT pg_logical_emit_message(true, 'clusterd', '')", boot_now() + peer_statement_timeout);
     if (!written) return written.failure();
     return Done{};
 }
@@ -206,13 +211,14 @@ Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
     if (!done) return done;
     Arguments command{installation_.program("postgres")};
     append(command, installation_.server_arguments(new_copy_));
-    append_settings(command, {"hot_standby=off", "listen_addresses=", fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()),
-                              "ssl=off", "archive_mode=off", "logging_collector=off", "log_destination=stderr", "wal_log_hints=on",
-                              "recovery_target=immediate", "recovery_target_action=shutdown", "recovery_target_timeline=latest",
-                              "recovery_min_apply_delay=0", "wal_retrieve_retry_interval=200ms",
-                              "primary_slot_name=" + survey.log.end.replica_name(),
+    append_settings(command, {"hot_standby=off", "listen_addresses=",
+                              fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()), "ssl=off", "archive_mode=off",
+                              "logging_collector=off", "log_destination=stderr", "wal_log_hints=on", "recovery_target=immediate",
+                              "recovery_target_action=shutdown", "recovery_target_timeline=latest", "recovery_min_apply_delay=0",
+                              "wal_retrieve_retry_interval=200ms", "primary_slot_name=" + survey.log.end.replica_name(),
                               "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
-    return step("replaying the log of " + installation_.pair.peer, std::move(command), shortest_catch_up_limit + (boot_now() - began_) * 10);
+    return step("replaying the log of " + installation_.pair.peer, std::move(command),
+                shortest_catch_up_limit + (boot_now() - began_) * 10);
 }
 
 // The old copy takes the place of the new one. Under the name "new", the next clean-up removes it.

@@ -15,8 +15,8 @@ namespace clusterd::postgres {
 class Rebuild {
 public:
     enum class Task : std::uint8_t {
-        create,       // The data directory is empty, and gets an empty database.
-        rewind,       // If the rewind fails, a base backup follows.
+        create,  // The data directory is empty, and gets an empty database.
+        rewind,  // If the rewind fails, a base backup follows.
         base_backup,
         clean_up,  // Removes what an earlier task has left: an incomplete new copy, or the replaced old one.
     };

@@ -34,10 +34,10 @@ Result<Row> run_on_peer(Installation const& installation, std::string const& sta
                                    {"application_name", "clusterd-peer"}},
                                   nullptr, deadline);
     if (!opened)
-        return Error{fmt::format("cannot log in to the server on {} ({}, port {}): {}. Check the firewall, and that {} is the same on "
-                                 "both nodes",
-                                 installation.pair.peer, installation.pair.peer_address, installation.port, opened.error(),
-                                 installation.password_file)};
+        return Error{fmt::format(
+            "cannot log in to the server on {} ({}, port {}): {}. Check the firewall, and that {} is the same on "
+            "both nodes",
+            installation.pair.peer, installation.pair.peer_address, installation.port, opened.error(), installation.password_file)};
     auto row = peer.query(statement, deadline);
     if (!row) return Error{fmt::format("cannot query the server on {}: {}", installation.pair.peer, row.error())};
     return row;
@@ -51,7 +51,8 @@ Result<Survey> survey_peer(Installation const& installation, Instant deadline) {
                       parse_promotions(row->text(3))};
     survey.log.switch_points = parse_switch_points(row->text(4));
     if (std::string const segment = row->text(5); segment.size() == 16)
-        survey.log.oldest = (number_in(segment.substr(0, 8), 16) << 32U) + number_in(segment.substr(8), 16) * number_in(row->text(6));
+        survey.log.oldest =
+            (number_in(segment.substr(0, 8), 16) << 32U) + number_in(segment.substr(8), 16) * number_in(row->text(6));
     survey.checkpoint_timeline = static_cast<Timeline>(number_in(row->text(7)));
     survey.backup_progress = failure_in(row->text(8));
     if (!survey.log.end.promotions.contains(survey.log.end.timeline))
