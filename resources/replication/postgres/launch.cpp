@@ -35,6 +35,7 @@ Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instan
                        "hot_standby=on",
                        "wal_log_hints=on",
                        "restart_after_crash=off",
+                       "recovery_init_sync_method=syncfs",
                        "recovery_target_timeline=latest",
                        "wal_retrieve_retry_interval=1s",
                        "wal_receiver_timeout=10s",

@@ -49,17 +49,18 @@ Result<Done> Primary::begin_timeline(ServerView const& view, bool waiting, Insta
     return server_.set("synchronous_standby_names", waiting ? absent_standby : "", deadline);
 }
 
-// The startup process may notice the request and then sleep for wal_retrieve_retry_interval. Each further request wakes it.
+// The startup process may notice the request and then sleep for wal_retrieve_retry_interval. Another request wakes it.
 Result<Done> Primary::await_promotion(Instant deadline) {
-    for (;;) {
-        auto const requested = server_.query("SELECT pg_promote(false)", deadline);
-        pause_before(deadline);
+    if (auto const requested = server_.query("SELECT pg_promote(false)", deadline); !requested) return requested.failure();
+    while (pause_before(deadline)) {
         auto const promoted = server_.query("SELECT NOT pg_is_in_recovery()", deadline);
         if (!promoted) return promoted.failure();
-        if (promoted->is_true(0)) return installation_.data.contains("promote") ? installation_.data.remove("promote") : Done{};
-        if (!requested) return requested.failure();
-        if (!pause_before(deadline)) return Error{"the server is still replaying its log. Increase the attribute 'online-timeout'"};
+        if (promoted->is_true(0)) return installation_.data.remove("promote");
+        (void)server_.query(
+            "SELECT pg_promote(false) FROM pg_stat_get_activity(NULL) WHERE wait_event = 'RecoveryRetrieveRetryInterval'",
+            deadline);
     }
+    return Error{"the server is still replaying its log. Increase the attribute 'online-timeout'"};
 }
 
 Result<Done> Primary::promote(bool waiting, Instant deadline) {

@@ -119,7 +119,7 @@ Result<Done> Rebuild::run() {
 Result<Done> Rebuild::create() {
     auto const made = step("creating an empty database",
                            {installation_.program("initdb"), "--pgdata", new_copy_.path(), "--encoding=UTF8", "--locale=C.UTF-8",
-                            "--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums"},
+                            "--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums", "--no-sync"},
                            longest_step);
     if (!made) return made.failure();
     return install(!installation_.data.list().empty());
@@ -167,7 +167,7 @@ Result<Done> Rebuild::rewind(Survey const& survey) {
     }
     auto const rewound = step("rewinding to the log of " + peer,
                               {installation_.program("pg_rewind"), "--target-pgdata", new_copy_.path(), "--no-ensure-shutdown",
-                               "--source-server", installation_.peer_connection(rebuild_application)},
+                               "--no-sync", "--source-server", installation_.peer_connection(rebuild_application)},
                               longest_step);
     if (!rewound) return rewound.failure();
     if (!new_copy_.contains("backup_label")) return Error{"pg_rewind found nothing to rewind"};
@@ -182,7 +182,7 @@ Result<Done> Rebuild::base_backup(Survey const& survey) {
     if (auto const removed = remove_new_copy(); !removed) return removed.failure();
     return step("taking a base backup from " + installation_.pair.peer,
                 {installation_.program("pg_basebackup"), "--pgdata", new_copy_.path(), "--checkpoint=fast", "--wal-method=stream",
-                 "--slot", survey.log.end.replica_name(), "--no-password", "--no-manifest", "--dbname",
+                 "--slot", survey.log.end.replica_name(), "--no-password", "--no-manifest", "--no-sync", "--dbname",
                  installation_.peer_connection(rebuild_application)},
                 longest_step);
 }
@@ -195,11 +195,7 @@ Result<Done> Rebuild::keep_configuration(bool same_system) {
     for (std::string const& name : installation_.data.list())
         if (is_configuration_file(name)) command.push_back(installation_.data.path() + "/" + name);
     if (command.size() == without_files) return Done{};
-    if (auto const copied = step({}, command, longest_step); !copied) return copied.failure();
-    Arguments flush{"sync", "--"};
-    for (std::size_t index = without_files; index < command.size(); ++index)
-        flush.push_back(target + command[index].substr(command[index].rfind('/')));
-    return step({}, flush, longest_step);
+    return step({}, std::move(command), longest_step);
 }
 
 // The server replays the log until the copy is consistent, and exits. It admits no client.
@@ -211,19 +207,22 @@ Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
     if (!done) return done;
     Arguments command{installation_.program("postgres")};
     append(command, installation_.server_arguments(new_copy_));
-    append_settings(command, {"hot_standby=off", "listen_addresses=",
-                              fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()), "ssl=off", "archive_mode=off",
-                              "logging_collector=off", "log_destination=stderr", "wal_log_hints=on", "recovery_target=immediate",
-                              "recovery_target_action=shutdown", "recovery_target_timeline=latest", "recovery_min_apply_delay=0",
-                              "wal_retrieve_retry_interval=200ms", "primary_slot_name=" + survey.log.end.replica_name(),
-                              "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
+    append_settings(
+        command,
+        {"hot_standby=off", "listen_addresses=", fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()), "ssl=off",
+         "archive_mode=off", "logging_collector=off", "log_destination=stderr", "wal_log_hints=on", "recovery_target=immediate",
+         "recovery_target_action=shutdown", "recovery_target_timeline=latest", "recovery_min_apply_delay=0", "fsync=off",
+         "wal_retrieve_retry_interval=200ms", "primary_slot_name=" + survey.log.end.replica_name(),
+         "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
     return step("replaying the log of " + installation_.pair.peer, std::move(command),
                 shortest_catch_up_limit + (boot_now() - began_) * 10);
 }
 
 // The old copy takes the place of the new one. Under the name "new", the next clean-up removes it.
 Result<Done> Rebuild::install(bool keep_old) {
-    if (cancelled_) return Error{"the rebuild was cancelled"};
+    // The earlier steps flush nothing, because one flush of the filesystem is much faster than one for each file.
+    auto const flushed = step("flushing the new copy to the disk", {"sync", "--file-system", "--", new_copy_.path()}, longest_step);
+    if (!flushed) return flushed.failure();
     if (auto const drawn = new_copy_.draw_id(installation_.pair.node); !drawn) return drawn.failure();
     if (!keep_old) return exchange_with_data(installation_, "new");
     std::string const name = fmt::format("replaced-{}", std::time(nullptr));
