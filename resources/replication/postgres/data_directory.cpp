@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <algorithm>
 #include <cstring>
@@ -15,6 +16,7 @@ namespace {
 
 constexpr char const* id_file = "clusterd.id";
 constexpr std::uint64_t first_user_oid = 16384;
+constexpr int initial_databases = 3;
 
 bool names_user_object(std::string const& file) {
     return number_in(file.substr(0, file.find_first_of("._"))) >= first_user_oid;
@@ -96,12 +98,23 @@ int DataDirectory::running_server() const {
 bool DataDirectory::has_user_files() const {
     std::vector<std::string> const databases = list("base");
     if (databases.empty()) return !list().empty();
-    if (!list("pg_tblspc").empty()) return true;
+    auto const databases_found =
+        std::count_if(databases.begin(), databases.end(), [](auto const& name) { return number_in(name) != 0; });
+    if (databases_found > initial_databases || !list("pg_tblspc").empty()) return true;
     return std::any_of(databases.begin(), databases.end(), [this](std::string const& database) {
         if (names_user_object(database)) return true;
         std::vector<std::string> const files = list("base/" + database);
         return std::any_of(files.begin(), files.end(), names_user_object);
     });
+}
+
+UniqueFd DataDirectory::open_parent() const {
+    UniqueFd parent(open(path_.substr(0, path_.rfind('/') + 1).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    struct stat status{};
+    if (!parent || fstatat(parent.get(), name().c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) return {};
+    if (S_ISDIR(status.st_mode) && status.st_uid == owner_.uid) return parent;
+    errno = EPERM;
+    return {};
 }
 
 bool DataDirectory::has_outside_parts() const {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/copies.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 #include "resources/replication/postgres/account.hpp"
 #include "resources/replication/postgres/formats.hpp"
 
@@ -47,6 +48,11 @@ public:
     bool has_user_files() const;
     // Tablespaces or the WAL are stored elsewhere, so a copy of this directory would share them with the original.
     bool has_outside_parts() const;
+
+    // Opens the parent directory for a change that root must make. The owner can redirect the path at any time, so this fails
+    // unless the directory that was opened really contains a data directory of the owner.
+    UniqueFd open_parent() const;
+    std::string name() const { return path_.substr(path_.rfind('/') + 1); }
 
 private:
     std::string path_;

@@ -174,7 +174,10 @@ Result<Done> create_work_directory(Installation const& found) {
         ActingAs const acting(owner);
         if (mkdir(path, 0700) == 0 || errno == EEXIST) return Done{};
     }
-    UniqueFd const directory(mkdir(path, 0700) == 0 ? open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1);
+    UniqueFd const parent = found.data.open_parent();
+    std::string const name = found.work.name();
+    bool const made = parent && mkdirat(parent.get(), name.c_str(), 0700) == 0;
+    UniqueFd const directory(made ? openat(parent.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) : -1);
     if (directory && fchown(directory.get(), owner.uid, owner.gid) == 0 && fsync(directory.get()) == 0) return Done{};
     return Error{fmt::format("cannot create {}: {}", path, std::strerror(errno))};
 }

@@ -25,10 +25,12 @@ constexpr std::string_view primary_query = R"(
     SELECT (SELECT max(flush_lsn) FROM named WHERE is_peer AND state = 'streaming'),
            (SELECT count(pg_terminate_backend(pid)) FROM named WHERE NOT is_peer))";
 
+// Objects that were created in single-user mode have the low numbers of system objects, so names are checked too.
 constexpr std::string_view user_objects_query = R"(
-    SELECT EXISTS (SELECT FROM pg_authid WHERE oid >= 16384 AND rolname <> '{}')
-        OR EXISTS (SELECT FROM pg_depend WHERE objid >= 16384)
-        OR EXISTS (SELECT FROM pg_namespace WHERE oid >= 16384 AND nspname !~ '^pg_')
+    SELECT EXISTS (SELECT FROM pg_authid WHERE rolname !~ '^pg_' AND rolname NOT IN (session_user, '{}'))
+        OR EXISTS (SELECT FROM pg_database WHERE datname NOT IN ('template0', 'template1', 'postgres'))
+        OR EXISTS (SELECT FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname NOT IN ('public', 'information_schema'))
+        OR EXISTS (SELECT FROM pg_depend WHERE objid >= 16384 OR refobjid = to_regnamespace('public'))
         OR EXISTS (SELECT FROM pg_largeobject_metadata))";
 
 }  // namespace

@@ -141,13 +141,13 @@ void Primary::look(ServerView const& view, CopyState& state, Instant deadline) {
         problem_ = provided ? "" : "cannot prepare the server for its replica: " + provided.error();
     }
     state.message = problem_;
-    if (!*waiting_ || names_replica) return;
-    // Somebody else has changed the setting. Without a confirmed offset, the core marks the replica and enters sync again.
+    bool const strict = installation_.pair.mode == ReplicationMode::strict;
+    bool const as_set = names_replica || (!*waiting_ && (!strict || view.synchronous_standby == absent_standby));
+    if (as_set) return;
+    // Without a confirmed offset, the core marks the replica and enters sync again. In strict mode it does not react.
     state.acknowledged.reset();
     state.message = "synchronous_standby_names was changed by something other than clusterd";
-    // In strict mode the core does not react to that, so the setting is put back here.
-    if (installation_.pair.mode == ReplicationMode::strict)
-        (void)server_.set("synchronous_standby_names", view.end.replica_name(), deadline);
+    if (strict) (void)server_.set("synchronous_standby_names", view.end.replica_name(), deadline);
 }
 
 }  // namespace clusterd::postgres

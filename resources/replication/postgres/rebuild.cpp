@@ -1,10 +1,9 @@
 #include "resources/replication/postgres/rebuild.hpp"
 
-#include "clusterd/platform/os/files.hpp"
-
 #include <fmt/format.h>
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <cstdio>
 #include <cstring>
 #include <ctime>
@@ -25,21 +24,20 @@ bool is_configuration_file(std::string const& name) {
            name == "conf.d";
 }
 
-// Root does it only if the owner may not write to the parent of the data directory.
+// Root does it, because the owner may be unable to write to the parent of the data directory.
 Result<Done> exchange_with_data(Installation const& found, std::string const& name) {
-    UniqueFd const work(open(found.work.path().c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-    auto const exchange = [&] {
-        return renameat2(work.get(), name.c_str(), AT_FDCWD, found.data.path().c_str(), RENAME_EXCHANGE) == 0;
-    };
-    bool done = false;
+    UniqueFd work;
     {
         ActingAs const acting(found.data.owner());
-        done = exchange();
+        work.reset(open(found.work.path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     }
-    if (!done && errno == EACCES) done = exchange();
-    if (!done || fsync(work.get()) != 0)
-        return Error{fmt::format("cannot replace {}: {}", found.data.path(), std::strerror(errno))};
-    return os::sync_directory_of(found.data.path());
+    struct stat status{};
+    bool const owned = work && fstat(work.get(), &status) == 0 && status.st_uid == found.data.owner().uid;
+    if (!owned) return Error{fmt::format("{} is not a directory of the user {}", found.work.path(), found.data.owner().name)};
+    UniqueFd const parent = found.data.open_parent();
+    bool const done = parent && renameat2(work.get(), name.c_str(), parent.get(), found.data.name().c_str(), RENAME_EXCHANGE) == 0;
+    if (done && fsync(work.get()) == 0 && fsync(parent.get()) == 0) return Done{};
+    return Error{fmt::format("cannot replace {}: {}", found.data.path(), std::strerror(errno))};
 }
 
 }  // namespace
@@ -143,12 +141,12 @@ Result<Done> Rebuild::rebuild() {
         if (made) made = catch_up(*survey, same_system);
     }
     if (!made) {
-        made = base_backup(*survey);
+        made = base_backup(*survey, made.error());
         if (made) made = catch_up(*survey, same_system);
     }
     if (!made) return made;
-    // The primary's log says nothing about a different database, so its data may exist nowhere else.
-    return install(!same_system && installation_.data.has_user_files());
+    // A different database may hold something that exists nowhere else, even if it looks empty.
+    return install(!same_system);
 }
 
 // pg_rewind destroys its target if it fails, so it works on a copy. Some filesystems share the unchanged blocks.
@@ -178,19 +176,19 @@ Result<Done> Rebuild::rewind(Survey const& survey) {
     return Done{};
 }
 
-Result<Done> Rebuild::base_backup(Survey const& survey) {
+Result<Done> Rebuild::base_backup(Survey const& survey, std::string const& rewind_failure) {
     if (auto const removed = remove_new_copy(); !removed) return removed.failure();
-    return step("taking a base backup from " + installation_.pair.peer,
+    std::string const cause = rewind_failure.empty() ? "" : " (the rewind failed: " + rewind_failure + ")";
+    return step("taking a base backup from " + installation_.pair.peer + cause,
                 {installation_.program("pg_basebackup"), "--pgdata", new_copy_.path(), "--checkpoint=fast", "--wal-method=stream",
                  "--slot", survey.log.end.replica_name(), "--no-password", "--no-manifest", "--no-sync", "--dbname",
                  installation_.peer_connection(rebuild_application)},
                 longest_step);
 }
 
-// Both tools bring the peer's configuration files. They stay only in a first replica, whose own files are then put aside.
-Result<Done> Rebuild::keep_configuration(bool same_system) {
-    std::string const target = same_system ? new_copy_.path() : installation_.work.path();
-    Arguments command{"cp", "-a", "--remove-destination", "--target-directory", target, "--"};
+// Both tools bring the peer's configuration files. They stay only in a first replica.
+Result<Done> Rebuild::keep_configuration() {
+    Arguments command{"cp", "-a", "--remove-destination", "--target-directory", new_copy_.path(), "--"};
     std::size_t const without_files = command.size();
     for (std::string const& name : installation_.data.list())
         if (is_configuration_file(name)) command.push_back(installation_.data.path() + "/" + name);
@@ -202,7 +200,7 @@ Result<Done> Rebuild::keep_configuration(bool same_system) {
 Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
     if (new_copy_.promotions() != survey.log.end.promotions) return Error{"the primary was restarted"};
     Result<Done> done = new_copy_.drop_id();
-    if (done) done = keep_configuration(same_system);
+    if (done && same_system) done = keep_configuration();
     if (done) done = new_copy_.write("standby.signal", "");
     if (!done) return done;
     Arguments command{installation_.program("postgres")};

@@ -40,9 +40,9 @@ private:
     Result<Done> create();
     Result<Done> rebuild();
     Result<Done> rewind(Survey const& survey);
-    Result<Done> base_backup(Survey const& survey);
+    Result<Done> base_backup(Survey const& survey, std::string const& rewind_failure);
     Result<Done> catch_up(Survey const& survey, bool same_system);
-    Result<Done> keep_configuration(bool same_system);
+    Result<Done> keep_configuration();
     Result<Done> install(bool keep_old);
     Result<Done> remove_new_copy();
     Result<Done> step(std::string const& description, Arguments command, Duration limit);

@@ -2,6 +2,7 @@
 import os
 
 from replication.adapter import DATA, Adapter
+from replication.postgres_client import Connection
 from tools import Skip
 
 PASSWORD_FILE = "/run/lab/pg-password"
@@ -31,12 +32,6 @@ def as_postgres(node, *arguments, **options):
 def sql(node, statement):
     """Runs a statement as the superuser on that node, and returns the output."""
     return as_postgres(node, f"/usr/lib/postgresql/{newest_version()}/bin/psql", "-XqAtc", statement).stdout.strip()
-
-
-def query(connection, statement, *values):
-    with connection.cursor() as cursor:
-        cursor.execute(statement, values or None)
-        return cursor.fetchall() if cursor.description else None
 
 
 class PostgresAdapter(Adapter):
@@ -79,28 +74,24 @@ class PostgresAdapter(Adapter):
         as_postgres(node, "tee", "-a", f"{directory}/pg_hba.conf", input=CLIENTS)
 
     def connect(self, address, **options):
-        import psycopg2  # Listing the scenarios must work without this module.
-        connection = psycopg2.connect(host=address, user="postgres", dbname="postgres", connect_timeout=3, sslmode="disable",
-                                      gssencmode="disable", tcp_user_timeout=8000, keepalives_idle=2, keepalives_interval=2,
-                                      **options)
-        connection.autocommit = True
-        return connection
+        return Connection(host=address, user="postgres", dbname="postgres", connect_timeout=5, sslmode="disable",
+                          gssencmode="disable", tcp_user_timeout=8000, keepalives_idle=2, keepalives_interval=2, **options)
 
     def create_schema(self, connection):
-        query(connection, "CREATE TABLE IF NOT EXISTS written (key bigint PRIMARY KEY); CREATE TABLE IF NOT EXISTS ballast (n int)")
+        connection.query("CREATE TABLE IF NOT EXISTS written (key bigint PRIMARY KEY); CREATE TABLE IF NOT EXISTS ballast (n int)")
 
     def write(self, connection, key):
-        query(connection, "INSERT INTO written VALUES (%s)", key)
+        connection.query(f"INSERT INTO written VALUES ({key})")
         return True
 
     def contains(self, connection, key):
-        return bool(query(connection, "SELECT 1 FROM written WHERE key = %s", key))
+        return bool(connection.query(f"SELECT 1 FROM written WHERE key = {key}"))
 
     def keys(self, connection):
-        return [row[0] for row in query(connection, "SELECT key FROM written")]
+        return [int(row[0]) for row in connection.query("SELECT key FROM written")]
 
     def use_disk_space(self, connection):
-        query(connection, "SET synchronous_commit = local; TRUNCATE ballast; INSERT INTO ballast SELECT generate_series(1, 100000)")
+        connection.query("SET synchronous_commit = local; TRUNCATE ballast; INSERT INTO ballast SELECT generate_series(1, 100000)")
 
 
 class DebianPostgresAdapter(PostgresAdapter):

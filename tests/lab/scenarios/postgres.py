@@ -5,7 +5,7 @@ import signal
 
 import config
 from replication import Pair
-from replication.postgres_adapter import DebianPostgresAdapter, PostgresAdapter, as_postgres, query, sql
+from replication.postgres_adapter import DebianPostgresAdapter, PostgresAdapter, as_postgres, sql
 from runner import scenario
 from tools import LabError, alive, boot_ms, signal_process
 
@@ -60,9 +60,9 @@ def postgres_with_debians_layout(run):
     with Pair(run, adapter, start=False) as pair:
         alpha, beta = pair.nodes
         adapter.leave_to_clusterd(alpha)
-        for node in pair.nodes:
-            node.start(wait=False)
-        await_copy(pair, beta, "to be refused", lambda copy: "echo manual" in (copy["message"] or ""))
+        alpha.start()
+        beta.start()
+        await_copy(pair, beta, "to be refused", lambda copy: "echo manual" in (copy["progress"] or ""))
         adapter.leave_to_clusterd(beta)
         pair.start_writer()
         pair.settle("alpha")
@@ -109,9 +109,9 @@ def a_predecessor_cannot_stop_the_waiting(pair, primary):
         signal_server(pair, pair.other(primary), signal.SIGKILL)
         await_outdated(pair, pair.other(primary))
         pair.settle(primary.name)
-        with contextlib.suppress(Exception):
-            query(stale, "ALTER SYSTEM SET synchronous_standby_names = ''")
-        pair.run.expect(stale.closed, "the connection of the earlier agent host could still turn the waiting off")
+        with contextlib.suppress(LabError):
+            stale.query("ALTER SYSTEM SET synchronous_standby_names = ''")
+            pair.run.expect(False, "the connection of the earlier agent host could still turn the waiting off")
 
 
 def a_slow_checkpointer_delays_sync(pair, primary):
@@ -130,17 +130,12 @@ def a_slow_checkpointer_delays_sync(pair, primary):
 
 def another_standby_does_not_count(pair, primary):
     name = sql(primary, "SHOW synchronous_standby_names")
-    with pair.in_client():
-        import psycopg2.extras
-        other = psycopg2.connect(host=config.ADDRESS, user="postgres", application_name=name,
-                                 connection_factory=psycopg2.extras.PhysicalReplicationConnection)
-    with contextlib.closing(other), other.cursor() as cursor:
-        cursor.execute("IDENTIFY_SYSTEM")
-        _, timeline, position, _ = cursor.fetchone()
-        pid = other.get_backend_pid()
-        with contextlib.suppress(psycopg2.Error):
-            cursor.start_replication(start_lsn=position, timeline=timeline)
-        pair.wait("the other standby to be disconnected", lambda: not sql(primary, f"SELECT 1 FROM pg_stat_activity WHERE pid = {pid}"))
+    with connect(pair, primary, application_name=name, replication="true") as other:
+        _, timeline, position, _ = other.query("IDENTIFY_SYSTEM")[0]
+        with contextlib.suppress(LabError):
+            other.query(f"START_REPLICATION {position} TIMELINE {timeline}")
+        connected = f"SELECT 1 FROM pg_stat_activity WHERE pid = {other.pid}"
+        pair.wait("the other standby to be disconnected", lambda: not sql(primary, connected))
     pair.settle(primary.name)
 
 
@@ -168,12 +163,12 @@ def postgres_strict(run):
             beta.power_cut()
             since = boot_ms()
             commit = pool.submit(pair.adapter.write, connection, 0)
-            waiting = f"{WAITING_COMMITS} AND pid = {connection.get_backend_pid()}"
+            waiting = f"{WAITING_COMMITS} AND pid = {connection.pid}"
             pair.wait("the commit to wait", lambda: sql(alpha, waiting) == "1")
-            sql(alpha, f"SELECT pg_cancel_backend({connection.get_backend_pid()})")
+            sql(alpha, f"SELECT pg_cancel_backend({connection.pid})")
             run.expect(commit.result() and connection.notices, "a cancelled commit no longer succeeds with a warning")
             run.expect(pair.adapter.contains(connection, 0), "a cancelled commit is no longer visible")
-        pair.wait("alpha to continue alone", lambda: run.view(alpha)["membership"] == "alone")
+        pair.wait("alpha to continue alone", lambda: run.permit(alpha) == "alone")
         run.expect(not [ack for ack in pair.writer.acks() if ack.began > since], "a commit was acknowledged without the replica")
 
         run.step("both nodes are off, and the replica returns first")
@@ -207,8 +202,11 @@ def postgres_operator_chooses(run):
     adapter = PostgresAdapter(initialized=("alpha", "beta"))
     with Pair(run, adapter, start=False) as pair:
         alpha, beta = pair.nodes
+        run.lab.disk("both", "eio")  # A node that runs alone would promote its copy, and keep the other one.
         for node in pair.nodes:
             node.start(wait=False)
+        pair.wait("the nodes to join", lambda: run.permit(alpha) == "joined")
+        run.lab.heal()
         for node in pair.nodes:
             await_copy(pair, node, "to start", lambda copy: copy["role"] == "replica" and copy["has_data"], seen_by=alpha)
         run.expect(not pair.replication(alpha)["primary"], "a copy was promoted although both have data")
