@@ -7,19 +7,20 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <algorithm>
 #include <cstring>
 #include <filesystem>
+#include <set>
 
 namespace clusterd::postgres {
 namespace {
 
 constexpr char const* id_file = "clusterd.id";
-constexpr std::uint64_t first_user_oid = 16384;
-constexpr int initial_databases = 3;
 
-bool names_user_object(std::string const& file) {
-    return number_in(file.substr(0, file.find_first_of("._"))) >= first_user_oid;
+std::set<std::uint64_t> object_numbers(std::vector<std::string> const& files) {
+    std::set<std::uint64_t> numbers;
+    for (std::string const& file : files) numbers.insert(number_in(file.substr(0, file.find_first_of("._"))));
+    numbers.erase(0);
+    return numbers;
 }
 
 }  // namespace
@@ -95,17 +96,13 @@ int DataDirectory::running_server() const {
     return pid != 0 && std::filesystem::equivalent(fmt::format("/proc/{}/cwd", pid), path_, error) ? pid : 0;
 }
 
+// initdb makes three databases with the same tables, and template0 never changes.
 bool DataDirectory::has_user_files() const {
-    std::vector<std::string> const databases = list("base");
+    std::set<std::uint64_t> const databases = object_numbers(list("base"));
     if (databases.empty()) return !list().empty();
-    auto const databases_found =
-        std::count_if(databases.begin(), databases.end(), [](auto const& name) { return number_in(name) != 0; });
-    if (databases_found > initial_databases || !list("pg_tblspc").empty()) return true;
-    return std::any_of(databases.begin(), databases.end(), [this](std::string const& database) {
-        if (names_user_object(database)) return true;
-        std::vector<std::string> const files = list("base/" + database);
-        return std::any_of(files.begin(), files.end(), names_user_object);
-    });
+    if (databases != std::set<std::uint64_t>{1, 4, 5} || !list("pg_tblspc").empty()) return true;
+    std::set<std::uint64_t> const initial = object_numbers(list("base/4"));
+    return object_numbers(list("base/1")) != initial || object_numbers(list("base/5")) != initial;
 }
 
 UniqueFd DataDirectory::open_parent() const {

@@ -7,6 +7,7 @@
 #include "resources/replication/postgres/launch.hpp"
 #include "resources/replication/postgres/primary.hpp"
 #include "resources/replication/postgres/rebuild.hpp"
+#include "resources/replication/postgres/stalled_start.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
 #include <csignal>
@@ -21,6 +22,8 @@ constexpr Duration launch_timeout = std::chrono::seconds(30);
 // The core does not start a copy that needs a rebuild, so a stopped copy asks for one only this long. After that it can be started
 // again, in case it turns out to be the only copy left.
 constexpr Duration rebuild_request_period = std::chrono::milliseconds(1500);
+// After a switchover the core starts the demoted server at once. A later start means that the group was offline.
+constexpr Duration start_after_switchover = std::chrono::seconds(2);
 constexpr int failed_starts_before_rebuild = 3;
 
 // No look can notice a hung server during a call. The core repeats a change of a setting that has failed.
@@ -124,7 +127,7 @@ public:
         bool const was_primary = state == "shut down";
         if (!was_primary && state != "shut down in recovery")
             return Error{"the server did not shut down cleanly; see " + installation_.log_file()};
-        demoted_ = true;
+        switchover_until_ = boot_now() + start_after_switchover;
         LogEnd const end{.system = std::to_string(static_cast<std::int64_t>(number_in((*control)["Database system identifier"]))),
                          .timeline = static_cast<Timeline>(number_in(
                              (*control)[was_primary ? "Latest checkpoint's TimeLineID" : "Min recovery ending loc's timeline"])),
@@ -170,7 +173,7 @@ private:
 
     Result<Done> launch(Instant deadline) {
         Tools tools(installation_, context_);
-        auto const log_size = launch_server(installation_, tools, process_, std::exchange(demoted_, false), deadline);
+        auto const log_size = launch_server(installation_, tools, process_, boot_now() < switchover_until_, deadline);
         if (!log_size) return log_size.failure();
         log_start_ = *log_size;
         launched_ = true;
@@ -213,7 +216,14 @@ private:
         if (!answered_) {
             LockFile const lock = installation_.data.lock_file();
             state.message = "recovering";
-            if (lock.pid != pid || !lock.ready) return Done{};
+            if (lock.pid != pid || !lock.ready) {
+                if (!stalled_start_.observe(pid)) return Done{};
+                start_failure_ = "the server cannot accept connections with the WAL that it has; see " + installation_.log_file();
+                failed_starts_ = failed_starts_before_rebuild;
+                launched_ = true;
+                (void)process_.end(SIGINT, deadline);
+                return Done{};
+            }
         }
         // A recovery conflict or an administrator can end a connection of a healthy server.
         auto view = server_.view(deadline);
@@ -232,9 +242,25 @@ private:
             primary_.look(*view, state, deadline);
         else
             follower_.look(*view, state, deadline);
+        if (view->replay_paused && !limits_checked_) restart_if_limits_are_too_low(deadline);
+        limits_checked_ = view->replay_paused;
         if (state.streaming) rebuild_failure_.clear();
         if (state.needs_rebuild && !rebuild_failure_.empty()) state.message = "the last rebuild failed: " + rebuild_failure_;
         return Done{};
+    }
+
+    // A replica pauses its replay for good when the primary has a higher limit. The core starts it again, and it inherits the
+    // limit.
+    void restart_if_limits_are_too_low(Instant deadline) {
+        auto control = Tools(installation_, context_).control_data(installation_.data, deadline);
+        if (!control) return;
+        for (auto const& [name, label] : inherited_limits) {
+            auto const value = server_.query(std::string("SHOW ") + name, deadline);
+            if (!value || number_in(value->text(0)) >= number_in((*control)[label])) continue;
+            start_failure_ = std::string("the replica is restarted, because the primary has a higher ") + name;
+            (void)process_.end(SIGINT, deadline);
+            return;
+        }
     }
 
     bool has_data(CopyRole role, Instant deadline) {
@@ -259,10 +285,12 @@ private:
     Primary primary_{installation_, server_};
     Follower follower_{installation_, server_};
     std::optional<Rebuild> task_;
+    StalledStart stalled_start_;
 
     bool launched_ = false;  // This engine has started the server that runs.
     bool answered_ = false;  // That server has finished starting.
-    bool demoted_ = false;
+    bool limits_checked_ = false;
+    Instant switchover_until_ = long_ago;
     bool stopped_on_request_ = false;
     std::size_t log_start_ = 0;
     int failed_starts_ = 0;

@@ -15,13 +15,6 @@ namespace {
 
 constexpr off_t log_tail_size = 8192;
 
-// A replica does not start if one of these is lower than on the primary that wrote its log. The second name is pg_controldata's.
-constexpr std::pair<char const*, char const*> inherited_limits[] = {{"max_connections", "max_connections setting"},
-                                                                    {"max_worker_processes", "max_worker_processes setting"},
-                                                                    {"max_wal_senders", "max_wal_senders setting"},
-                                                                    {"max_prepared_transactions", "max_prepared_xacts setting"},
-                                                                    {"max_locks_per_transaction", "max_locks_per_xact setting"}};
-
 // The log of a crashed primary may end where a replica cannot accept connections, such as in a transaction with many savepoints.
 // Single-user mode recovers without admitting clients, and ends the log with a checkpoint. It keeps the WAL that pg_rewind needs.
 constexpr char const* recover_then_serve =

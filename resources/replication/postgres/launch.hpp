@@ -8,6 +8,14 @@ namespace clusterd::postgres {
 // No replica ever has this name, so commits wait while it is the synchronous standby.
 inline constexpr char const* absent_standby = "clusterd_nobody";
 
+// A replica does not start if one of these is lower than on the primary that wrote its log. The second name is pg_controldata's.
+inline constexpr std::pair<char const*, char const*> inherited_limits[] = {
+    {"max_connections", "max_connections setting"},
+    {"max_worker_processes", "max_worker_processes setting"},
+    {"max_wal_senders", "max_wal_senders setting"},
+    {"max_prepared_transactions", "max_prepared_xacts setting"},
+    {"max_locks_per_transaction", "max_locks_per_xact setting"}};
+
 // Fails if a server that clusterd did not start uses the data or the port.
 Result<Done> check_no_other_server(Installation const& installation);
 

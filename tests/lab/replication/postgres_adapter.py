@@ -35,10 +35,11 @@ def sql(node, statement):
 
 
 class PostgresAdapter(Adapter):
-    """The nodes in `initialized` start with a database that has a user's role. The others start with an empty directory."""
+    """The nodes in `initialized` start with a database that has a user's table. The others start with an empty directory."""
 
     programs = ("postgres",)
     disk_mib = 384
+    permit_s = 2
     data = f"{DATA}/pg"
 
     def __init__(self, replication="sync", initialized=("alpha",)):
@@ -67,7 +68,8 @@ class PostgresAdapter(Adapter):
         if node.name in self.initialized:
             as_postgres(node, f"{self.bin}/initdb", "--no-sync", "--wal-segsize=1", "--locale=C", "--auth=peer", self.data)
             self.configure(node, self.data)
-            as_postgres(node, f"{self.bin}/postgres", "--single", "-F", "-D", self.data, input=f"CREATE ROLE made_on_{node.name}\n")
+            as_postgres(node, f"{self.bin}/postgres", "--single", "-F", "-D", self.data,
+                        input=f"CREATE TABLE made_on_{node.name} ()\n")
 
     def configure(self, node, directory):
         as_postgres(node, "tee", "-a", f"{directory}/postgresql.conf", input=SMALL_SERVER)

@@ -5,7 +5,7 @@ import signal
 
 import config
 from replication import Pair
-from replication.postgres_adapter import DebianPostgresAdapter, PostgresAdapter, as_postgres, sql
+from replication.postgres_adapter import PASSWORD_FILE, DebianPostgresAdapter, PostgresAdapter, as_postgres, sql
 from runner import scenario
 from tools import LabError, alive, boot_ms, signal_process
 
@@ -202,18 +202,21 @@ def postgres_operator_chooses(run):
     adapter = PostgresAdapter(initialized=("alpha", "beta"))
     with Pair(run, adapter, start=False) as pair:
         alpha, beta = pair.nodes
-        run.lab.disk("both", "eio")  # A node that runs alone would promote its copy, and keep the other one.
+        # A node that runs alone would promote its copy, so no server may start before the nodes have joined.
         for node in pair.nodes:
+            node.run(["chmod", "644", PASSWORD_FILE])
             node.start(wait=False)
-        pair.wait("the nodes to join", lambda: run.permit(alpha) == "joined")
-        run.lab.heal()
+        for node in pair.nodes:
+            await_copy(pair, node, "to be refused", lambda copy: "chmod 600" in copy["progress"], seen_by=alpha)
+        for node in pair.nodes:
+            node.run(["chmod", "600", PASSWORD_FILE])
         for node in pair.nodes:
             await_copy(pair, node, "to start", lambda copy: copy["role"] == "replica" and copy["has_data"], seen_by=alpha)
         run.expect(not pair.replication(alpha)["primary"], "a copy was promoted although both have data")
         pair.accept_loss(alpha)
         pair.start_writer()
         pair.wait_for_write()
-        run.expect(pair.copy(beta)["kept"] and sql(beta, "SELECT to_regrole('made_on_beta')"), "the other database was not kept")
+        run.expect(pair.copy(beta)["kept"] and sql(beta, "SELECT to_regclass('made_on_beta')"), "the other database was not kept")
         pair.settle("alpha")
         pair.check()
         run.expect("replaced-" in beta.run(["ls", f"{adapter.data}.clusterd"]).stdout, "the other database was deleted")
