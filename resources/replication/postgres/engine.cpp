@@ -257,7 +257,7 @@ private:
         for (auto const& [name, label] : inherited_limits) {
             auto const value = server_.query(std::string("SHOW ") + name, deadline);
             if (!value || number_in(value->text(0)) >= number_in((*control)[label])) continue;
-            start_failure_ = std::string("the replica is restarted, because the primary has a higher ") + name;
+            start_failure_ = std::string("the primary has a higher ") + name;
             (void)process_.end(SIGINT, deadline);
             return;
         }
