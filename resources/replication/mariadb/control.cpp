@@ -1,0 +1,207 @@
+#include "resources/replication/mariadb/control.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+
+#include <fmt/format.h>
+
+#include <mysqld_error.h>
+
+namespace clusterd::mariadb {
+namespace {
+
+// This statement changes no data, but the server writes it to the binary log.
+constexpr char const* logged_no_op = "FLUSH QUERY CACHE";
+constexpr int most_read_only_attempts = 5;
+
+Result<Done> read_gtids(Row& row, std::string const& column, GtidList& list) {
+    auto parsed = parse_gtids(row[column]);
+    if (!parsed) return parsed.failure();
+    list = std::move(*parsed);
+    return Done{};
+}
+
+}  // namespace
+
+Result<Done> Control::connect(Instant deadline) {
+    if (session_.is_open()) return Done{};
+    auto connected = session_.open(settings_.local_login());
+    if (!connected && session_.access_denied())
+        return Error{connected.error() + "; root@localhost must be able to log in with the plugin unix_socket"};
+    if (connected) connected = take_over_control(deadline);
+    if (!connected) session_.close();
+    return connected;
+}
+
+// The server releases a named lock only when the holder's last statement has ended.
+Result<Done> Control::take_over_control(Instant deadline) {
+    if (auto ended = end_connections("ID = IS_USED_LOCK('clusterd.control')", deadline); !ended) return ended;
+    auto const lock = session_.first_row("SELECT GET_LOCK('clusterd.control', 1) AS taken", deadline);
+    if (!lock) return lock.failure();
+    if (number_in(*lock, "taken") != 1) return Error{"clusterd's previous connection to the server has not ended yet"};
+    return Done{};
+}
+
+Result<Done> Control::end_connections(std::string const& condition, Instant deadline) {
+    auto const rows = session_.query(
+        "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER <> 'system user' AND "
+        "COMMAND NOT IN ('Binlog Dump', 'Daemon') AND " + condition, deadline);
+    if (!rows) return rows.failure();
+    for (Row const& row : *rows) {
+        // The statement fails if the connection has ended in the meantime.
+        auto killed = session_.run({fmt::format("KILL CONNECTION {}", number_in(row, "ID"))}, deadline);
+        if (!session_.is_open()) return killed;
+    }
+    return Done{};
+}
+
+// SHOW MASTER STATUS is not used, because it needs a lock that a commit may hold while another commit waits for the replica.
+Result<ServerStatus> Control::status(Instant deadline) {
+    if (auto const connected = connect(deadline); !connected) return connected.failure();
+    auto row = session_.first_row("SELECT @@read_only + 0 AS read_only, @@global.server_id AS server_id, "
+                                  "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied", deadline);
+    if (!row) return row.failure();
+    ServerStatus status;
+    status.read_only = number_in(*row, "read_only") != 0;
+    status.server_id = static_cast<std::uint32_t>(number_in(*row, "server_id"));
+    auto read = read_gtids(*row, "logged", status.logged);
+    if (read) read = read_gtids(*row, "applied", status.applied);
+    if (read) read = status.read_only ? read_replica_status(status, deadline) : read_primary_status(status, deadline);
+    if (!read) return read.failure();
+    return status;
+}
+
+Result<Done> Control::read_replica_status(ServerStatus& status, Instant deadline) {
+    auto found = session_.first_row("SHOW SLAVE STATUS", deadline);
+    if (!found) return found.failure();
+    if (found->empty()) return Done{};
+    Row& row = *found;
+    status.receiving = row["Slave_IO_Running"] != "No";
+    status.connected = row["Slave_IO_Running"] == "Yes";
+    status.applying = row["Slave_SQL_Running"] == "Yes";
+    status.log_refused = number_in(row, "Last_IO_Errno") == ER_MASTER_FATAL_ERROR_READING_BINLOG;
+    status.receive_error = row["Last_IO_Error"];
+    // The server's own text may quote a statement, and with it a password or other private data.
+    if (std::uint64_t const error = number_in(row, "Last_SQL_Errno"); error != 0 && !status.applying)
+        status.apply_error = fmt::format("error {}", error);
+    return read_gtids(row, "Gtid_IO_Pos", status.received);
+}
+
+Result<Done> Control::read_primary_status(ServerStatus& status, Instant deadline) {
+    auto rows = session_.query("SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync_master%'", deadline);
+    if (!rows) return rows.failure();
+    Row values;
+    for (Row& row : *rows) values[row["Variable_name"]] = row["Value"];
+    status.waiting = values["Rpl_semi_sync_master_status"] == "ON";
+    status.has_replica = number_in(values, "Rpl_semi_sync_master_clients") != 0;
+    status.has_waiting_commit = number_in(values, "Rpl_semi_sync_master_wait_sessions") != 0;
+    return Done{};
+}
+
+Result<bool> Control::has_user_accounts(Instant deadline) {
+    auto const row = session_.first_row(
+        fmt::format("SELECT COUNT(*) AS accounts FROM mysql.global_priv WHERE User NOT IN "
+                    "('', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint', 'PUBLIC', {}, {})",
+                    literal(replication_account), literal(settings_.user)),
+        deadline);
+    if (!row) return row.failure();
+    return number_in(*row, "accounts") != 0;
+}
+
+Result<Done> Control::start_replication(Login const& primary, GtidList const& position, Instant deadline) {
+    return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON",
+                         "SET GLOBAL gtid_slave_pos = " + literal(format_gtids(position)),
+                         fmt::format("CHANGE MASTER TO MASTER_HOST = {}, MASTER_PORT = {}, MASTER_USER = {}, MASTER_PASSWORD = {}, "
+                                     "MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1",
+                                     literal(primary.address), primary.port, literal(primary.user), literal(primary.password)),
+                         "START SLAVE"},
+                        deadline);
+}
+
+// An administrator or a backup program may have paused the applying thread. It must run before the receiving thread stops.
+Result<Done> Control::stop_receiving(ServerStatus const& status, Instant deadline) {
+    if (!status.receiving) return Done{};
+    if (!status.applying && status.apply_error.empty())
+        if (auto started = session_.run({"START SLAVE SQL_THREAD"}, deadline); !started) return started;
+    return session_.run({"STOP SLAVE IO_THREAD"}, deadline);
+}
+
+Result<Done> Control::reset_replication(Instant deadline) {
+    return session_.run({"STOP SLAVE", "RESET SLAVE ALL"}, deadline);
+}
+
+Result<Done> Control::begin_history(Instant deadline) {
+    return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF", logged_no_op}, deadline);
+}
+
+// The account exists for both addresses, because it is replicated. Only the password's hash gets into the binary log.
+Result<Done> Control::create_replication_account(Instant deadline) {
+    auto const password = settings_.password();
+    if (!password) return password.failure();
+    auto hashed = session_.first_row("SELECT CONCAT('*', UPPER(SHA1(UNHEX(SHA1(" + literal(*password) + "))))) AS hash", deadline);
+    if (!hashed) return hashed.failure();
+    std::string const hash = literal((*hashed)["hash"]);
+    std::string const user = literal(replication_account);
+    for (std::string const& address : {settings_.replication.own_address, settings_.replication.peer_address}) {
+        auto const existing = session_.query(fmt::format("SELECT 1 FROM mysql.user WHERE User = {} AND Host = {} AND "
+                                                         "authentication_string = {} AND Repl_slave_priv = 'Y'",
+                                                         user, literal(address), hash), deadline);
+        if (!existing) return existing.failure();
+        if (!existing->empty()) continue;
+        auto granted = session_.run({fmt::format("GRANT REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, "
+                                                 "TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
+                                                 user, literal(address), hash)}, deadline);
+        if (!granted) return granted;
+    }
+    return Done{};
+}
+
+// The setting is in effect when the statement returns, even if no replica is connected. A server that has fallen back to
+// asynchronous replication keeps the setting but does not wait, so the status is checked.
+Result<Done> Control::set_waiting(bool waiting, Instant deadline) {
+    if (auto connected = connect(deadline); !connected) return connected;
+    auto set = session_.run({"SET GLOBAL rpl_semi_sync_master_timeout = 18446744073709551615, "
+                             "GLOBAL rpl_semi_sync_master_wait_no_slave = ON, GLOBAL rpl_semi_sync_master_wait_point = AFTER_SYNC",
+                             fmt::format("SET GLOBAL rpl_semi_sync_master_enabled = {}", waiting ? "ON" : "OFF")},
+                            deadline);
+    ServerStatus status;
+    if (set) set = read_primary_status(status, deadline);
+    if (set && status.waiting != waiting) return Error{"the server did not change Rpl_semi_sync_master_status"};
+    return set;
+}
+
+Result<Done> Control::allow_writes(bool run_events, Instant deadline) {
+    auto allowed = session_.run({"SET GLOBAL read_only = OFF"}, deadline);
+    return allowed && run_events ? session_.run({"SET GLOBAL event_scheduler = ON"}, deadline) : allowed;
+}
+
+// The statement may itself have to wait for the replica, so it gets a connection of its own.
+void Control::request_acknowledgement(Instant deadline) const {
+    Session session;
+    if (session.open(settings_.local_login())) (void)session.run({logged_no_op}, deadline);
+}
+
+// Killing a connection whose commit waits for the replica makes the other commits of its group report success at once.
+// So connections are ended only if no commit is waiting, and only those that have been in the way for a while.
+Result<bool> Control::forbid_writes(Instant deadline) {
+    auto prepared = session_.run({"SET GLOBAL event_scheduler = OFF"}, deadline);
+    if (prepared) prepared = end_connections("USER = " + literal(replication_account), deadline);
+    if (!prepared) return prepared.failure();
+    for (int attempt = 1;; ++attempt) {
+        auto const set = session_.run({"SET STATEMENT lock_wait_timeout = 1 FOR SET GLOBAL read_only = ON"}, deadline);
+        if (set) return true;
+        if (!session_.lock_timed_out()) return set.failure();
+        ServerStatus status;
+        if (auto const read = read_primary_status(status, deadline); !read) return read.failure();
+        if (status.waiting && attempt >= most_read_only_attempts) return false;
+        if (status.has_waiting_commit) continue;
+        auto const ended = end_connections(status.waiting ? "TIME_MS > 1500 AND STATE NOT LIKE 'Commit%'" : "TRUE", deadline);
+        if (!ended) return ended.failure();
+    }
+}
+
+Result<Done> Control::end_history(Instant deadline) {
+    auto set = session_.run({fmt::format("SET GLOBAL server_id = {0}, SESSION server_id = {0}", settings_.draw_server_id())}, deadline);
+    return set ? end_connections("TRUE", deadline) : set;
+}
+
+}  // namespace clusterd::mariadb

@@ -1,0 +1,75 @@
+// The statements with which clusterd observes and controls the local MariaDB server. They all use one connection.
+#pragma once
+
+#include "resources/replication/mariadb/gtid.hpp"
+#include "resources/replication/mariadb/settings.hpp"
+
+namespace clusterd::mariadb {
+
+struct ServerStatus {
+    bool read_only = true;
+    std::uint32_t server_id = 0;
+    GtidList logged;  // The end of the binary log, including commits that still wait for the replica.
+
+    // Only for a primary.
+    bool waiting = false;  // Commits wait for the replica.
+    bool has_replica = false;
+    bool has_waiting_commit = false;
+
+    // Only for a replica. One thread receives the primary's log into the relay log, and another thread applies the relay log.
+    bool receiving = false;
+    bool connected = false;
+    bool applying = false;
+    bool log_refused = false;  // The primary cannot send its log from the replica's position.
+    GtidList received;
+    GtidList applied;
+    std::string receive_error;
+    std::string apply_error;
+
+    GtidList stored() const { return later_of(logged, applied); }
+    std::uint64_t backlog() const { return log_position(later_of(applied, received)).offset - log_position(applied).offset; }
+    // Once both threads have stopped, starting either one discards the relay log.
+    bool can_apply_backlog() const { return apply_error.empty() && (receiving || applying); }
+};
+
+class Control {
+public:
+    explicit Control(Settings settings) : settings_(std::move(settings)) {}
+
+    // Connects if necessary. It first ends the previous connection of any engine, so that no old statement takes effect later.
+    Result<Done> connect(Instant deadline);
+    void disconnect() { session_.close(); }
+    bool nobody_listens() const { return session_.nobody_listens(); }
+
+    Result<ServerStatus> status(Instant deadline);
+    Result<bool> has_user_accounts(Instant deadline);
+
+    Result<Done> start_replication(Login const& primary, GtidList const& position, Instant deadline);
+    Result<Done> stop_receiving(ServerStatus const& status, Instant deadline);
+    // Discards the relay log.
+    Result<Done> reset_replication(Instant deadline);
+
+    // Writes the first event of a new history.
+    Result<Done> begin_history(Instant deadline);
+    Result<Done> create_replication_account(Instant deadline);
+    Result<Done> set_waiting(bool waiting, Instant deadline);
+    Result<Done> allow_writes(bool run_events, Instant deadline);
+    // Makes the replica acknowledge the end of the log again.
+    void request_acknowledgement(Instant deadline) const;
+
+    // Returns false if commits that wait for the replica are in the way. Only killing the server ends those safely.
+    Result<bool> forbid_writes(Instant deadline);
+    // Gives the server the id for its next history, and disconnects the clients, whose sessions would keep the old id.
+    Result<Done> end_history(Instant deadline);
+
+private:
+    Result<Done> take_over_control(Instant deadline);
+    Result<Done> read_replica_status(ServerStatus& status, Instant deadline);
+    Result<Done> read_primary_status(ServerStatus& status, Instant deadline);
+    Result<Done> end_connections(std::string const& condition, Instant deadline);
+
+    Settings const settings_;
+    Session session_;
+};
+
+}  // namespace clusterd::mariadb

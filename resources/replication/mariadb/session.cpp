@@ -1,0 +1,130 @@
+#include "resources/replication/mariadb/session.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/mariadb/client_library.hpp"
+
+#include <errmsg.h>
+#include <mysqld_error.h>
+#include <poll.h>
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+namespace clusterd::mariadb {
+namespace {
+
+constexpr unsigned silence_limit_seconds = 2;
+constexpr int cancellation_poll_ms = 50;
+
+// The server's global settings must not change the meaning of clusterd's statements.
+constexpr char const* session_settings =
+    "SET sql_mode = '', autocommit = 1, max_statement_time = 0, sql_select_limit = DEFAULT, tx_read_only = 0, wait_timeout = 28800";
+
+}  // namespace
+
+std::string literal(std::string_view text) {
+    std::string quoted = "'";
+    for (char const character : text) {
+        if (character == '\'' || character == '\\') quoted += character;
+        quoted += character;
+    }
+    return quoted + "'";
+}
+
+std::uint64_t number_in(Row const& row, std::string const& column) {
+    std::uint64_t number = 0;
+    if (auto const found = row.find(column); found != row.end())
+        std::from_chars(found->second.data(), found->second.data() + found->second.size(), number);
+    return number;
+}
+
+Result<Done> Session::open(Login const& login) {
+    close();
+    error_number_ = 0;
+    auto const& library = client_library();
+    if (!library) return library.failure();
+    connection_ = library->create(nullptr);
+    if (connection_ == nullptr) return Error{"there is not enough memory for a connection"};
+    for (auto const option : {MYSQL_OPT_CONNECT_TIMEOUT, MYSQL_OPT_READ_TIMEOUT, MYSQL_OPT_WRITE_TIMEOUT})
+        library->set_option(connection_, option, &silence_limit_seconds);
+    unsigned const no_local_files = 0;
+    library->set_option(connection_, MYSQL_OPT_LOCAL_INFILE, &no_local_files);
+    library->set_option(connection_, MYSQL_SET_CHARSET_NAME, "utf8mb4");
+    bool const local = !login.socket.empty();
+    if (library->connect(connection_, local ? "localhost" : login.address.c_str(), login.user.c_str(), login.password.c_str(),
+                         nullptr, static_cast<unsigned>(login.port), local ? login.socket.c_str() : nullptr, 0) == nullptr) {
+        Error const error = last_error();
+        close();
+        return error;
+    }
+    auto prepared = run({session_settings}, boot_now() + std::chrono::seconds(silence_limit_seconds));
+    if (!prepared) close();
+    return prepared;
+}
+
+void Session::close() {
+    if (connection_ != nullptr) client_library()->close(std::exchange(connection_, nullptr));
+}
+
+Result<Rows> Session::query(std::string const& statement, Instant deadline) {
+    error_number_ = 0;
+    if (connection_ == nullptr) return Error{"the connection to the server is closed"};
+    ClientLibrary const& library = *client_library();
+    if (library.send_query(connection_, statement.data(), statement.size()) != 0) return last_error();
+    if (!wait_for_response(deadline)) {
+        close();
+        return Error{"the server did not respond in time"};
+    }
+    if (library.read_query_result(connection_) != 0) return last_error();
+    MYSQL_RES* const result = library.store_result(connection_);
+    if (result == nullptr) return library.error_number(connection_) == 0 ? Result<Rows>(Rows{}) : last_error();
+    Rows rows;
+    while (char const* const* const values = library.fetch_row(result)) {
+        Row& row = rows.emplace_back();
+        for (unsigned column = 0; column < library.field_count(result); ++column)
+            row[library.field(result, column)->name] = values[column] == nullptr ? "" : values[column];
+    }
+    library.free_result(result);
+    return rows;
+}
+
+Result<Row> Session::first_row(std::string const& statement, Instant deadline) {
+    auto rows = query(statement, deadline);
+    if (!rows) return rows.failure();
+    return rows->empty() ? Row{} : std::move(rows->front());
+}
+
+Result<Done> Session::run(std::vector<std::string> const& statements, Instant deadline) {
+    for (std::string const& statement : statements)
+        if (auto const rows = query(statement, deadline); !rows) return rows.failure();
+    return Done{};
+}
+
+bool Session::nobody_listens() const {
+    return error_number_ == CR_CONNECTION_ERROR;
+}
+
+bool Session::access_denied() const {
+    return error_number_ == ER_ACCESS_DENIED_ERROR || error_number_ == ER_ACCESS_DENIED_NO_PASSWORD_ERROR;
+}
+
+bool Session::lock_timed_out() const {
+    return error_number_ == ER_LOCK_WAIT_TIMEOUT;
+}
+
+bool Session::wait_for_response(Instant deadline) const {
+    pollfd socket{client_library()->socket(connection_), POLLIN, 0};
+    while (poll(&socket, 1, std::min(ms_left(deadline), cancellation_poll_ms)) <= 0)
+        if (ms_left(deadline) == 0 || (cancelled_ != nullptr && *cancelled_)) return false;
+    return true;
+}
+
+// After an error of the client library, as opposed to one that the server reports, the connection is unusable.
+Error Session::last_error() {
+    error_number_ = client_library()->error_number(connection_);
+    Error error{client_library()->error_message(connection_)};
+    if ((error_number_ >= CR_MIN_ERROR && error_number_ <= CR_MAX_ERROR) || error_number_ == ER_CONNECTION_KILLED) close();
+    return error;
+}
+
+}  // namespace clusterd::mariadb

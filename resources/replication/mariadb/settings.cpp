@@ -1,0 +1,125 @@
+#include "resources/replication/mariadb/settings.hpp"
+
+#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
+#include "config/attributes.hpp"
+
+#include <unistd.h>
+#include <algorithm>
+#include <sstream>
+
+namespace clusterd::mariadb {
+namespace {
+
+constexpr std::size_t longest_password = 96;  // CHANGE MASTER accepts no more.
+
+// The promise that no acknowledged write is lost rests on these options, so they override the configuration files.
+constexpr std::array fixed_options{
+    "--read-only=ON",
+    "--skip-slave-start",
+    "--event-scheduler=OFF",
+    "--sync-binlog=1",
+    "--innodb-flush-log-at-trx-commit=1",
+    "--log-slave-updates=ON",
+    "--gtid-strict-mode=ON",
+    "--gtid-domain-id=0",
+    "--relay-log=clusterd-relay",
+    "--relay-log-index=clusterd-relay.index",
+    "--relay-log-info-file=clusterd-relay.info",
+    "--master-info-file=clusterd-primary.info",
+    "--slave-net-timeout=5",
+    "--rpl-semi-sync-master-enabled=OFF",
+    "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
+    "--rpl-semi-sync-master-wait-no-slave=ON",
+    "--rpl-semi-sync-master-timeout=18446744073709551615",
+    "--rpl-semi-sync-slave-kill-conn-timeout=1",
+    // Depending on the version, the opposite of either option makes crash recovery truncate the binary log.
+    "--rpl-semi-sync-slave-enabled=OFF",
+    "--init-rpl-role=MASTER",
+};
+
+}  // namespace
+
+Result<std::string> find_program(std::string const& name) {
+    for (char const* const directory : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/usr/libexec/"})
+        if (access((directory + name).c_str(), X_OK) == 0) return directory + name;
+    return Error{"the program " + name + " is not installed; install the package mariadb-server"};
+}
+
+Settings::Settings(ResourceSpec const& spec) : resource(spec.name), replication(replication_settings(spec)) {
+    Attributes const given(spec.attributes);
+    data = given.text("data");
+    while (data.size() > 1 && data.ends_with('/')) data.pop_back();
+    config = given.text("config");
+    socket = given.text("socket");
+    listen = given.text("listen");
+    user = given.text("user");
+    password_file = given.text("password-file");
+    port = given.number("port", 0);
+}
+
+Result<std::string> Settings::password() const {
+    auto const secret = read_secret_file(password_file);
+    if (!secret) return Error{"the password file " + secret.error()};
+    std::string line = secret->substr(0, secret->find_first_of("\r\n"));
+    bool const printable = std::all_of(line.begin(), line.end(), [](char each) { return each >= ' ' && each <= '~'; });
+    if (line.empty() || line.size() > longest_password || !printable)
+        return Error{"the first line of " + password_file + " must be a password of 1 to 96 printable ASCII characters"};
+    return line;
+}
+
+Result<Login> Settings::peer_login() const {
+    auto const secret = password();
+    if (!secret) return secret.failure();
+    return Login{.address = replication.peer_address, .port = port, .user = replication_account, .password = *secret};
+}
+
+Result<std::vector<std::string>> Settings::command(std::string const& program) const {
+    auto const path = find_program(program);
+    if (!path) return path.failure();
+    std::vector<std::string> argv{*path};
+    if (!config.empty()) argv.push_back("--defaults-file=" + config);
+    return argv;
+}
+
+Result<ServerOptions> Settings::server_options() const {
+    auto argv = command("my_print_defaults");
+    if (!argv) return argv.failure();
+    argv->emplace_back("--mysqld");
+    auto const printed = os::run_child({.argv = *argv, .environment = std::vector<std::string>{}},
+                                       {.timeout = std::chrono::seconds(10), .errors = os::ErrorOutput::separate});
+    if (!printed) return Error{"cannot run " + argv->front() + ": " + printed.error()};
+    if (!printed->success())
+        return Error{"cannot read the server's configuration: " + printed->errors.substr(0, printed->errors.find('\n'))};
+    ServerOptions options;
+    std::istringstream lines(printed->output);
+    for (std::string line; std::getline(lines, line);) {
+        std::size_t const equals = std::min(line.find('='), line.size());
+        std::string name = line.substr(0, equals);
+        std::replace(name.begin(), name.end(), '_', '-');
+        for (std::string_view const prefix : {"--", "loose-"})
+            if (name.starts_with(prefix)) name.erase(0, prefix.size());
+        options[name] = line.substr(std::min(equals + 1, line.size()));
+    }
+    return options;
+}
+
+Result<std::vector<std::string>> Settings::server_command(std::string const& directory) const {
+    auto argv = command("mariadbd");
+    if (!argv) return argv;
+    std::string const log_name = binary_log_name;
+    argv->insert(argv->end(), {"--datadir=" + directory, "--pid-file=" + directory + "/clusterd-server.pid",
+                               "--server-id=" + std::to_string(draw_server_id()), "--log-bin=" + log_name,
+                               "--log-bin-index=" + log_name + ".index", std::string("--ignore-db-dirs=") + work_directory_name});
+    argv->insert(argv->end(), fixed_options.begin(), fixed_options.end());
+    return argv;
+}
+
+std::uint32_t Settings::draw_server_id() const {
+    constexpr std::uint32_t above_usual_ids = 1U << 16;
+    constexpr std::uint32_t upper_half = 1U << 31;
+    auto const drawn = above_usual_ids + static_cast<std::uint32_t>(draw_copy_id() % (upper_half - above_usual_ids));
+    return replication.node < replication.peer ? drawn : drawn + upper_half;
+}
+
+}  // namespace clusterd::mariadb

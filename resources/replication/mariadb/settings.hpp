@@ -1,0 +1,46 @@
+// The attributes of a <mariadb> resource, and the command lines and logins that follow from them.
+#pragma once
+
+#include "resources/replication/mariadb/session.hpp"
+#include "resources/replication/server_process.hpp"
+
+namespace clusterd::mariadb {
+
+inline constexpr char const* replication_account = "clusterd_replication";
+inline constexpr char const* binary_log_name = "clusterd-bin";
+inline constexpr char const* work_directory_name = ".clusterd";
+
+// Returns the path of one of MariaDB's programs.
+Result<std::string> find_program(std::string const& name);
+
+// The options of the server's own configuration files. The names have dashes instead of underscores.
+using ServerOptions = std::map<std::string, std::string>;
+
+struct Settings {
+    explicit Settings(ResourceSpec const& spec);
+
+    Login local_login() const { return {.socket = socket}; }
+    // These read the password file each time.
+    Result<std::string> password() const;
+    Result<Login> peer_login() const;
+
+    // The program, followed by the option that selects the configuration file.
+    Result<std::vector<std::string>> command(std::string const& program) const;
+    Result<ServerOptions> server_options() const;
+    // Starts a read-only server that follows nobody. The caller adds the options for the network and the error log.
+    Result<std::vector<std::string>> server_command(std::string const& directory) const;
+    // A random server id. The two nodes draw from different halves of the range.
+    std::uint32_t draw_server_id() const;
+
+    std::string resource;
+    std::string data;
+    std::string config;  // If this is empty, the server reads its usual files.
+    std::string socket;
+    std::string listen;
+    std::string user;
+    std::string password_file;
+    int port = 0;
+    ReplicationSettings replication;
+};
+
+}  // namespace clusterd::mariadb
