@@ -4,6 +4,7 @@ import os
 import shutil
 import sys
 
+import config
 from replication.adapter import DATA, Adapter
 from tools import Skip
 
@@ -83,7 +84,7 @@ class MariadbAdapter(Adapter):
     def create_schema(self, connection):
         """Only root can create the first account, so the statements run on the primary's node."""
         for node in self.nodes:
-            if os.path.exists(f"/proc/{node.pid}/root/run/mysqld/mysqld.sock") and self.sql(node, "SELECT @@read_only + 0") == "0":
+            if os.path.exists(f"/proc/{node.init[0]}/root/run/mysqld/mysqld.sock") and self.sql(node, "SELECT @@read_only + 0") == "0":
                 self.sql(node, SCHEMA)
         self.keys(connection)
 
@@ -138,3 +139,17 @@ class DebianAdapter(MariadbAdapter):
         node.run(["mariadb-install-db", "--rpm", "--cross-bootstrap", "--user=mysql", "--disable-log-bin", "--skip-test-db"],
                  timeout=120)
         node.run(["touch", "/var/lib/mysql/debian-10.11.flag"])
+
+
+class RecipeAdapter(DebianAdapter):
+    """The example file with the lab's addresses, quorum disk and permit."""
+
+    def cluster_xml(self, quorum):
+        with open(os.path.join(os.path.dirname(__file__), "../../../config/examples/mariadb-replicated.xml")) as file:
+            text = file.read()
+        for old, new in (("192.168.50.", f"{config.HEARTBEAT_NET}."), ("10.0.0.100", config.ADDRESS),
+                         ("10.0.0.1", f"{config.SERVICE_NET}."), ('name="shop"', 'name="lab"'),
+                         ("/etc/clusterd/secrets/mariadb", PASSWORD_FILE),
+                         ('/dev/disk/by-id/scsi-36001405a"/>', f'{quorum}"/> <timing permit="{self.permit_s}s"/>')):
+            text = text.replace(old, new)
+        return text
