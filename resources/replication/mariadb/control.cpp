@@ -148,7 +148,7 @@ Result<Done> Control::create_replication_account(Instant deadline) {
         if (!existing) return existing.failure();
         if (!existing->empty()) continue;
         auto granted = session_.run({fmt::format("GRANT REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, "
-                                                 "TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
+                                                 "EXECUTE, TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
                                                  user, literal(address), hash)}, deadline);
         if (!granted) return granted;
     }

@@ -102,6 +102,11 @@ Result<Done> DataJob::dump_primary() {
     if (locked)
         locked = lock.run({"SET wait_timeout = 10, lock_wait_timeout = 20", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
                           boot_now() + job_statement_timeout);
+    if (!locked && lock.lock_timed_out()) {
+        bool const strict = settings_.replication.mode == ReplicationMode::strict;
+        return Error{failure + "a schema change or a backup is in progress there" +
+                     (strict ? "; if the schema change waits for this replica, set replication=\"sync\" for the rebuild" : "")};
+    }
     if (!locked) return Error{failure + locked.error()};
     auto dump = std::async(std::launch::async, [&] {
         return run_tool("mariadb-dump",

@@ -82,9 +82,10 @@ class MariadbAdapter(Adapter):
         return Connection(self.client, address)
 
     def create_schema(self, connection):
-        """Only root can create the first account, so the statements run on the primary's node."""
+        """Only root can create the first account, so the statements run on the primary's node once it has a replica."""
+        replicas = "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE COMMAND = 'Binlog Dump'"
         for node in self.nodes:
-            if os.path.exists(f"/proc/{node.init[0]}/root/run/mysqld/mysqld.sock") and self.sql(node, "SELECT @@read_only + 0") == "0":
+            if os.path.exists(f"/proc/{node.init[0]}/root/run/mysqld/mysqld.sock") and self.sql(node, replicas) != "0":
                 self.sql(node, SCHEMA)
         self.keys(connection)
 
