@@ -115,5 +115,5 @@ def mariadb_restarts_lose_nothing(run):
 @scenario(daemons=False, fresh=True)
 def mariadb_random_faults(run):
     """Ten random faults lose no acknowledged write, and never leave two primaries."""
-    with Pair(run, MariadbAdapter()) as pair:
+    with Pair(run, MariadbAdapter(), write_interval_s=0.02) as pair:
         run_faults(pair)
