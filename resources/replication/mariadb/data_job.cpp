@@ -12,6 +12,7 @@ namespace clusterd::mariadb {
 namespace {
 
 constexpr Duration job_statement_timeout = std::chrono::seconds(30);
+constexpr Duration table_search_timeout = std::chrono::minutes(5);
 constexpr Duration primary_silence_limit = std::chrono::seconds(10);
 constexpr Duration job_poll_interval = std::chrono::milliseconds(50);
 constexpr Duration lock_renewal_interval = std::chrono::milliseconds(500);
@@ -27,6 +28,16 @@ std::string telling_line(std::string const& output) {
         if (line.find("ERROR") != std::string::npos) break;
     }
     return last;
+}
+
+// A restart empties a MEMORY table, and the server logs that as a write of its own. Such a replica would be rebuilt endlessly.
+Result<Done> refuse_memory_tables(Session& primary) {
+    auto table = primary.first_row("SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name FROM information_schema.TABLES "
+                                   "WHERE TABLE_SCHEMA <> 'information_schema' AND ENGINE = 'MEMORY' LIMIT 1",
+                                   boot_now() + table_search_timeout);
+    if (!table) return table.failure();
+    if (table->empty()) return Done{};
+    return Error{"the table " + (*table)["name"] + " uses the engine MEMORY, which a replica cannot keep; convert it to InnoDB"};
 }
 
 }  // namespace
@@ -107,6 +118,7 @@ Result<Done> DataJob::dump_primary() {
         return Error{failure + "a schema change or a backup is in progress there" +
                      (strict ? "; if the schema change waits for this replica, set replication=\"sync\" for the rebuild" : "")};
     }
+    if (locked) locked = refuse_memory_tables(lock);
     if (!locked) return Error{failure + locked.error()};
     auto dump = std::async(std::launch::async, [&] {
         return run_tool("mariadb-dump",
@@ -131,9 +143,10 @@ Result<Done> DataJob::install() {
     auto argv = settings_.command("mariadb-install-db");
     if (!argv) return argv.failure();
     argv->insert(argv->end(), {"--datadir=" + directory_.staging_path(), "--auth-root-authentication-method=socket",
-                               "--auth-root-socket-user=" + settings_.user, "--skip-test-db", "--skip-name-resolve",
-                               "--skip-log-bin", "--skip-log-error"});
-    return run_tool("mariadb-install-db", *argv, {{}, settings_.user, "/"});
+                               "--auth-root-socket-user=" + settings_.user, "--skip-test-db", "--cross-bootstrap",
+                               "--skip-log-bin", "--skip-log-error", "--tmpdir=."});
+    // Any server that starts removes the temporary tables of other servers from /tmp, so the installation does not use /tmp.
+    return run_tool("mariadb-install-db", *argv, {{}, settings_.user, directory_.staging_path()});
 }
 
 Result<Done> DataJob::load_dump() {
@@ -144,7 +157,7 @@ Result<Done> DataJob::load_dump() {
     if (auto started = start_temporary_server(session); !started) return started;
     session.close();
     // The client runs as root to log in. Its binary mode disables the commands that access files or run programs.
-    auto loaded = run_tool("loading the dump",
+    auto loaded = run_tool("the client that loads the dump",
                            {"/bin/sh", "-c", R"(exec "$@" < "$0")", directory_.dump_path(), *client, "--no-defaults",
                             "--binary-mode", "--user=root", "--socket=" + temporary_socket(), largest_packet,
                             "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
@@ -185,10 +198,10 @@ Result<Done> DataJob::start_temporary_server(Session& session) {
 Result<Done> DataJob::run_tool(std::string const& name, std::vector<std::string> argv, CommandSettings const& how) {
     OneShotResult const result = tools_.run(settings_.resource, "copy", std::move(argv), how, forever);
     if (result.succeeded()) return Done{};
-    if (result.end == OneShotResult::End::not_run) return Error{name + " failed: " + result.error};
+    if (result.end == OneShotResult::End::not_run) return Error{"cannot run " + name + ": " + result.error};
     if (result.end != OneShotResult::End::exited) return Error{name + " was cancelled"};
     std::string const cause = telling_line(result.output);
-    return Error{name + " failed: " + (cause.empty() ? "the program " + exit_in_words(result.wait_status) : cause)};
+    return Error{name + " " + exit_in_words(result.wait_status) + (cause.empty() ? "" : ": " + cause)};
 }
 
 }  // namespace clusterd::mariadb

@@ -19,6 +19,8 @@ innodb_use_native_aio = OFF
 aria_pagecache_buffer_size = 4M
 key_buffer_size = 1M
 skip_name_resolve
+open_files_limit = 1024
+tmpdir = /run/mariadb-tmp
 log_error = /run/lab/mariadb.log
 """
 SCHEMA = """CREATE DATABASE IF NOT EXISTS shop;
@@ -66,7 +68,8 @@ class MariadbAdapter(Adapter):
                 'hang-timeout="8s"> <restart limit="100" delay="100ms"/> </mariadb>')
 
     def boot_commands(self, node):
-        return ["touch /run/lab/mariadb.log", "chown mysql /run/lab/mariadb.log", "chmod o+x /run/lab"]
+        return ["touch /run/lab/mariadb.log", "chown mysql /run/lab/mariadb.log", "chmod o+x /run/lab",
+                "install -d -o mysql /run/mariadb-tmp"]
 
     def prepare(self, node):
         self.nodes.append(node)
