@@ -44,7 +44,9 @@ Result<Done> Control::take_over_control(Instant deadline) {
 Result<Done> Control::end_connections(std::string const& condition, Instant deadline) {
     auto const rows = session_.query(
         "SELECT ID FROM information_schema.PROCESSLIST WHERE ID <> CONNECTION_ID() AND USER <> 'system user' AND "
-        "COMMAND NOT IN ('Binlog Dump', 'Daemon') AND " + condition, deadline);
+        "COMMAND NOT IN ('Binlog Dump', 'Daemon') AND " +
+            condition,
+        deadline);
     if (!rows) return rows.failure();
     for (Row const& row : *rows) {
         // The statement fails if the connection has ended in the meantime.
@@ -57,8 +59,10 @@ Result<Done> Control::end_connections(std::string const& condition, Instant dead
 // SHOW MASTER STATUS is not used, because it needs a lock that a commit may hold while another commit waits for the replica.
 Result<ServerStatus> Control::status(Instant deadline) {
     if (auto const connected = connect(deadline); !connected) return connected.failure();
-    auto row = session_.first_row("SELECT @@read_only + 0 AS read_only, @@global.server_id AS server_id, "
-                                  "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied", deadline);
+    auto row = session_.first_row(
+        "SELECT @@read_only + 0 AS read_only, @@global.server_id AS server_id, "
+        "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied",
+        deadline);
     if (!row) return row.failure();
     ServerStatus status;
     status.read_only = number_in(*row, "read_only") != 0;
@@ -98,11 +102,10 @@ Result<Done> Control::read_primary_status(ServerStatus& status, Instant deadline
 }
 
 Result<bool> Control::has_user_accounts(Instant deadline) {
-    auto const row = session_.first_row(
-        fmt::format("SELECT COUNT(*) AS accounts FROM mysql.global_priv WHERE User NOT IN "
-                    "('', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint', 'PUBLIC', {}, {})",
-                    literal(replication_account), literal(settings_.user)),
-        deadline);
+    auto const row = session_.first_row(fmt::format("SELECT COUNT(*) AS accounts FROM mysql.global_priv WHERE User NOT IN "
+                                                    "('', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint', 'PUBLIC', {}, {})",
+                                                    literal(replication_account), literal(settings_.user)),
+                                        deadline);
     if (!row) return row.failure();
     return number_in(*row, "accounts") != 0;
 }
@@ -144,12 +147,15 @@ Result<Done> Control::create_replication_account(Instant deadline) {
     for (std::string const& address : {settings_.replication.own_address, settings_.replication.peer_address}) {
         auto const existing = session_.query(fmt::format("SELECT 1 FROM mysql.user WHERE User = {} AND Host = {} AND "
                                                          "authentication_string = {} AND Repl_slave_priv = 'Y'",
-                                                         user, literal(address), hash), deadline);
+                                                         user, literal(address), hash),
+                                             deadline);
         if (!existing) return existing.failure();
         if (!existing->empty()) continue;
-        auto granted = session_.run({fmt::format("GRANT REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, "
-                                                 "EXECUTE, TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
-                                                 user, literal(address), hash)}, deadline);
+        auto granted =
+            session_.run({fmt::format("GRANT REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, "
+                                      "EXECUTE, TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
+                                      user, literal(address), hash)},
+                         deadline);
         if (!granted) return granted;
     }
     return Done{};
@@ -200,7 +206,8 @@ Result<bool> Control::forbid_writes(Instant deadline) {
 }
 
 Result<Done> Control::end_history(Instant deadline) {
-    auto set = session_.run({fmt::format("SET GLOBAL server_id = {0}, SESSION server_id = {0}", settings_.draw_server_id())}, deadline);
+    auto set =
+        session_.run({fmt::format("SET GLOBAL server_id = {0}, SESSION server_id = {0}", settings_.draw_server_id())}, deadline);
     return set ? end_connections("TRUE", deadline) : set;
 }
 

@@ -139,6 +139,12 @@ bool DataDirectory::has_user_databases() const {
     return !found || *found;
 }
 
+bool DataDirectory::is_nearly_full() const {
+    constexpr std::uintmax_t room_for_a_start = 32U << 20;
+    std::error_code ignored;
+    return fs::space(path_, ignored).available < room_for_a_start;
+}
+
 CopyIdentity DataDirectory::identity() const {
     auto const text = as_user(user_, [&] {
         auto const content = os::read_file(path_ / identity_file, identity_size);

@@ -26,6 +26,7 @@ public:
     bool is_initialized() const;
     // Whether there is a database other than those of a new installation. A directory that cannot be read may have one.
     bool has_user_databases() const;
+    bool is_nearly_full() const;
 
     CopyIdentity identity() const;
     // This needs no free space once the file exists.

@@ -32,9 +32,10 @@ std::string telling_line(std::string const& output) {
 
 // A restart empties a MEMORY table, and the server logs that as a write of its own. Such a replica would be rebuilt endlessly.
 Result<Done> refuse_memory_tables(Session& primary) {
-    auto table = primary.first_row("SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name FROM information_schema.TABLES "
-                                   "WHERE TABLE_SCHEMA <> 'information_schema' AND ENGINE = 'MEMORY' LIMIT 1",
-                                   boot_now() + table_search_timeout);
+    auto table = primary.first_row(
+        "SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) AS name FROM information_schema.TABLES "
+        "WHERE TABLE_SCHEMA <> 'information_schema' AND ENGINE = 'MEMORY' LIMIT 1",
+        boot_now() + table_search_timeout);
     if (!table) return table.failure();
     if (table->empty()) return Done{};
     return Error{"the table " + (*table)["name"] + " uses the engine MEMORY, which a replica cannot keep; convert it to InnoDB"};
@@ -125,7 +126,7 @@ Result<Done> DataJob::dump_primary() {
                         {*program, "--no-defaults", "--protocol=tcp", "--host=" + login->address, "--user=" + login->user,
                          "--port=" + std::to_string(login->port), "--all-databases", "--single-transaction", "--master-data=1",
                          "--gtid", "--routines", "--events", "--hex-blob", "--dump-history", "--default-character-set=utf8mb4",
-                         largest_packet, "--result-file=" + directory_.dump_path()},
+                         "--ignore-table=mysql.help_topic", largest_packet, "--result-file=" + directory_.dump_path()},
                         {{"MYSQL_PWD=" + login->password}, settings_.user, "/"});
     });
     for (bool finished = false; !finished;) {
@@ -143,8 +144,8 @@ Result<Done> DataJob::install() {
     auto argv = settings_.command("mariadb-install-db");
     if (!argv) return argv.failure();
     argv->insert(argv->end(), {"--datadir=" + directory_.staging_path(), "--auth-root-authentication-method=socket",
-                               "--auth-root-socket-user=" + settings_.user, "--skip-test-db", "--cross-bootstrap",
-                               "--skip-log-bin", "--skip-log-error", "--tmpdir=."});
+                               "--auth-root-socket-user=" + settings_.user, "--skip-test-db", "--cross-bootstrap", "--skip-log-bin",
+                               "--skip-log-error", "--tmpdir=."});
     // Any server that starts removes the temporary tables of other servers from /tmp, so the installation does not use /tmp.
     return run_tool("mariadb-install-db", *argv, {{}, settings_.user, directory_.staging_path()});
 }
@@ -157,11 +158,11 @@ Result<Done> DataJob::load_dump() {
     if (auto started = start_temporary_server(session); !started) return started;
     session.close();
     // The client runs as root to log in. Its binary mode disables the commands that access files or run programs.
-    auto loaded = run_tool("the client that loads the dump",
-                           {"/bin/sh", "-c", R"(exec "$@" < "$0")", directory_.dump_path(), *client, "--no-defaults",
-                            "--binary-mode", "--user=root", "--socket=" + temporary_socket(), largest_packet,
-                            "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
-                           {});
+    auto loaded = run_tool(
+        "the client that loads the dump",
+        {"/bin/sh", "-c", R"(exec "$@" < "$0")", directory_.dump_path(), *client, "--no-defaults", "--binary-mode", "--user=root",
+         "--socket=" + temporary_socket(), largest_packet, "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
+        {});
     if (!loaded) return loaded;
     if (auto opened = session.open({.socket = temporary_socket()}); !opened) return opened;
     Instant const deadline = boot_now() + job_statement_timeout;

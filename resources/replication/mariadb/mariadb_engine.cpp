@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <strings.h>
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -34,6 +35,12 @@ bool enables_events(ServerOptions const& options) {
     auto const found = options.find("event-scheduler");
     if (found == options.end()) return false;
     return found->second.empty() || found->second == "1" || strcasecmp(found->second.c_str(), "on") == 0;
+}
+
+// A rebuild cannot repair other causes of a failed start, such as an unknown option.
+bool suggests_damage(std::string const& start_error) {
+    std::array const signs{"InnoDB", "Aria", "got signal", "privilege tables", "marked as crashed", "recovery", "binlog"};
+    return std::any_of(signs.begin(), signs.end(), [&](char const* sign) { return start_error.find(sign) != std::string::npos; });
 }
 
 class MariadbEngine final : public Engine {
@@ -232,8 +239,11 @@ private:
         distrusted_ = false;
         auto argv = settings_.server_command(settings_.data);
         if (!argv) return argv.failure();
-        argv->insert(argv->end(), {"--socket=" + settings_.socket, "--port=" + std::to_string(settings_.port), "--skip-networking=OFF",
-                                   "--bind-address=" + settings_.listen, "--log-error=" + error_log()});
+        argv->insert(argv->end(), {"--socket=" + settings_.socket, "--port=" + std::to_string(settings_.port),
+                                   "--skip-networking=OFF", "--bind-address=" + settings_.listen, "--log-error=" + error_log()});
+        // A replica that flushes each transaction separately falls behind a primary that flushes groups, which delays a promotion.
+        if (!options_.contains("slave-parallel-threads") && !options_.contains("slave-parallel-workers"))
+            argv->insert(argv->end(), {"--slave-parallel-threads=8", "--slave-parallel-mode=conservative"});
         run_.log_start = directory_.log_size(error_log());
         auto started = process_.start(*argv, settings_.user);
         run_.expected = static_cast<bool>(started);
@@ -288,7 +298,8 @@ private:
             std::string const error = run_.answered ? "" : directory_.first_error(error_log(), run_.log_start);
             problem_ = fmt::format("mariadbd {}{}; see {}", end.empty() ? "has ended" : end, error.empty() ? "" : ": " + error,
                                    error_log());
-            if (!run_.answered && ++failed_starts_ >= failures_before_rebuild) offers_rebuild_until_ = boot_now() + rebuild_offer;
+            bool const damaged = suggests_damage(error) && !directory_.is_nearly_full();
+            if (damaged && ++failed_starts_ >= failures_before_rebuild) offers_rebuild_until_ = boot_now() + rebuild_offer;
             forget_server();
         }
         identity_ = directory_.identity();
@@ -315,7 +326,8 @@ private:
         // A replica that reconnects does not repeat an acknowledgement that was lost, so the commit would wait for the next one.
         bool const stalled = status.has_waiting_commit && state.acknowledged == state.position.offset;
         Instant const now = boot_now();
-        if (std::exchange(run_.stalled_offset, state.position.offset) != state.position.offset || !stalled) run_.stalled_since = now;
+        if (std::exchange(run_.stalled_offset, state.position.offset) != state.position.offset || !stalled)
+            run_.stalled_since = now;
         if (run_.stalled_since == forever || now - run_.stalled_since < lost_acknowledgement_after) return;
         run_.stalled_since = now;
         control_.request_acknowledgement(now + lost_acknowledgement_after);
@@ -397,8 +409,10 @@ private:
     Result<std::string> obstacle_to_following(Login const& login, GtidList const& position, Instant deadline) const {
         Session primary;
         if (auto const opened = primary.open(login); !opened) return opened.failure();
-        auto row = primary.first_row("SELECT @@read_only + 0 AS read_only, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, ''), "
-                                     "NULLIF(@@gtid_slave_pos, '')) AS known", deadline);
+        auto row = primary.first_row(
+            "SELECT @@read_only + 0 AS read_only, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, ''), "
+            "NULLIF(@@gtid_slave_pos, '')) AS known",
+            deadline);
         if (!row) return row.failure();
         if (number_in(*row, "read_only") != 0) return Error{"the server is read-only"};
         auto const known = parse_gtids((*row)["known"]);

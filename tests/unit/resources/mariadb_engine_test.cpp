@@ -1,8 +1,8 @@
 // The parts of the MariaDB engine that need no server. The lab's scenarios (tests/lab/scenarios/mariadb.py) test the rest.
+#include "clusterd/platform/os/files.hpp"
 #include "resources/replication/mariadb/data_directory.hpp"
 #include "resources/replication/mariadb/gtid.hpp"
 #include "resources/replication/mariadb/session.hpp"
-#include "clusterd/platform/os/files.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -62,7 +62,8 @@ protected:
         return content ? *content : "(missing)";
     }
     void put_database(std::string const& place, std::string const& content) const {
-        for (char const* const name : {"mysql/db.MAD", "shop/orders.ibd", "ibdata1", "clusterd-bin.000001"}) put(place + name, content);
+        for (char const* const name : {"mysql/db.MAD", "shop/orders.ibd", "ibdata1", "clusterd-bin.000001"})
+            put(place + name, content);
     }
     void expect_replaced() const {
         for (char const* const name : {"mysql/db.MAD", "shop/orders.ibd", "ibdata1"}) EXPECT_EQ(get(name), "new") << name;
@@ -75,7 +76,8 @@ protected:
 };
 
 TEST_F(MariadbData, NewInstallationHasNoUserData) {
-    for (char const* const name : {"mysql/db.MAD", "sys/db.opt", "performance_schema/db.opt", "test/db.opt", "lost+found/1"}) put(name, "");
+    for (char const* const name : {"mysql/db.MAD", "sys/db.opt", "performance_schema/db.opt", "test/db.opt", "lost+found/1"})
+        put(name, "");
     EXPECT_FALSE(directory.has_user_databases());
     put("test/orders.frm", "");
     EXPECT_TRUE(directory.has_user_databases());
