@@ -25,7 +25,7 @@ constexpr Duration account_check_interval = std::chrono::seconds(1);
 // A stopped server asks for a rebuild only for this long. If there is no primary to copy, the old data is started again.
 constexpr Duration rebuild_offer = std::chrono::milliseconds(2500);
 constexpr int failures_before_rebuild = 3;
-constexpr std::uint64_t notable_backlog = 1000;
+constexpr std::uint64_t notable_backlog = 100;
 
 Instant soon(Instant deadline) {
     return std::min(deadline, boot_now() + short_call_timeout);
