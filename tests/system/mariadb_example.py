@@ -25,7 +25,8 @@ class ReplicatedMariadb:
     def prepare(self, world, node):
         node.write("/etc/clusterd/secrets/mariadb", "example\n", 0o600)
         # The client never logs in, which counts as a connection error unless name resolution is off.
-        node.write("/etc/mysql/conf.d/small.cnf", "[mysqld]\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\nskip_name_resolve\n")
+        node.write("/etc/mysql/conf.d/small.cnf",
+                   "[mysqld]\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\nskip_name_resolve\n")
 
     def begin(self, world, node):
         sql(node, "CREATE DATABASE shop; USE shop; CREATE TABLE orders AS SELECT seq FROM seq_1_to_1000")

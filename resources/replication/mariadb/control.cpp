@@ -180,10 +180,16 @@ Result<Done> Control::allow_writes(bool run_events, Instant deadline) {
     return allowed && run_events ? session_.run({"SET GLOBAL event_scheduler = ON"}, deadline) : allowed;
 }
 
-// The statement may itself have to wait for the replica, so it gets a connection of its own.
-void Control::request_acknowledgement(Instant deadline) const {
-    Session session;
-    if (session.open(settings_.local_login())) (void)session.run({logged_no_op}, deadline);
+// KILL QUERY ends the wait, and the commit reports success. A waiting commit is already in the binary log, so the position
+// that is read afterwards includes it. The query id makes sure that no later commit of the same connection is released.
+Result<Done> Control::release_commit(LogPosition const& received, Instant deadline) {
+    auto const waiter = session_.first_row(
+        "SELECT QUERY_ID FROM information_schema.PROCESSLIST WHERE STATE LIKE 'Waiting for semi-sync ACK%'", deadline);
+    if (!waiter) return waiter.failure();
+    auto const now = status(deadline);
+    if (!now) return now.failure();
+    if (waiter->empty() || !received.reaches(log_position(now->logged))) return Done{};
+    return session_.run({fmt::format("KILL QUERY ID {}", number_in(*waiter, "QUERY_ID"))}, deadline);
 }
 
 // Killing a connection whose commit waits for the replica makes the other commits of its group report success at once.

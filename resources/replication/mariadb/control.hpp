@@ -54,8 +54,8 @@ public:
     Result<Done> create_replication_account(Instant deadline);
     Result<Done> set_waiting(bool waiting, Instant deadline);
     Result<Done> allow_writes(bool run_events, Instant deadline);
-    // Makes the replica acknowledge the end of the log again.
-    void request_acknowledgement(Instant deadline) const;
+    // Lets the oldest waiting commit finish without an acknowledgement, provided that the replica has received the whole log.
+    Result<Done> release_commit(LogPosition const& received, Instant deadline);
 
     // Returns false if commits that wait for the replica are in the way. Only killing the server ends those safely.
     Result<bool> forbid_writes(Instant deadline);

@@ -134,7 +134,8 @@ bool DataDirectory::has_user_databases() const {
     auto const found = as_user(user_, [&] {
         if (!fs::exists(path_)) return false;
         std::vector<fs::path> const entries = data_entries(path_);
-        return fs::exists(work_ / "old") || std::any_of(entries.begin(), entries.end(), is_user_database);
+        bool const replacing_data = fs::exists(work_ / "old") && !fs::is_empty(work_ / "old");
+        return replacing_data || std::any_of(entries.begin(), entries.end(), is_user_database);
     });
     return !found || *found;
 }

@@ -323,14 +323,14 @@ private:
         std::optional<LogPosition> const received = replica_.received();
         if (received && received->history == state.position.history)
             state.acknowledged = std::min(received->offset, state.position.offset);
-        // A replica that reconnects does not repeat an acknowledgement that was lost, so the commit would wait for the next one.
+        // A replica that reconnects does not repeat an acknowledgement that was lost, and no later commit can pass those that wait.
         bool const stalled = status.has_waiting_commit && state.acknowledged == state.position.offset;
         Instant const now = boot_now();
         if (std::exchange(run_.stalled_offset, state.position.offset) != state.position.offset || !stalled)
             run_.stalled_since = now;
         if (run_.stalled_since == forever || now - run_.stalled_since < lost_acknowledgement_after) return;
         run_.stalled_since = now;
-        control_.request_acknowledgement(now + lost_acknowledgement_after);
+        (void)control_.release_commit(*received, deadline);
     }
 
     void describe_replica(CopyState& state, ServerStatus const& status, Instant deadline) {

@@ -86,6 +86,7 @@ def mariadb_restarts_lose_nothing(run):
         replica = pair.other(primary)
         mark_data(pair, "before-crash")
         drop_acknowledgements(replica)
+        pair.wait_for_write()
         pair.wait("a commit to wait", lambda: adapter.sql(primary, waiting) != "0")
         received = set(adapter.sql(replica, "SELECT id FROM shop.orders").split())
         end_process(pair.server(primary), signal.SIGKILL)
