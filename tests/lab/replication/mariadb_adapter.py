@@ -18,7 +18,6 @@ innodb_log_buffer_size = 2M
 innodb_use_native_aio = OFF
 aria_pagecache_buffer_size = 4M
 key_buffer_size = 1M
-skip_name_resolve
 open_files_limit = 1024
 tmpdir = /run/mariadb-tmp
 log_error = /run/lab/mariadb.log

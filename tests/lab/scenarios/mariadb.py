@@ -2,7 +2,7 @@
 import signal
 
 from replication import Pair, run_faults
-from replication.mariadb_adapter import MariadbAdapter, RecipeAdapter
+from replication.mariadb_adapter import DebianAdapter, MariadbAdapter, RecipeAdapter
 from runner import scenario
 from tools import end_process
 
@@ -115,6 +115,7 @@ def mariadb_restarts_lose_nothing(run):
 
 @scenario(daemons=False, fresh=True)
 def mariadb_random_faults(run):
-    """Ten random faults lose no acknowledged write, and never leave two primaries."""
-    with Pair(run, MariadbAdapter(), write_interval_s=0.02) as pair:
+    """Both nodes begin with the empty database of Debian's package. Ten random faults lose no acknowledged write, and never
+    leave two primaries."""
+    with Pair(run, DebianAdapter(), write_interval_s=0.02) as pair:
         run_faults(pair)
