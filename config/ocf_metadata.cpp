@@ -78,11 +78,22 @@ Result<OcfMetadata> parse_ocf_metadata(std::string_view xml) {
                 m.monitor_interval = timeout_of(attribute(*a, "interval"));
                 m.monitor_timeout = timeout_of(attribute(*a, "timeout"));
             }
+            if (attribute(*a, "name") == "monitor" && plain) {
+                std::string const role = attribute(*a, "role");
+                OcfMonitor const suggested{timeout_of(attribute(*a, "interval")), timeout_of(attribute(*a, "timeout"))};
+                if (role == "Promoted" || role == "Master") m.promoted_monitor = suggested;
+                if (role == "Unpromoted" || role == "Slave") m.unpromoted_monitor = suggested;
+            }
             if (m.actions.size() < max_entries) m.actions.insert(attribute(*a, "name"));
             if (attribute(*a, "name") == "promote") m.promotable = true;
             if (attribute(*a, "name") == "stop") m.stop_timeout = timeout_of(attribute(*a, "timeout"));
         }
     return m;
+}
+
+bool ocf_is_promotable(ResourceSpec const& resource) {
+    auto const found = resource.attributes.find("promotable");
+    return found != resource.attributes.end() && found->second == "yes";
 }
 
 std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec const& resource) {
@@ -103,6 +114,8 @@ std::vector<std::string> check_against(OcfMetadata const& metadata, ResourceSpec
     for (auto const& p : metadata.parameters)
         if (p.required && !resource.attributes.contains("param:" + p.name) && !resource.attributes.contains("param-file:" + p.name))
             wrong.push_back(fmt::format("the agent's parameter \"{}\" is missing", p.name));
+    if (ocf_is_promotable(resource) && !metadata.promotable)
+        wrong.push_back("the agent does not offer the action 'promote', so the resource cannot start. Remove promotable=\"yes\"");
     if (metadata.start_timeout > resource.online_timeout)
         wrong.push_back(fmt::format("the attribute 'online-timeout' is {}; the agent recommends {} for the start action", format_duration(resource.online_timeout), format_duration(metadata.start_timeout)));
     if (metadata.stop_timeout > resource.offline_timeout)

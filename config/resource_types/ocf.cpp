@@ -1,9 +1,24 @@
 // The descriptor of the resource type <ocf>.
 #include "config/advice.hpp"
 #include "config/common_attributes.hpp"
+#include "config/ocf_metadata.hpp"
 #include "config/types.hpp"
+#include "config/validation.hpp"
 
 namespace clusterd {
+namespace {
+
+void mark_promotable_agents(Spec& spec, Validation& /*file*/) {
+    for (GroupSpec& group : spec.groups) {
+        for (ResourceSpec& resource : group.resources) {
+            if (resource.type != "ocf" || !ocf_is_promotable(resource)) continue;
+            resource.traits.replicated = true;
+            resource.traits.agent_replicates = true;
+        }
+    }
+}
+
+}  // namespace
 
 TypeInfo ocf_type() {
     std::vector<Attribute> attributes{
@@ -40,6 +55,10 @@ TypeInfo ocf_type() {
          .description = "set this attribute if only the agent can stop the workload. fence: the group is taken over only after the "
                         "lost node is fenced; permit: accept the risk that the workload still runs on the lost node",
          .choices = {"permit", "fence"}},
+        {.name = "promotable",
+         .kind = AttributeKind::yes_no,
+         .description = "yes: the agent runs on both nodes, and is promoted on the group's owner, like a promotable clone in "
+                        "Pacemaker; by default, the agent runs only on the owner"},
     };
     return {
         .name = "ocf",
@@ -51,6 +70,7 @@ TypeInfo ocf_type() {
         .runs_program = true,
         .may_use_storage = true,
         .server_units = workload_manager_units(),
+        .validate_file = mark_promotable_agents,
         .advise = ocf_outlives_permit,
     };
 }

@@ -1,6 +1,7 @@
 // Probes an OCF agent on the standby. Most agents validate their parameters and programs before they look for the service.
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
+#include "config/ocf_metadata.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 
@@ -75,6 +76,7 @@ void inspect_ocf_agent(ResourceSpec const& resource, InspectionRequest const& re
     if (access(path.c_str(), X_OK) != 0)
         return found.lacks.push_back({path + (access(path.c_str(), F_OK) == 0 ? " isn't executable" : " does not exist"),
                                       "install the package resource-agents as on the other node"});
+    if (ocf_is_promotable(resource)) return;  // The agent runs on the standby anyway, and its probe would change its score.
     auto const environment = ocf_probe_environment(resource, root, provider, type);
     if (!environment) {
         auto& list = ocf_needs_group_files(resource, request, environment.error()) ? found.remarks : found.lacks;
