@@ -35,6 +35,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
   pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl>=7.75)
   pkg_check_modules(PQ REQUIRED libpq)
+  pkg_check_modules(MARIADB REQUIRED libmariadb)
   pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl libcrypto)
   find_library(PAM pam REQUIRED)   # has no .pc file on every system
   find_library(SGUTILS sgutils2 REQUIRED)   # has no .pc file
@@ -87,6 +88,9 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(resources resources guardclient net databases ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
+  # libmariadb is loaded when it is first needed.
+  target_include_directories(resources SYSTEM PRIVATE ${MARIADB_INCLUDE_DIRS})
+
   # Programs.
   room(agenthost clusterd/programs/agent resources agents wire)
   room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
@@ -110,6 +114,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   target_compile_definitions(console PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterd-console clusterd/programs/console libexec/clusterd console)   # only `clusterctl console` starts it
   program(clusterd-login clusterd/programs/login libexec/clusterd ${PAM})   # only its socket unit starts it
+  program(cluster-crm clusterd/programs/crm libexec/clusterd)   # stands in for Pacemaker's tools; only OCF agents call it
   room(remote clusterd/programs/remote console)
   program(clusterd-remote clusterd/programs/remote libexec/clusterd remote CLI11::CLI11 PkgConfig::SYSTEMD)
   if(CMAKE_BUILD_TYPE STREQUAL Release)
@@ -117,6 +122,8 @@ if(NOT CLUSTERD_CORE_ONLY)
     target_compile_options(console PRIVATE -O1)
     target_compile_options(clusterd-remote PRIVATE -O1)
   endif()
+  room(sentinel clusterd/programs/sentinel wire Boost::headers Threads::Threads)
+  program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
   room(clusterctlverbs clusterd/programs/clusterctl wire config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look

@@ -18,6 +18,9 @@ RESOURCE_TYPE(network_name_type, make_network_name_driver, check_network_name_re
 RESOURCE_TYPE(route_type, make_route_driver, check_route_readiness)
 RESOURCE_TYPE(print_queue_type, make_print_queue_driver, check_print_queue_readiness)
 RESOURCE_TYPE(mirror_type, make_mirror_driver, check_mirror_readiness)
+RESOURCE_TYPE(mariadb_type, make_mariadb_driver, check_mariadb_readiness)
+RESOURCE_TYPE(postgres_type, make_postgres_driver, check_postgres_readiness)
+RESOURCE_TYPE(redis_type, make_redis_driver, check_redis_readiness)
 
 // HEALTH_CHECK(descriptor, agent factory)
 HEALTH_CHECK(http_check, make_http_agent)

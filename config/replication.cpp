@@ -17,7 +17,7 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                                   "of this period",
                    .default_value = "2s",
                    .min = "500ms",
-                   .max = "5m"});
+                   .max = "5min"});
     own.push_back({.name = "accept-loss",
                    .kind = AttributeKind::choice,
                    .description = "what happens if no copy is known to be current; auto: the last primary's saved data is promoted; "

@@ -78,6 +78,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   unit_tests(console)
   unit_tests(guardclient)
   unit_tests(worker)
+  unit_tests(sentinel)
   unit_tests(metrics loop)
 endif()
 

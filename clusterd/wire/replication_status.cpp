@@ -85,7 +85,9 @@ std::string ReplicationText::summary() const {
     if (auto const primary = primary_of(replication_)) {
         NodeIndex const standby = other(*primary);
         bool const hinders = !copy(standby).current && !replication_.by_agent;
-        return fmt::format("primary on {}; replica on {}: {}{}", name(*primary), name(standby), condition_of(standby),
+        std::string const& problem = copy(*primary).state.message;
+        std::string const primary_text = name(*primary) + (problem.empty() ? "" : " (" + problem + ")");
+        return fmt::format("primary on {}; replica on {}: {}{}", primary_text, name(standby), condition_of(standby),
                            hinders ? ". No failover until the replica is current." : "");
     }
     return fmt::format("no primary; copy on {}: {}; copy on {}: {}", name(NodeIndex::a), condition_of(NodeIndex::a),

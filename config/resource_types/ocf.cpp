@@ -50,6 +50,7 @@ TypeInfo ocf_type() {
          .default_value = "1min",
          .min = "1s",
          .max = "1d"},
+        runs_attribute(),
         {.name = "protection",
          .kind = AttributeKind::choice,
          .description = "set this attribute if only the agent can stop the workload. fence: the group is taken over only after the "

@@ -12,8 +12,10 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <csignal>
@@ -27,13 +29,26 @@ namespace {
 constexpr std::size_t output_room = 1u << 20;  // what a command and all it leaves behind may write; then its writes fail
 constexpr auto end_after_kill = std::chrono::milliseconds(500);  // within what a driver may be late: its host would be killed, with all that others do in it
 
-// A file in memory that can't grow: what is written beyond it is refused, and nobody is killed for it.
+constexpr int output_check_ms = 20;
+
+// A file in memory. It grows freely at first, because gawk sets O_APPEND on the standard error that it shares with its caller, and
+// appending to a file of a fixed size fails. After limit(), what is written beyond it is refused, and nobody is killed for it.
 class Output {
 public:
-    Output() : fd_(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING)) {
-        if (fd_ && (ftruncate(fd(), output_room) != 0 || fcntl(fd(), F_ADD_SEALS, F_SEAL_GROW | F_SEAL_SHRINK) != 0)) fd_.reset();
-    }
+    Output() : fd_(memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING)) {}
+    ~Output() { limit(); }  // for what the command leaves behind
     int fd() const { return fd_.get(); }
+
+    bool is_full() const {
+        struct stat status {};
+        return fd_ && fstat(fd(), &status) == 0 && status.st_size >= static_cast<off_t>(output_room);
+    }
+    void limit() const {
+        if (!fd_) return;
+        fcntl(fd(), F_SETFL, 0);
+        [[maybe_unused]] bool const sized = is_full() || ftruncate(fd(), output_room) == 0;
+        fcntl(fd(), F_ADD_SEALS, F_SEAL_GROW | F_SEAL_SHRINK);
+    }
 
     // The last whole lines that fit; the position is shared with the writers.
     std::string tail(std::size_t kept) const {
@@ -119,7 +134,10 @@ OneShotResult OneShot::run(std::string const& resource, std::string const& kind,
     }
     std::unique_lock lock(mutex_);
     auto const over = [&] { return ended.has_value() || cancelled_; };
-    while (!over() && ms_left(deadline) > 0) changed_.wait_for(lock, std::chrono::milliseconds(ms_left(deadline)), over);
+    while (!over() && ms_left(deadline) > 0) {
+        changed_.wait_for(lock, std::chrono::milliseconds(std::min<int>(ms_left(deadline), output_check_ms)), over);
+        if (output.is_full()) output.limit();
+    }
     if (!ended) {
         result.end = cancelled_ ? OneShotResult::End::cancelled : OneShotResult::End::too_late;
         lock.unlock();

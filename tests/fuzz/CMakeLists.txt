@@ -6,14 +6,18 @@ add_library(replay OBJECT replay.cpp)
 if(CLUSTERD_CORE_ONLY)
   # The parsers outside config and wire. Only their files are compiled, because their whole rooms take minutes under sanitizers.
   set(sources
-      agents/http_answer agents/plugin agents/redis_answer agents/rpc agents/smb_answer agents/text
-      agents/mariadb_packets agents/mariadb_password
+      agents/http_answer agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
+      agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid
+      resources/replication/postgres/formats
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file
+      clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
       clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
       clusterd/adapters/quorum/s3_error clusterd/adapters/store/record clusterd/platform/net/dns_answer
+      resources/replication/redis/info resources/replication/redis/records
+      resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
       resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/storage/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
@@ -22,7 +26,7 @@ if(CLUSTERD_CORE_ONLY)
   target_link_libraries(parsers PUBLIC config wire PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
-  target_link_libraries(parsers INTERFACE agents api console link net quorum resources store)
+  target_link_libraries(parsers INTERFACE agents api console link net quorum resources sentinel store)
 endif()
 
 if(CLUSTERD_FUZZ)

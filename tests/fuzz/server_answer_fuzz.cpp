@@ -1,5 +1,5 @@
 // Any bytes as what a Redis, an NFS or an SMB server answers: read, refused or waited for, never a crash, and no reply longer than its bytes.
-#include "agents/redis_answer.hpp"
+#include "clusterd/platform/databases/redis_answer.hpp"
 #include "agents/rpc.hpp"
 #include "agents/smb_answer.hpp"
 

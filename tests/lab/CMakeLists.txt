@@ -35,7 +35,7 @@ set_target_properties(worker_to_come PROPERTIES OUTPUT_NAME clusterd-worker RUNT
 # Everything that lab.py wants to find: what packaging/demo builds. A whole build can't show that something is missing in it, so a test does.
 add_custom_target(lab-programs)
 add_dependencies(lab-programs console-assets)   # the demo shows the web console
-add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent clusterctl clusterd-console lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
+add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-console lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
 if(CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME lab-programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_MAKE_PROGRAM} ${PROJECT_BINARY_DIR})
   set_tests_properties(lab-programs PROPERTIES LABELS unit)
@@ -46,7 +46,7 @@ endif()
 file(GLOB scenario_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.py)
 foreach(path ${scenario_files})
   cmake_path(GET path STEM file)
-  if(file STREQUAL "__init__")
+  if(file MATCHES "^(__init__|domain_controller|search)$")   # The two recipes take minutes: run them with lab.py.
     continue()
   endif()
   add_test(NAME lab/${file}

@@ -472,10 +472,11 @@ def main():
         import services
         world, steps = services.ServiceWorld(options.bin), services.STEPS
     if options.units:
+        import cloned_units
         import shutdown
         import triggers
         import upgrades
-        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS + triggers.STEPS
+        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS + triggers.STEPS + cloned_units.STEPS
     if options.fileserver:
         import fileserver
         world, steps = fileserver.FileWorld(options.bin), fileserver.STEPS

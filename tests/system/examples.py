@@ -8,6 +8,9 @@ import socket
 import subprocess
 import threading
 
+import redis_examples
+import postgres_example
+import mariadb_example
 import small_examples
 from containers import CLIENT, HERE, LONGEST_GAP, NET, World, say, wait_active
 from exampleclients import Client, Ledger, http, open_connection, postgres, redis
@@ -381,9 +384,10 @@ class Ocf(PostgreSQL):
         say(next(line for line in said.splitlines() if "clientspec" in line))
 
 
-EXAMPLES = {"web-server": WebServer, "postgresql": PostgreSQL, "active-active": ActiveActive, "load-balanced": LoadBalanced, "print-server": PrintServer, "names-and-routes": NamesAndRoutes, "ocf": Ocf,
-            **small_examples.EXAMPLES}
-assert sorted(name + ".xml" for name in EXAMPLES) == sorted(os.listdir(FOLDER)), "every file in config/examples needs an entry here"
+EXAMPLES = {"web-server": WebServer, "postgresql": PostgreSQL, "postgresql-replicated": postgres_example.ReplicatedPostgres, "mariadb-replicated": mariadb_example.ReplicatedMariadb, "active-active": ActiveActive, "load-balanced": LoadBalanced, "print-server": PrintServer, "names-and-routes": NamesAndRoutes, "ocf": Ocf,
+            **redis_examples.EXAMPLES, **small_examples.EXAMPLES}
+PLAYED_IN_THE_LAB = ["domain-controller", "search", "streaming"]  # by tests/lab/recipe.py
+assert sorted(name + ".xml" for name in [*EXAMPLES, *PLAYED_IN_THE_LAB]) == sorted(set(os.listdir(FOLDER)) - {"ocf-promotable.xml"}), "every file in config/examples needs an entry here"
 
 
 def format_as_ext4(content, image):
@@ -442,7 +446,13 @@ def owner_of(world):
     return group_of(next(each for each in world.nodes.values() if each.on()), world.example.group)["owner"]
 
 
+def wait_until_failover_is_possible(world):
+    if hasattr(world.example, "ready_for_failover"):
+        world.example.ready_for_failover(world)
+
+
 def move(world, example, to):
+    wait_until_failover_is_possible(world)
     done = world["alpha"].run(["clusterctl", "move", example.group, "--to", to])
     online(world, example.group, to)
     return done.stdout.strip().splitlines()[-1]
@@ -512,6 +522,7 @@ def move_away_and_back(world):
 
 
 def reboot(world):
+    wait_until_failover_is_possible(world)
     node = world[owner_of(world)]
     client = Client(world.example.question)
     node.systemctl("reboot", check=False)
@@ -528,6 +539,7 @@ def reboot(world):
 
 
 def power_cut(world):
+    wait_until_failover_is_possible(world)
     if hasattr(world.example, "no_power_cut"):
         return say(world.example.no_power_cut)
     node = world[owner_of(world)]

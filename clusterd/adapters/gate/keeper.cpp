@@ -86,10 +86,10 @@ void AddressKeeper::peer_macs(std::vector<Mac> macs) {
     round();
 }
 
-std::vector<std::string> AddressKeeper::concerns() const {
-    std::vector<std::string> all;
+std::vector<AddressKeeper::Concern> AddressKeeper::concerns() const {
+    std::vector<Concern> all;
     for (auto const& c : conflicts_.open())
-        if (auto const it = kept_.find(c.resource); it != kept_.end()) all.push_back(text_of(describe(it->second, c.mac)));
+        if (auto const it = kept_.find(c.resource); it != kept_.end()) all.push_back({it->second.spec.group, text_of(describe(it->second, c.mac))});
     return all;
 }
 

@@ -54,7 +54,10 @@ public:
     std::vector<net::Mac> const& own_macs() const { return own_macs_; }
     void peer_macs(std::vector<net::Mac> macs);
 
-    std::vector<std::string> concerns() const;
+    struct Concern {
+        std::string group, message;
+    };
+    std::vector<Concern> concerns() const;
 
 private:
     struct Kept {

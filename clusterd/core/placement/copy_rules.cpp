@@ -111,8 +111,16 @@ private:
 
     // The agent reports the id 1 while it allows a promotion.
     void follow_agent() {
-        if (!entries_.record) entries_.record.emplace().ids = agent_ids;
+        if (!entries_.record) {
+            entries_.record.emplace().ids = agent_ids;
+            entries_.record->missing = {true, true};
+        }
         compare_ids();
+        // A score ends with its server, so a standby that does not report has none.
+        if (copy(other(owner())) == nullptr) entries_.record->missing[at(other(owner()))] = true;
+        // The servers of an offline resource stop one after the other, which must not move the group.
+        GroupDecision const& placed = decision_.groups.at(group_.name);
+        if (!placed.wanted_online || placed.held_offline.contains(resource_.name)) entries_.record->missing = {};
         for (NodeIndex const node : both_copy_nodes) {
             if (copy(node) == nullptr) continue;
             for (auto const& [key, value] : copy(node)->state.properties) {

@@ -69,6 +69,7 @@ bool copy_may_return(GroupSpec const& group, Report const* owner) {
     ResourceSpec const* const replicated = replicated_resource(group);
     if (!replicated || !owner || !owner->copies.contains(replicated->name)) return false;
     CopyState const& state = owner->copies.at(replicated->name).state;
+    if (replicated->traits.agent_replicates) return !state.cannot_start;  // The agent sets its score some time after the start.
     return state.role != CopyRole::replica && !state.cannot_start && !state.needs_rebuild;
 }
 

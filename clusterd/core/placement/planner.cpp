@@ -233,9 +233,16 @@ private:
         because(Severity::critical, g, reason, EventKind::old_copy);
     }
 
+    // A clone that was still starting on the target has failed. Only an operator's move ends for that: the others would begin again.
+    bool moves_to_failed_clone(GroupSpec const& g, GroupDecision const& d) const {
+        if (!failed_clone(g, view_.reports[at(*d.draining_to)])) return false;
+        Why const why = decode_cause(d.cause).kind;
+        return why == Why::moved || why == Why::moved_by_user;
+    }
+
     void finish_draining(GroupSpec const& g, GroupDecision const& seen) {
         NodeIndex const to = *seen.draining_to;
-        if (!able(g, to) && may_stay(g, seen)) return call_off(g, to, edit(g));
+        if ((!able(g, to) || moves_to_failed_clone(g, seen)) && may_stay(g, seen)) return call_off(g, to, edit(g));
         if (!view_.member(to)) return;
         // The report counts only for the very decision that says so: an older one may be from before a restart.
         Report const* r = view_.reports[at(seen.owner)];

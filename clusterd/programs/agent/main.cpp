@@ -1,7 +1,7 @@
 // cluster-agent NAME: one agent host. Started by the guard only, with two sockets by environment: CLUSTERD_GUARD_FD to the guard,
 // CLUSTERD_WORKER_FD to the worker. What it does is in host.hpp.
 // cluster-agent --try TYPE NAME=VALUE...: one check by hand (try.hpp).
-#include "agents/postgres_library.hpp"
+#include "clusterd/platform/databases/postgres_library.hpp"
 #include "clusterd/programs/agent/host.hpp"
 #include "clusterd/programs/agent/memory.hpp"
 #include "clusterd/programs/agent/try.hpp"

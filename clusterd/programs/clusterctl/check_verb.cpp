@@ -59,6 +59,7 @@ std::string metadata_of(std::vector<std::string> command) {
 // run, and where nothing of it lies below a filesystem of its group, which needn't be mounted here.
 std::string not_valid_here(std::string const& agent, ResourceSpec const& r, GroupSpec const& group) {
     if (geteuid() != 0) return {};
+    if (ocf_is_promotable(r)) return {};  // It would call Pacemaker's tools, and pgsql would edit postgresql.conf.
     std::vector<std::string> variables{"OCF_RESOURCE_INSTANCE=" + r.name, "HA_RSCTMP=/run/resource-agents"};
     for (auto const& [name, value] : r.attributes) {
         if (name.starts_with("param-file:")) return {};
@@ -98,9 +99,9 @@ void check_ocf(Spec const& spec, std::vector<Problem>& problems) {
                 problems.push_back({r.line, true, what + metadata.error()});
                 continue;
             }
-            if (metadata->promotable && !ocf_runs_standalone(r))
-                problems.push_back({r.line, true, what + "the agent offers the actions promote and demote, which clusterd never calls. The resource runs as a single instance on one node; a setup "
-                                                         "with a primary and a replica does not work"});
+            if (metadata->promotable && !ocf_is_promotable(r) && !ocf_runs_standalone(r))
+                problems.push_back({r.line, true, what + "the agent offers the actions promote and demote, but the resource runs as a single instance on one node. "
+                                                         "For a primary and a replica, add promotable=\"yes\""});
             auto const wrongs = check_against(*metadata, r);
             for (auto const& wrong : wrongs) problems.push_back({r.line, true, what + wrong});
             if (!wrongs.empty()) continue;  // they say more than what follows from them

@@ -56,3 +56,4 @@ class DataDisk:
     def free(self):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self.path("filler"))
+        run(["sync", self.path()])  # Otherwise, the next power cut would bring the file back.

@@ -2,7 +2,7 @@
 // against small ones that answer what no real one would.
 #include "agents/agent.hpp"
 #include "clusterd/platform/net/dns_answer.hpp"
-#include "agents/redis_answer.hpp"
+#include "clusterd/platform/databases/redis_answer.hpp"
 #include "agents/rpc.hpp"
 #include "tests/unit/agents/servers.hpp"
 

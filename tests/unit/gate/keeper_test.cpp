@@ -77,7 +77,7 @@ TEST_P(Keeper, AStandbyTellsOnceOfAMachineThatIsNeitherNode) {
     EXPECT_THAT(events[0].message, HasSubstr("02:00:00:00:00:01"));
     EXPECT_THAT(events[0].message, HasSubstr("eth0"));
     ASSERT_EQ(keeper->concerns().size(), 1u);
-    EXPECT_EQ(keeper->concerns()[0], events[0].message);
+    EXPECT_EQ(keeper->concerns()[0].message, events[0].message);
     stranger_gives_it_up();
     ASSERT_TRUE(until([&] { return keeper->concerns().empty(); }, 60s));
     EXPECT_EQ(events.size(), 2u);

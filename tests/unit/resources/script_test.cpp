@@ -66,6 +66,12 @@ TEST_F(Script, AFailedCommandsLastLinesAreTheMessage) {
     EXPECT_THAT(missing.message, HasSubstr("can't execute"));
 }
 
+// gawk does this to the standard error that it shares with the script.
+TEST_F(Script, KeepsOutputThatIsAppended) {
+    std::string const command = "perl -e 'use Fcntl; fcntl(STDERR, F_SETFL, O_APPEND); warn q(no licence); exit 1'";
+    EXPECT_NE(make({{"start", command}}).start(in(60s)).message.find("no licence"), std::string::npos);
+}
+
 TEST_F(Script, KeepsOnlyTheEndOfAFlood) {
     auto const outcome =
         make({{"start", "sh -c 'i=0; while [ $i -lt 3000 ]; do echo line $i; i=$((i+1)); done; echo the end; exit 1'"}})
