@@ -1,8 +1,8 @@
 // One connection to a PostgreSQL server through libpq. No call waits for the server past the deadline.
 #pragma once
 
-#include "clusterd/platform/databases/postgres_library.hpp"
 #include "clusterd/core/model/time.hpp"
+#include "clusterd/platform/databases/postgres_library.hpp"
 
 #include <cstdint>
 #include <memory>

@@ -48,8 +48,9 @@ inline Attribute warm_attribute() {
 inline Attribute runs_attribute() {
     return {.name = "runs",
             .kind = AttributeKind::choice,
-            .description = "where the resource runs. owner (the default): only on the node that owns the group; both: on both "
-                           "nodes at once, as a clone",
+            .description =
+                "where the resource runs. owner (the default): only on the node that owns the group; both: on both "
+                "nodes at once, as a clone",
             .choices = {"owner", "both"}};
 }
 

@@ -7,21 +7,24 @@ namespace clusterd {
 std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, std::string_view default_accept_loss) {
     own.push_back({.name = "replication",
                    .kind = AttributeKind::choice,
-                   .description = "sync: commits wait for the replica until the replica is marked as outdated; strict: commits always "
-                                  "wait for the replica; async: commits never wait",
+                   .description =
+                       "sync: commits wait for the replica until the replica is marked as outdated; strict: commits always "
+                       "wait for the replica; async: commits never wait",
                    .default_value = "sync",
                    .choices = {"sync", "strict", "async"}});
     own.push_back({.name = "max-loss",
                    .kind = AttributeKind::duration,
-                   .description = "if the server acknowledges writes before the replica has them, a failover loses at most the writes "
-                                  "of this period",
+                   .description =
+                       "if the server acknowledges writes before the replica has them, a failover loses at most the writes "
+                       "of this period",
                    .default_value = "2s",
                    .min = "500ms",
                    .max = "5min"});
     own.push_back({.name = "accept-loss",
                    .kind = AttributeKind::choice,
-                   .description = "what happens if no copy is known to be current; auto: the last primary's saved data is promoted; "
-                                  "no: the cluster waits for an operator",
+                   .description =
+                       "what happens if no copy is known to be current; auto: the last primary's saved data is promoted; "
+                       "no: the cluster waits for an operator",
                    .default_value = default_accept_loss,
                    .choices = {"auto", "no"}});
     own.push_back({.name = "hang-timeout",

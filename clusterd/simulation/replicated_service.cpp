@@ -132,7 +132,8 @@ void ReplicatedService::service_ended(NodeIndex node) {
 void ReplicatedService::worker_started() {
     owed_by_move_.reset();
     for (SimulatedServer& server : servers)
-        for (std::size_t index = acknowledged.length; index < server.log.size(); ++index) server.log[index].accepted_at = cluster_.now;
+        for (std::size_t index = acknowledged.length; index < server.log.size(); ++index)
+            server.log[index].accepted_at = cluster_.now;
 }
 
 void ReplicatedService::crash_server(NodeIndex node, bool loses_data) {

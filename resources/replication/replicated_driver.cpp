@@ -199,7 +199,8 @@ private:
         bool const answered = static_cast<bool>(look(false));
         if (answered && serving_ && state_.role != CopyRole::primary) {
             serving_ = false;
-            std::string const what = state_.role == CopyRole::stopped ? "the server has stopped" : "the server is no longer the primary";
+            std::string const what =
+                state_.role == CopyRole::stopped ? "the server has stopped" : "the server is no longer the primary";
             context_.changed({ResourceState::failed, state_.message.empty() ? what : what + ": " + state_.message});
         }
         if (state_.role == CopyRole::stopped) return stopped_look_pace;

@@ -63,8 +63,20 @@ public:
 
 private:
     enum class Fault : std::uint8_t {
-        power_cut, server_crash, data_loss, host_crash, worker_crash, freeze, heartbeat_cut, replication_cut, slow_replica, move,
-        clean_stop, quorum_loss, restart, count
+        power_cut,
+        server_crash,
+        data_loss,
+        host_crash,
+        worker_crash,
+        freeze,
+        heartbeat_cut,
+        replication_cut,
+        slow_replica,
+        move,
+        clean_stop,
+        quorum_loss,
+        restart,
+        count
     };
 
     ConfigPtr draw_config() {
@@ -76,7 +88,8 @@ private:
 
     Fault draw_fault() {
         for (int attempt = 0; attempt < 100; ++attempt)
-            if (auto const index = random_.below(weights_.size()); random_.chance(weights_[index])) return static_cast<Fault>(index);
+            if (auto const index = random_.below(weights_.size()); random_.chance(weights_[index]))
+                return static_cast<Fault>(index);
         return Fault::move;
     }
 
@@ -132,7 +145,8 @@ private:
         if (record.kept) pair_.give(NodeIndex::a, Verb::discard, "store", clusterd::name_of(spec, *record.kept));
         if (record.is_current(NodeIndex::a) || record.is_current(NodeIndex::b)) return;
         pair_.service.accept_loss();
-        pair_.give(NodeIndex::a, Verb::accept_loss, "store", clusterd::name_of(spec, random_.chance(0.5) ? NodeIndex::a : NodeIndex::b));
+        pair_.give(NodeIndex::a, Verb::accept_loss, "store",
+                   clusterd::name_of(spec, random_.chance(0.5) ? NodeIndex::a : NodeIndex::b));
     }
 
     bool recovers() {

@@ -46,7 +46,8 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.may_start = rights.may_start;
     s.must_stop = round.leaving || !control.resource().possible[at(self_)];
     bool const makes_way = round.making_way.contains(name);
-    GroupDecision const* const group = round.decision != nullptr ? copy_entry(round.decision->groups, control.group().name) : nullptr;
+    GroupDecision const* const group =
+        round.decision != nullptr ? copy_entry(round.decision->groups, control.group().name) : nullptr;
     if (group == nullptr) {
         s.must_stop = s.must_stop || makes_way;
         return s;

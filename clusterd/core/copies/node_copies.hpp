@@ -40,7 +40,7 @@ private:
     Reconciler& reconciler_;
     std::shared_ptr<Spec const> spec_;  // The controls point into it.
     std::map<std::string, CopyControl> controls_;
-    std::map<std::string, Reason> last_problems_;  // A problem that repeats is recorded once.
+    std::map<std::string, Reason> last_problems_;         // A problem that repeats is recorded once.
     std::uint64_t next_action_ = std::uint64_t{1} << 48;  // The reconciler's action numbers stay below this.
 };
 

@@ -53,7 +53,7 @@ struct CopyState {
     bool has_data = false;  // The copy contains something that a user stored.
     LogPosition position;   // A primary has written the log up to here. A replica has safely received it up to here.
     std::uint16_t port = 0;
-    std::string message;  // The progress of a start or rebuild, or the cause of a problem.
+    std::string message;        // The progress of a start or rebuild, or the cause of a problem.
     bool cannot_start = false;  // The server is stopped, and its last start failed.
 
     bool following = false;      // The server is configured to replicate from the peer.
@@ -113,7 +113,7 @@ struct CopyRecord {
 
 // What the driver of an agent that manages replication itself needs to know about the cluster.
 struct CopyView {
-    bool owner = false;  // The decision gives the group to this node.
+    bool owner = false;             // The decision gives the group to this node.
     std::optional<CopyState> peer;  // It is absent unless the peer is joined and has reported.
     std::map<std::string, std::string> properties;
     bool operator==(CopyView const&) const = default;

@@ -59,7 +59,11 @@ class CopyPlanning {
 public:
     CopyPlanning(PlanView const& view, Decision const& decision, GroupSpec const& group, ResourceSpec const& resource,
                  std::vector<PlannedEvent>& events)
-        : view_(view), decision_(decision), group_(group), resource_(resource), events_(events),
+        : view_(view),
+          decision_(decision),
+          group_(group),
+          resource_(resource),
+          events_(events),
           entries_(copy_entries(decision, resource.name)) {}
 
     CopyEntries run() {
@@ -151,7 +155,8 @@ private:
     void compare_ids() {
         CopyRecord& record = *entries_.record;
         for (NodeIndex const node : both_copy_nodes)
-            if (copy(node) != nullptr) record.missing[at(node)] = record.ids[at(node)] != 0 && copy(node)->state.id != record.ids[at(node)];
+            if (copy(node) != nullptr)
+                record.missing[at(node)] = record.ids[at(node)] != 0 && copy(node)->state.id != record.ids[at(node)];
     }
 
     void take_owner_requests() {
@@ -219,7 +224,8 @@ private:
         }
         if (!can_become_current(copy(chosen))) return;
         // An absent copy that turns out to have been current is the only one with every acknowledged write.
-        if (view_.forced || record.is_current(other(chosen))) keep_copy(*entries_.record, other(chosen), record.ids[at(other(chosen))]);
+        if (view_.forced || record.is_current(other(chosen)))
+            keep_copy(*entries_.record, other(chosen), record.ids[at(other(chosen))]);
         choose(chosen);
         explain(Severity::critical, EventKind::loss_accepted, reasons::loss_accepted_automatically(resource_.name, name(chosen)));
     }
@@ -298,7 +304,8 @@ CommandVerdict apply_copy_command(PlanView const& view, Command const& command, 
     if (command.verb == Verb::accept_loss) {
         if (CommandVerdict verdict = accept_loss_on(view, command, *node, entries); !verdict.accepted) return verdict;
     } else {
-        if (!entries.record || entries.record->kept != node) return copy_refusal(reasons::copy_is_not_kept(command.target, command.to));
+        if (!entries.record || entries.record->kept != node)
+            return copy_refusal(reasons::copy_is_not_kept(command.target, command.to));
         entries.record->kept.reset();
     }
     set_copy_entries(decision, command.target, std::move(entries));

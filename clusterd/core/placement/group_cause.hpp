@@ -31,9 +31,9 @@ struct GroupCause {
         resource_failed,          // node; subject: the resource
         resource_failed_counted,  // node; subject: the resource; failovers; failover_limit
         moved,
-        moved_by_user,  // subject: the user
-        node_drained,   // node
-        node_resumed,   // node
+        moved_by_user,    // subject: the user
+        node_drained,     // node
+        node_resumed,     // node
         follows_replica,  // node; subject: the replicated resource
         follows_primary,  // node; subject: the replicated resource
     };

@@ -73,7 +73,7 @@ private:
     ReportNews news_;
     bool reshaped_ = false;  // Resources were added or removed since the latest update.
     bool copies_changed_ = false;
-    bool changed_ = false;   // The update in progress has changed something.
+    bool changed_ = false;  // The update in progress has changed something.
 };
 
 }  // namespace clusterd

@@ -26,9 +26,8 @@ Enforcement::Enforcement(Loop& loop, GuardClient& guard, guard::Shared* shared, 
       watchdog_(guard, [this](Reason const& why) { callbacks_.record(record_of(Severity::warning, EventKind::watchdog, why)); }),
       emergency_thread_(std::make_unique<IoThread>("emergency", loop)),
       port_gate_(loop,
-                 with_notices(gate, [this](std::string const& text) {
-                     record_gate_event(Severity::warning, reasons::gate_notice(text));
-                 })),
+                 with_notices(
+                     gate, [this](std::string const& text) { record_gate_event(Severity::warning, reasons::gate_notice(text)); })),
       gate_(loop, with_notices(std::move(gate), [this](std::string const& text) {
                 record_gate_event(Severity::warning, reasons::gate_notice(text));
             })) {}

@@ -170,7 +170,8 @@ void StatusReport::add_enforcement(Status& status) const {
         for (GroupStatus& group : status.groups)
             if (group.owner == self_ && group.protection == Protection::watchdog) group.protection = Protection::permit;
     }
-    if (std::string const& problem = from_.enforcement.port_gate().problem(); !problem.empty()) status.warn(Cause::address_gate, problem);
+    if (std::string const& problem = from_.enforcement.port_gate().problem(); !problem.empty())
+        status.warn(Cause::address_gate, problem);
     if (from_.addresses.empty()) return;
     Gate const& gate = from_.enforcement.gate();
     if (gate.state() == Gate::State::unavailable)
