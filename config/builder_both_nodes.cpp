@@ -80,7 +80,7 @@ void SpecBuilder::check_replicated(GroupSpec const& group, ResourceSpec const& r
         error(fmt::format("the name is also the DRBD name of the mirror {} at {}. Rename this resource", quoted(mirror->name),
                           at(mirror->line)));
     }
-    if (auto const needed = names_in(resource.depends); !needed.empty()) {
+    if (auto const needed = names_in(resource.depends); !needed.empty() && !resource.traits.agent_replicates) {
         error(
             fmt::format("a replicated resource cannot depend on {0}, because its server also runs on the node that does not own "
                         "the group. Remove the dependency, or let {0} depend on this resource. In a group with "

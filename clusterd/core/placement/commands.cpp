@@ -86,6 +86,7 @@ private:
     }
 
     CommandVerdict refuse_old_copy(GroupSpec const& g, NodeIndex to) const {
+        if (ResourceSpec const* const r = replicated_resource(g); r && r->traits.agent_replicates) return refuse(reasons::move_without_promotion_score(g.name, name(to), r->name));
         return refuse(reasons::move_to_outdated_replica(g.name, name(to), *old_copy(g, d_, to)));
     }
 

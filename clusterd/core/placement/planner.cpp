@@ -228,7 +228,9 @@ private:
             .kind = Why::newest_replica_lost, .node = name(seen.owner), .subject = mirror, .survivor = name(view_.self)};
         if (decode_cause(seen.cause) == cause) return;
         edit(g).cause = encode_cause(cause);
-        auto const needs = replicated_resource(g) ? reasons::takeover_needs_current_copy : reasons::takeover_needs_newest_replica;
+        ResourceSpec const* const replicated = replicated_resource(g);
+        auto const needs = !replicated ? reasons::takeover_needs_newest_replica
+                           : replicated->traits.agent_replicates ? reasons::takeover_needs_promotion_score : reasons::takeover_needs_current_copy;
         Reason const reason = needs(reason_for(cause), cause.node, mirror);
         because(Severity::critical, g, reason, EventKind::old_copy);
     }

@@ -19,7 +19,7 @@ mutant("takeover-at-once", "the planner takes over as soon as it is alone",
 # ---- moves, starts and stops -----------------------------------------------------------------------------------------
 
 mutant("called-off-after-it-was-let-go", "a group is given back to its owner though it may have begun at the next one",
-       (PLANNER, "if (!able(g, to) && «may_stay(g, seen)») return call_off", "true"))
+       (PLANNER, "&& «may_stay(g, seen)») return call_off", "true"))
 mutant("report-of-an-older-decision-counts", "a drained report of an older decision counts",
        (PLANNER, "if (!r || «r->under != plan_.next.id» || !all_stopped(g, *r)) return;", "false"))
 mutant("moved-before-it-stopped", "a group is given to the other node before it is reported offline",

@@ -67,8 +67,8 @@ REASON(move_not_possible, "group node",
 REASON(move_to_outdated_replica, "group node mirror",
        "group {group} cannot move to {node}, because the replica of {mirror} on {node} is outdated. Wait until the replica is "
        "resynchronised; see 'clusterctl status'",
-       "The target node does not have the newest data of the mirrored disk.",
-       "Reconnect the mirror, wait until DRBD has resynchronised the replicas, and run the command again.")
+       "The target node does not have the newest data.",
+       "Wait until `clusterctl status` shows that the replica is current, and run the command again.")
 
 REASON(move_target_down, "node",
        "{node} is down. Start clusterd on {node} first",
@@ -221,8 +221,9 @@ REASON(command_resource_waiting, "resource node obstacle",
 REASON(command_replica_outdated, "group mirror owner peer",
        "group {group} cannot start: the replica of {mirror} on {owner} is outdated, and {peer} cannot take the group now; see "
        "'clusterctl status'",
-       "Only the other node has the newest data of the mirrored disk, and that node is not available.",
-       "Make the other node available. If the other node's data is lost permanently, run `clusterctl mirror accept-loss MIRROR`.")
+       "Only the other node has the newest data, and that node is not available.",
+       "Make the other node available. If the other node's data is lost permanently, run `clusterctl copy accept-loss RESOURCE` "
+       "for a database, or `clusterctl mirror accept-loss MIRROR` for a DRBD disk.")
 
 REASON(online_done, "name node",
        "{name} is online on {node}",
@@ -363,7 +364,7 @@ REASON(outdate_done, "mirror node",
 
 REASON(outdate_clear_done, "mirror",
        "no replica of {mirror} is marked as outdated any more",
-       "Neither replica of the mirrored disk is marked as outdated, so the group can run on either node again.",
+       "Neither replica is marked as outdated, so the group can run on either node again.",
        "No action is needed.")
 
 REASON(maintenance_on_done, "name",

@@ -121,6 +121,12 @@ REASON(takeover_needs_current_copy, "cause lost resource",
        "writes.",
        "Bring the lost node back, or run `clusterctl copy accept-loss RESOURCE` on the surviving node.")
 
+REASON(takeover_needs_promotion_score, "cause lost resource",
+       "{cause}, so the group stays offline until {lost} returns or the agent of {resource} allows a promotion",
+       "The OCF agent has set no promotion score on the surviving node, or a negative score. The agent decides whether the data "
+       "is safe to use.",
+       "Bring the lost node back, or follow the agent's own manual to promote the surviving copy.")
+
 REASON(cause_follows_replica, "resource node",
        "the group follows the replica of {resource} to {node}",
        "The group has the attribute 'follows-replica', and the replica on the named node is current.",
@@ -137,6 +143,11 @@ REASON(move_of_following_group, "group resource",
        "group {group} cannot be moved by hand, because the group follows the replica of {resource}",
        "The cluster places a group with the attribute 'follows-replica' automatically.",
        "Move the group of the replicated resource instead.")
+
+REASON(move_without_promotion_score, "group node resource",
+       "group {group} cannot move to {node}, because the agent of {resource} does not allow a promotion on {node}",
+       "The OCF agent has set no promotion score on that node, or a negative score.",
+       "Wait until the replica has caught up, then move the group again.")
 
 REASON(move_to_failed_clone, "group node resource",
        "group {group} cannot move to {node}, because {resource} has failed on {node}",

@@ -15,9 +15,10 @@ REASON(cause_node_lost, "node",
 
 REASON(cause_newest_replica_lost, "node mirror survivor",
        "{node} is gone, and the replica of {mirror} on {survivor} is outdated",
-       "The lost node wrote data while the mirror was disconnected. The surviving node does not have that data, and therefore "
+       "The lost node wrote data while the replica was disconnected. The surviving node does not have that data, and therefore "
        "does not take over the group.",
-       "Bring the lost node back. If the lost node's data cannot be recovered, run `clusterctl mirror accept-loss MIRROR`.")
+       "Bring the lost node back. If the lost node's data cannot be recovered, run `clusterctl copy accept-loss RESOURCE` for a "
+       "database, or `clusterctl mirror accept-loss MIRROR` for a DRBD disk.")
 
 REASON(cause_target_unavailable, "node",
        "{node} can no longer take the group",
@@ -37,8 +38,8 @@ REASON(cause_node_stepping_down, "node",
 
 REASON(cause_replica_outdated, "mirror node",
        "the replica of {mirror} on {node} is outdated",
-       "The other node has newer data on the mirrored disk, so the group moves to the other node.",
-       "Reconnect the mirror, and wait until DRBD has resynchronised the replicas.")
+       "The other node has newer data, so the group moves to the other node.",
+       "Wait until `clusterctl status` shows that the replica is current.")
 
 REASON(cause_not_possible, "node",
        "the configuration does not allow the group on {node}",
