@@ -1,6 +1,8 @@
 """The examples of examples.py that replicate Redis. Here they run under systemd, beside the units of Debian's packages."""
+import contextlib
 import os
 import re
+import socket
 
 from containers import HERE, NET
 from exampleclients import Question
@@ -10,10 +12,8 @@ from tools import run
 PASSWORD = "only-for-this-test"
 
 
-def accepts_write(address, port, key="key"):
-    request = f"AUTH {PASSWORD}\r\nSET {key} 1\r\n"
-    if port == 6379:  # twemproxy does not understand inline commands.
-        request = f"*2\r\n$4\r\nAUTH\r\n${len(PASSWORD)}\r\n{PASSWORD}\r\n*3\r\n$3\r\nSET\r\n${len(key)}\r\n{key}\r\n$1\r\n1\r\n"
+def accepts_write(address, port):
+    request = f"*2\r\n$4\r\nAUTH\r\n${len(PASSWORD)}\r\n{PASSWORD}\r\n*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$1\r\n1\r\n"
     return Question(address, port, request.encode(), lambda said: said.startswith(b"+OK\r\n+OK"))
 
 
@@ -44,10 +44,16 @@ class Twemproxy(Redis):
 
 class Cluster(Redis):
     group = "shard1"
-    questions = [accepts_write(f"{NET}.{host}", 7001, key="b") for host in (1, 2)]  # The key's slot is 3300.
 
     def question(self):
-        return any(question() for question in self.questions)
+        """Writes a key of slot 3300 to whichever node accepts the write."""
+        for host in (1, 2):
+            with contextlib.suppress(OSError), socket.create_connection((f"{NET}.{host}", 7001), 0.3) as connection:
+                connection.sendall(f"AUTH {PASSWORD}\r\nSET b 1\r\n".encode())
+                with connection.makefile("rb") as replies:
+                    if [replies.readline(), replies.readline()] == [b"+OK\r\n"] * 2:
+                        return True
+        return False
 
     def adapt(self, text):
         return text.replace(' link="2"', "")
