@@ -111,7 +111,10 @@ private:
         if (placed == decision().groups.end() || placed->second.draining_to || !placed->second.wanted_online) return std::nullopt;
         NodeIndex const standby = other(placed->second.owner);
         auto const record = decision().copies.find(g.follows_replica);
-        bool const has_replica = record != decision().copies.end() && record->second.is_current(standby) && view_.member(standby);
+        bool has_replica = record != decision().copies.end() && record->second.is_current(standby) && view_.member(standby);
+        // A demoted primary is current only until the promotion marks it, so it is not worth a move.
+        ResourceSpec const* const resource = replicated_resource(*followed);
+        if (has_replica && resource && !resource->traits.agent_replicates && record->second.last_primary == standby) has_replica = false;
         if (to != (has_replica ? standby : placed->second.owner)) return std::nullopt;
         return GroupCause{has_replica ? Why::follows_replica : Why::follows_primary, name(to), g.follows_replica};
     }

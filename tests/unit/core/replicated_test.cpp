@@ -250,8 +250,12 @@ TEST(Replicated, AReadAddressFollowsTheReplicaAndFallsBackToThePrimary) {
     EXPECT_TRUE(arrives_on(alpha));
     pair.service.cut_until = 0;
     EXPECT_TRUE(arrives_on(beta));
+    pair.run(second);
+    std::uint64_t const moves = pair.cluster.memory.probes["failover recorded"];
     EXPECT_EQ(pair.order(alpha, Verb::move, "db"), Outcome::done);
     EXPECT_TRUE(arrives_on(alpha));
+    pair.run(5 * second);
+    EXPECT_EQ(pair.cluster.memory.probes["failover recorded"] - moves, 4U) << "each node records one move of each group";
 }
 
 TEST(Replicated, AGroupIsHandedOverOnlyAfterTheDemotionHoweverLongThatTakes) {
