@@ -64,6 +64,12 @@ std::string with_backslashes(std::string_view text, char special) {
     return escaped;
 }
 
+std::string printable_line(std::string_view text) {
+    std::string line(trimmed(text).substr(0, longest_failure));
+    std::replace_if(line.begin(), line.end(), [](unsigned char letter) { return letter < ' ' || letter > '~'; }, '?');
+    return line;
+}
+
 }  // namespace
 
 std::uint64_t number_in(std::string_view text, int base) {
@@ -164,20 +170,22 @@ std::string with_access_lines(std::string_view text, std::string const& role, st
     return changed;
 }
 
-std::string failure_in(std::string_view output) {
+std::string marked_error_in(std::string_view output) {
     std::vector<std::string_view> lines = lines_in(output);
-    std::erase_if(lines, [](std::string_view line) { return trimmed(line).empty(); });
-    std::string_view best = lines.empty() ? std::string_view() : lines.front();
-    // Refused clients also cause FATAL lines, but they do not explain why the server ended.
-    std::erase_if(lines, [](std::string_view line) { return line.find("the database system is") != std::string_view::npos; });
-    for (std::string_view const marker : {"error: ", "FATAL: ", "PANIC: "}) {
+    // Refused and disconnected clients also cause FATAL lines, but they do not explain why the server ended.
+    for (std::string_view const noise : {"the database system is", "FATAL:  terminating "})
+        std::erase_if(lines, [noise](std::string_view line) { return line.find(noise) != std::string_view::npos; });
+    for (std::string_view const marker : {"PANIC: ", "FATAL: ", "error: "}) {
         auto const has_marker = [marker](std::string_view line) { return line.find(marker) != std::string_view::npos; };
         auto const found = std::find_if(lines.rbegin(), lines.rend(), has_marker);
-        if (found != lines.rend()) best = found->substr(found->find(marker) + marker.size());
+        if (found != lines.rend()) return printable_line(found->substr(found->find(marker) + marker.size()));
     }
-    std::string failure(trimmed(best).substr(0, longest_failure));
-    std::replace_if(failure.begin(), failure.end(), [](unsigned char letter) { return letter < ' ' || letter > '~'; }, '?');
-    return failure;
+    return {};
+}
+
+std::string failure_in(std::string_view output) {
+    std::string const marked = marked_error_in(output);
+    return marked.empty() ? printable_line(output.substr(0, output.find('\n'))) : marked;
 }
 
 }  // namespace clusterd::postgres

@@ -51,7 +51,9 @@ std::string with_settings(std::string_view text, std::map<std::string, std::stri
 // Puts clusterd's lines first in a pg_hba.conf, and removes those that it wrote earlier.
 std::string with_access_lines(std::string_view text, std::string const& role, std::vector<std::string> addresses);
 
-// The line of a server's or tool's output that best explains a failure.
+// The line of a server's or tool's output that best explains a failure. It is empty if no line is marked as an error.
+std::string marked_error_in(std::string_view output);
+// The same, but otherwise the first line.
 std::string failure_in(std::string_view output);
 
 }  // namespace clusterd::postgres

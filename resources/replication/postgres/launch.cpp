@@ -155,8 +155,7 @@ std::string logged_failure(Installation const& found, std::size_t from) {
     if (!log) return {};
     lseek(log.get(), std::max(static_cast<off_t>(from), lseek(log.get(), 0, SEEK_END) - log_tail_size), SEEK_SET);
     auto const tail = os::read_up_to(log.get(), log_tail_size);
-    if (!tail || (tail->find("FATAL: ") == std::string::npos && tail->find("PANIC: ") == std::string::npos)) return {};
-    return failure_in(*tail);
+    return tail ? marked_error_in(*tail) : std::string();
 }
 
 }  // namespace clusterd::postgres

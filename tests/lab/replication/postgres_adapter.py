@@ -64,7 +64,8 @@ class PostgresAdapter(Adapter):
 
     def create_database(self, node):
         node.run(["sh", "-ec", f"install -d -o postgres -m 700 {self.data} {self.data}.clusterd; "
-                  f"install -o postgres /dev/null /run/lab/postgres.log; ln -s /run/lab/postgres.log {self.data}.clusterd/server.log"])
+                  f"install -o postgres /dev/null /run/lab/postgres.log; "
+                  f"ln -s /run/lab/postgres.log {self.data}.clusterd/server.log"])
         if node.name in self.initialized:
             as_postgres(node, f"{self.bin}/initdb", "--no-sync", "--wal-segsize=1", "--locale=C", "--auth=peer", self.data)
             self.configure(node, self.data)
@@ -113,7 +114,8 @@ class DebianPostgresAdapter(PostgresAdapter):
                                               for own, usual in places.items()]
 
     def create_database(self, node):
-        node.run(["pg_createcluster", "--locale=C.UTF-8", "--port=5432", self.version, "main", "--", "--wal-segsize=1", "--no-sync"])
+        node.run(["pg_createcluster", "--locale=C.UTF-8", "--port=5432", self.version, "main",
+                  "--", "--wal-segsize=1", "--no-sync"])
         self.configure(node, self.configuration)
 
     def leave_to_clusterd(self, node):

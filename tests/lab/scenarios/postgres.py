@@ -242,4 +242,4 @@ def postgres_operator_chooses(run):
         await_copy(pair, alpha, "to be kept", lambda copy: copy["role"] == "replica" and copy["kept"])
         run.expect(sql(alpha, f"SELECT 1 FROM written WHERE key = {unseen.key}"), "the kept copy lacks its last write")
         pair.settle("beta")
-        run.expect(not sql(alpha, f"SELECT 1 FROM written WHERE key = {unseen.key}"), "the replica has a write of the other history")
+        run.expect(not sql(alpha, f"SELECT 1 FROM written WHERE key = {unseen.key}"), "the replica has a discarded write")
