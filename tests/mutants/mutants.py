@@ -140,17 +140,18 @@ def in_words(world, where):
 def write_page(results, every):
     """Which test notices which mutant; without --all only the one that was asked first."""
     lines = ["# Mutants", "",
-             "Each rule of [protocol.md](protocol.md), broken on purpose in one way, and which tests notice: the proof that the tests look at the rule at all.",
-             "Written by `tests/mutants/mutants.py --markdown`; don't edit. [testing.md](testing.md#mutants) says how to run it.",
-             "*differs*: no invariant is broken there, but what happens isn't what was recorded.",
-             "Every test was asked." if every else "Only one test that notices is named; others may as well.", "",
-             "| mutant | what it does | noticed by |", "|---|---|---|"]
+             "A mutant deliberately breaks one rule of the [protocol](protocol.md) or of [replicated resources](replication.md).",
+             "The protocol page defines the terms and symbols used here. A test that detects a mutant shows that the rule is tested.",
+             "`tests/mutants/mutants.py --markdown` generates this page; do not edit the page. [Testing](testing.md#mutants) explains how to run the mutants.",
+             "The word *differs* means that the test reported no broken invariant, but its result differed from the expected result.",
+             "Every test was run on every mutant." if every else "The table names only one test for each mutant; other tests may also detect the mutant.", "",
+             "| Mutant | Wrong behaviour | Detected by |", "|---|---|---|"]
     for name in rules.ORDER:
         by = results.get(name) or {}
         if any(by.values()):
             lines.append("| `%s` | %s | %s |" % (name, rules.MUTANTS[name][0], "; ".join(in_words(w, by[w]) for w in WORLDS if by.get(w))))
     lines += ["", "## Mutants that break nothing", "",
-              "What they change is backed up by another rule, so no test can notice them.", "", "| mutant | what it does | why nothing breaks |", "|---|---|---|"]
+              "Another rule compensates for each of these changes, so no test can detect these mutants.", "", "| Mutant | Changed behaviour | Why nothing breaks |", "|---|---|---|"]
     lines += ["| `%s` | %s | %s |" % (name, rules.MUTANTS[name][0], EQUIVALENT[name]) for name in rules.ORDER if name in EQUIVALENT]
     with open(PAGE, "w", encoding="utf-8") as f:
         f.write("\n".join(lines) + "\n")

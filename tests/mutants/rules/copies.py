@@ -10,46 +10,49 @@ REPLICA = "replica_steps.cpp"
 CONTROL = "copy_control.cpp"
 LEADER = "copy_rules.cpp"
 
-mutant("replica-follows-any-peer", "a replica follows the peer even while its own node owns the group",
+mutant("replica-follows-any-peer", "A replica follows the peer even while the replica's own node owns the group.",
        (REPLICA, "if (!s.own.following && !s.own.needs_rebuild && «may_follow_peer(s)») return ActionKind::follow;", "true"),
        (REPLICA, "if («before_promotion || must_stop_following(s)») return ActionKind::unfollow;", "before_promotion"))
-mutant("promoted-while-following", "a replica is promoted without being told to stop following",
+mutant("promoted-while-following", "A replica is promoted while it still follows the old primary.",
        (PROMOTION, "return «s.own.following || call_in_progress» ? Step::needs_unfollow", "false"))
-mutant("outdated-copy-promoted", "a copy that is marked as outdated keeps its id in the decision, and is promoted",
+mutant("outdated-copy-promoted", "A copy that is marked as outdated keeps its id in the decision, and is promoted.",
        (LEADER, "    «record.ids = {};» record.ids[at(node)] = id;", ";"),
        (PROMOTION, "if (s.record == nullptr || «s.is_marked()») return false;", "false"))
-mutant("copy-with-another-id-promoted", "a copy is promoted although its id differs from the one in the decision",
+mutant("copy-with-another-id-promoted", "A copy is promoted although its id differs from the id in the decision.",
        (PROMOTION, "return s.own.id != 0 && «s.own.id == s.record->ids[at(s.self)]»;", "true"),
        (LEADER, "record.ids[at(node)] != 0 && «copy(node)->state.id != record.ids[at(node)]»;", "false"))
-mutant("promoted-before-the-mark", "a replica is promoted before the mark on the other copy is committed",
+mutant("promoted-before-the-mark", "A replica is promoted before a committed decision marks the other copy as outdated.",
        (PROMOTION, "if («situation.peer_is_marked() && situation.mark->mark == request_->mark») step_ = Step::ready;", "true"))
-mutant("released-before-the-mark", "commits stop waiting before the replica is marked as outdated",
+mutant("released-before-the-mark", "Commits stop waiting for the replica before the replica is marked as outdated.",
        (SYNCHRONY, "s.now.mono < not_before_ || «!s.peer_is_marked()») return", "!s.peer_is_marked() && phase_ != Phase::marking"),
        (SYNCHRONY, "if (phase_ == Phase::marking && «s.mark->mark == request_->mark») {", "true"),
        (SYNCHRONY, "if («phase_ != Phase::apart» || !may_enter(s, permit))", "phase_ != Phase::apart || s.mark == nullptr"))
-mutant("released-under-an-old-mark", "commits stop waiting under a mark whose withdrawal may be in progress",
+mutant("released-under-an-old-mark",
+       "Commits stop waiting for the replica because of an old mark that the leader may be withdrawing.",
        (SYNCHRONY, "if (phase_ == Phase::marking && «s.mark->mark == request_->mark») {", "true"))
-mutant("target-of-another-mark", "a target counts under a mark that it does not name",
+mutant("target-of-another-mark", "Reaching a target position withdraws a mark that the target does not name.",
        (LEADER, "if (!entries_.mark || «entries_.mark->mark != target.mark» ||", "false"))
-mutant("target-of-another-replica", "a target counts for a replica whose id has changed since the target was read",
+mutant("target-of-another-replica", "A target position is accepted for a replica whose id has changed since the position was read.",
        (LEADER, "if («replica.id != target.replica» ||", "false"))
-mutant("target-without-waiting", "the target is reported although the server has not confirmed that commits wait",
+mutant("target-without-waiting",
+       "The target position is reported before the server has confirmed that commits wait for the replica.",
        (SYNCHRONY, "if («!succeeded» || primary.role != CopyRole::primary) {", "false"))
-mutant("target-not-reached", "a replica becomes current before it has reached the target",
+mutant("target-not-reached", "A replica becomes current before it has reached the target position.",
        ("copies.hpp", "return history == target.history && «offset >= target.offset»;", "true"))
-mutant("target-in-another-history", "a replica's position counts although it belongs to another history",
+mutant("target-in-another-history", "A replica's position is accepted although the position belongs to a different log history.",
        ("copies.hpp", "return «history == target.history» && offset", "true"))
-mutant("two-changes-of-waiting", "waiting is turned on again before the server has confirmed that it is off",
+mutant("two-changes-of-waiting", "Waiting for the replica is turned on again before the server has confirmed that waiting is off.",
        (SYNCHRONY, "phase_ = «keeps_waiting» ? Phase::apart : Phase::releasing;", "true"),
        (CONTROL, "    if («!call_») {\n if (std::optional<ActionKind>", "true"),
        (CONTROL, "if (!call_ || «call_->action != ended.action») return std::nullopt;", "false"))
-mutant("handed-over-before-demotion", "a group is handed over while its replicated resource is still the primary",
+mutant("handed-over-before-demotion", "A group is handed over while the server on the old owner is still the primary.",
        ("planner.cpp", "return «is_warm(r)» || (it != report.resources.end()", "is_warm(r) || r.traits.replicated"))
-mutant("final-position-ignored", "in a planned move the replica is promoted without the old primary's last writes",
+mutant("final-position-ignored", "In a planned move, the replica is promoted without the old primary's last writes.",
        (PROMOTION, "if (switchover && «s.lacks_final_position()») return", "false"))
-mutant("forced-quorum-trusts-copies", "after forced quorum a copy counts as current, although a mark may be lost",
+mutant("forced-quorum-trusts-copies",
+       "After forced quorum a copy is considered current, although a mark on that copy may have been lost.",
        ("leader.cpp", "if («membership.forced()» && replication_.first_of_term() && forget_current_copies", "false"))
-mutant("kept-copy-overwritten", "a copy that may have newer data is overwritten without `copy discard`",
+mutant("kept-copy-overwritten", "A copy that may have newer data is overwritten without `copy discard`.",
        ("situation.hpp", "return record != nullptr && «record->kept == self»;", "false"))
-mutant("loss-without-bound", "an asynchronous primary admits clients however far its current replica is behind",
+mutant("loss-without-bound", "An asynchronous primary admits clients regardless of how far the current replica is behind.",
        (SYNCHRONY, "if («!has_bounded_loss(resource)» || (peer_is_outdated && !strict)) return forever;", "true"))
