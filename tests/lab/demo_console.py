@@ -10,7 +10,7 @@ from world import all_labs
 
 
 def console_command(node):
-    return on_node(node, [node.program("clusterctl"), "console"])
+    return on_node(node, [node.program("clusterctl"), "console", "--port", "0"])
 
 
 def console_environment():

@@ -18,6 +18,21 @@ void add_default_header(HttpResponse& response, std::string const& name, char co
     if (std::none_of(response.headers.begin(), response.headers.end(), has_name)) response.headers.emplace_back(name, value);
 }
 
+// A parsed value needs far more memory than its text, and no request has more than a few.
+bool has_few_values(std::string_view body) {
+    std::size_t commas = 0;
+    bool in_text = false;
+    for (std::size_t index = 0; index < body.size(); ++index) {
+        if (in_text && body[index] == '\\')
+            ++index;
+        else if (body[index] == '"')
+            in_text = !in_text;
+        else if (!in_text && body[index] == ',')
+            ++commas;
+    }
+    return commas <= 64;
+}
+
 }  // namespace
 
 Console::Console(Cluster& cluster, Assets assets, ConsoleSettings settings)
@@ -67,6 +82,7 @@ HttpResponse Console::checked_response(HttpRequest const& request) {
     if (request.method != "GET" && request.method != "POST") return error_response(405, "bad-request", "use GET or POST");
     if (request.method == "POST" && !has_json_body(request))
         return error_response(415, "bad-request", "the request needs the header Content-Type: application/json");
+    if (!has_few_values(request.body)) return error_response(400, "bad-request", "the request's body has too many values");
 
     if (path == "/console/login" && request.method == "GET") {
         auto const methods = logins_.methods_for(request);

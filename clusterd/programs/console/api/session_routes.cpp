@@ -3,6 +3,7 @@
 #include "clusterd/programs/console/access/request_checks.hpp"
 #include "clusterd/programs/console/api/action_forecast.hpp"
 #include "clusterd/programs/console/api/descriptions.hpp"
+#include "clusterd/programs/console/http/counted.hpp"
 #include "config/parse.hpp"
 
 #include <array>
@@ -45,6 +46,8 @@ SessionRoutes::SessionRoutes(Cluster& cluster, Logins& logins, std::string peer_
       operations_(cluster, config_, [this](std::string const& document) { operator_feed_.broadcast("operation", document); }) {}
 
 HttpResponse SessionRoutes::respond(HttpRequest const& request, Session const& session) {
+    Counted const in_progress(read_only_requests_, session.identity.role == Role::look);
+    if (in_progress.exceeds(16)) return error_response(503, "busy", "the server is busy. Try again in a moment");
     if (request.target.starts_with("/console/v1/")) return daemon_route(request, session.identity);
     return request.method == "GET" ? get(request, session) : post(request, session.identity);
 }

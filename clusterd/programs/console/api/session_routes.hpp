@@ -8,6 +8,7 @@
 #include "clusterd/programs/console/api/logins.hpp"
 #include "clusterd/programs/console/api/operations.hpp"
 
+#include <atomic>
 #include <semaphore>
 
 namespace clusterd::console {
@@ -40,6 +41,7 @@ private:
     LiveFeed read_only_feed_;  // The daemon removes secrets from the data for this role.
     LiveFeed operator_feed_;
     Operations operations_;
+    std::atomic<int> read_only_requests_ = 0;      // Read-only users must not occupy all threads.
     std::counting_semaphore<> free_processes_{2};  // It limits the clusterctl processes that read-only users can cause.
 };
 

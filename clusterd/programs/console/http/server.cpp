@@ -3,6 +3,7 @@
 #include "clusterd/programs/console/http/server.hpp"
 
 #include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/http/counted.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/awaitable.hpp>
@@ -58,6 +59,7 @@ struct Shared {
     // Anybody who reaches the port is a stranger until a certificate or a session is shown. The oldest makes way for a new one.
     std::list<Connection*> strangers;
     int threads = 0;
+    int large_bodies = 0;  // They are kept in memory, so only a few may arrive at once.
 };
 
 // A TCP connection with or without TLS. One type serves both, so that Beast's templates are compiled only once.
@@ -231,11 +233,16 @@ asio::awaitable<bool> serve_request(Connection* connection) {
         parser.body_limit(limit);
         if (parser.content_length().value_or(0) > limit) error = http::error::body_limit;
     }
+    bool const large = !error && parser.content_length().value_or(parser.chunked() ? limit : 0) > (64U << 10U);
+    Counted const body(connection->shared->large_bodies, large);
+    bool const busy = body.exceeds(4);
+    if (busy) error = asio::error::no_buffer_space;
     if (!error) error = co_await read_into(&parser, connection, true);
     bool const wants_body = request.method != "HEAD";
     HttpResponse response;
     if (error) {
-        response = refusal_of_malformed(error, limit);
+        response =
+            busy ? error_response(503, "busy", "the server is busy. Try again in a moment") : refusal_of_malformed(error, limit);
     } else {
         request.body = std::move(parser.get().body());
         response = co_await respond_on_thread(connection->shared, std::move(request));

@@ -24,7 +24,8 @@ std::unique_ptr<HttpServer> listen_as_set(LocalSettings const& settings) {
     try {
         return std::make_unique<HttpServer>(settings.address, settings.port.value_or(default_console_port), std::nullopt);
     } catch (std::runtime_error const&) {
-        if (settings.port) throw;
+        // A tunnel to the usual port would deliver root's token to the program that listens there.
+        if (settings.port || geteuid() == 0) throw;
         return std::make_unique<HttpServer>(settings.address, 0, std::nullopt);
     }
 }
