@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 #include <sstream>
 
 namespace clusterd::mariadb {
@@ -20,6 +21,7 @@ namespace fs = std::filesystem;
 
 // The name is not hidden, so that "rm -r *" removes the id together with the data.
 constexpr char const* identity_file = "clusterd-copy.id";
+constexpr char const* foreign_data_file = "clusterd-foreign";
 constexpr std::size_t identity_size = 64;
 constexpr std::size_t searched_log_bytes = 256U << 10;
 
@@ -173,6 +175,14 @@ Result<Done> DataDirectory::store(CopyIdentity identity) const {
     });
 }
 
+Result<Done> DataDirectory::note_foreign_data() const {
+    if (!has_user_databases()) return Done{};
+    return as_user(user_, [&] {
+        if (!fs::exists(path_ / identity_file) && !os::replace_file(path_ / foreign_data_file, "")) throw_errno(path_);
+        return Done{};
+    });
+}
+
 std::uint64_t DataDirectory::dump_size() const {
     return log_size(dump_path());
 }
@@ -226,6 +236,7 @@ void DataDirectory::finish_replacement() const {
         flush_directory(work_);
     }
     if (!fs::exists(old)) return;
+    if (fs::exists(old / foreign_data_file)) return rename_durably(old, work_ / fmt::format("replaced-{}", std::time(nullptr)));
     // The old binary logs are the only record of transactions that the peer never received.
     fs::path const saved = work_ / "replaced-binlogs";
     if (fs::exists(old / "mysql")) {

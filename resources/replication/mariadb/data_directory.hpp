@@ -31,6 +31,8 @@ public:
     CopyIdentity identity() const;
     // This needs no free space once the file exists.
     Result<Done> store(CopyIdentity identity) const;
+    // A database that clusterd meets for the first time may be the only copy of its data, so a rebuild never deletes it.
+    Result<Done> note_foreign_data() const;
 
     std::string staging_path() const { return work_ / "new"; }
     std::string dump_path() const { return work_ / "dump.sql"; }

@@ -157,12 +157,12 @@ Result<Done> DataJob::load_dump() {
     Session session(cancelled_);
     if (auto started = start_temporary_server(session); !started) return started;
     session.close();
-    // The client runs as root to log in. Its binary mode disables the commands that access files or run programs.
-    auto loaded = run_tool(
-        "the client that loads the dump",
-        {"/bin/sh", "-c", R"(exec "$@" < "$0")", directory_.dump_path(), *client, "--no-defaults", "--binary-mode", "--user=root",
-         "--socket=" + temporary_socket(), largest_packet, "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
-        {});
+    // The server's user can change the dump, so the client has only that user's rights.
+    auto loaded = run_tool("the client that loads the dump",
+                           {"/bin/sh", "-c", R"(exec "$@" < "$0")", directory_.dump_path(), *client, "--no-defaults",
+                            "--binary-mode", "--local-infile=0", "--user=" + settings_.user, "--socket=" + temporary_socket(),
+                            largest_packet, "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
+                           {{}, settings_.user, "/"});
     if (!loaded) return loaded;
     if (auto opened = session.open({.socket = temporary_socket()}); !opened) return opened;
     Instant const deadline = boot_now() + job_statement_timeout;

@@ -70,7 +70,10 @@ public:
 
     Result<Done> start(Instant /*deadline*/) override {
         if (auto ready = prepare_start(); !ready) return ready;
-        if (directory_.is_initialized() && !directory_.has_unfinished_work()) return launch();
+        if (directory_.is_initialized() && !directory_.has_unfinished_work()) {
+            auto noted = directory_.note_foreign_data();
+            return noted ? launch() : noted;
+        }
         job_ = std::make_unique<DataJob>(DataJob::Kind::prepare, settings_, context_);
         return Done{};
     }

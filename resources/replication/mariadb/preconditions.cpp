@@ -18,9 +18,9 @@ constexpr std::array path_options{"innodb-data-home-dir",       "innodb-data-fil
                                   "innodb-temp-data-file-path", "innodb-undo-directory", "aria-log-dir-path"};
 // With one of these options, the replica acknowledges transactions that it never gets or never applies.
 constexpr std::array filter_options{
-    "binlog-do-db",        "binlog-ignore-db",       "replicate-do-db",         "replicate-ignore-db",
-    "replicate-do-table",  "replicate-ignore-table", "replicate-wild-do-table", "replicate-wild-ignore-table",
-    "replicate-rewrite-db"};
+    "binlog-do-db",         "binlog-ignore-db",       "replicate-do-db",         "replicate-ignore-db",
+    "replicate-do-table",   "replicate-ignore-table", "replicate-wild-do-table", "replicate-wild-ignore-table",
+    "replicate-rewrite-db", "slave-skip-errors"};
 
 Result<Done> check_options(ServerOptions const& options) {
     for (std::string const name : path_options) {

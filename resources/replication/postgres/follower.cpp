@@ -2,6 +2,7 @@
 
 #include "resources/replication/postgres/primary.hpp"
 
+#include <sys/stat.h>
 #include <csignal>
 
 namespace clusterd::postgres {
@@ -34,7 +35,10 @@ Result<Done> Follower::stop_receiving(Instant deadline) {
         if (!row) return row.failure();
         auto const receiver = static_cast<pid_t>(number_in(row->text(0)));
         looks_without = receiver > 0 ? 0 : looks_without + 1;
-        if (receiver > 0) {
+        struct stat process{};
+        // The number comes from the server, and a signal from this process has root's rights.
+        bool const exists = receiver > 0 && stat(("/proc/" + std::to_string(receiver)).c_str(), &process) == 0;
+        if (exists && process.st_uid == installation_.data.owner().uid) {
             ActingAs const acting(installation_.data.owner());
             kill(receiver, SIGTERM);
         }

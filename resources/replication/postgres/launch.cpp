@@ -23,16 +23,12 @@ constexpr char const* recover_then_serve =
     R"(exec "$program" "$@")";
 
 Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instant deadline) {
-    Arguments settings{fmt::format("port={}", found.port),
-                       "listen_addresses=*",
-                       "hot_standby=on",
-                       "wal_log_hints=on",
-                       "restart_after_crash=off",
-                       "recovery_init_sync_method=syncfs",
-                       "recovery_target_timeline=latest",
-                       "wal_retrieve_retry_interval=1s",
-                       "wal_receiver_timeout=10s",
-                       fmt::format("max_slot_wal_keep_size={}MB", found.slot_limit_mib)};
+    Arguments settings{fmt::format("port={}", found.port), "listen_addresses=*", "hot_standby=on", "wal_log_hints=on",
+                       "restart_after_crash=off", "recovery_init_sync_method=syncfs",
+                       // A target that an earlier restore has left would end the replay before the last commit.
+                       "recovery_target=", "recovery_target_lsn=", "recovery_target_name=", "recovery_target_time=",
+                       "recovery_target_xid=", "recovery_target_timeline=latest", "wal_retrieve_retry_interval=1s",
+                       "wal_receiver_timeout=10s", fmt::format("max_slot_wal_keep_size={}MB", found.slot_limit_mib)};
     if (!found.cluster.empty()) {
         auto const port = tools.configured(found.data, "port", deadline);
         if (!port) return port.failure();

@@ -205,13 +205,26 @@ Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
     if (!done) return done;
     Arguments command{installation_.program("postgres")};
     append(command, installation_.server_arguments(new_copy_));
-    append_settings(
-        command,
-        {"hot_standby=off", "listen_addresses=", fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()), "ssl=off",
-         "archive_mode=off", "logging_collector=off", "log_destination=stderr", "wal_log_hints=on", "recovery_target=immediate",
-         "recovery_target_action=shutdown", "recovery_target_timeline=latest", "recovery_min_apply_delay=0", "fsync=off",
-         "wal_retrieve_retry_interval=200ms", "primary_slot_name=" + survey.log.end.replica_name(),
-         "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
+    append_settings(command, {"hot_standby=off",
+                              "listen_addresses=",
+                              fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()),
+                              "ssl=off",
+                              "archive_mode=off",
+                              "logging_collector=off",
+                              "log_destination=stderr",
+                              "wal_log_hints=on",
+                              "recovery_target_lsn=",
+                              "recovery_target_name=",
+                              "recovery_target_time=",
+                              "recovery_target_xid=",
+                              "recovery_target=immediate",
+                              "recovery_target_action=shutdown",
+                              "recovery_target_timeline=latest",
+                              "recovery_min_apply_delay=0",
+                              "fsync=off",
+                              "wal_retrieve_retry_interval=200ms",
+                              "primary_slot_name=" + survey.log.end.replica_name(),
+                              "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
     return step("replaying the log of " + installation_.pair.peer, std::move(command),
                 shortest_catch_up_limit + (boot_now() - began_) * 10);
 }

@@ -84,7 +84,12 @@ Result<Done> DataDirectory::write_for_server(std::string const& name, std::strin
     if (!account) return Error{"there is no user " + settings_.user};
     if (read(name, content.size()) == content) return Done{};
     auto const hand_over = [&](int file) { return fchown(file, account->user, account->group) == 0 ? fsync(file) : -1; };
-    return os::replace_file(path(name), content, {.sync = hand_over});
+    // The server's user may be able to replace the directory with a link to any other one.
+    UniqueFd const directory(open(settings_.data.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    struct stat status{};
+    if (!directory || fstat(directory.get(), &status) != 0 || status.st_uid != account->user)
+        return Error{settings_.data + " is not a directory that belongs to " + settings_.user};
+    return os::replace_file_in(directory.get(), settings_.data, name, content, {.sync = hand_over});
 }
 
 bool DataDirectory::has_data_files() const {
@@ -120,6 +125,9 @@ Result<Done> DataDirectory::forget_clean_stop() const {
 }
 
 Result<Done> DataDirectory::keep_old_data(std::string const& snapshot, std::string const& aof_directory) const {
+    for (std::string const& name : {snapshot, aof_directory})
+        if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos)
+            return Error{"the settings dbfilename and appenddirname must be plain file names"};
     if (has_old_data()) return Done{};
     std::string const kept = path(old_data_directory);
     std::string const draft = kept + ".tmp";
@@ -130,6 +138,7 @@ Result<Done> DataDirectory::keep_old_data(std::string const& snapshot, std::stri
     if (linkat(AT_FDCWD, path(snapshot).c_str(), target.get(), snapshot.c_str(), 0) != 0 && errno != ENOENT)
         return file_failure("make a hard link to", path(snapshot));
     UniqueFd const source = open_subdirectory(path(aof_directory));
+    if (!source && errno != ENOENT) return file_failure("open", path(aof_directory));
     for (std::string const& name : names_in(source)) {
         if (linkat(source.get(), name.c_str(), target.get(), name.c_str(), 0) != 0 && errno != ENOENT)
             return file_failure("make a hard link to", path(aof_directory + "/" + name));
@@ -143,11 +152,8 @@ Result<Done> DataDirectory::keep_old_data(std::string const& snapshot, std::stri
 }
 
 Result<Done> DataDirectory::set_data_aside(std::string const& snapshot, std::string const& aof_directory) const {
-    for (std::string const& name : {snapshot, aof_directory})
-        if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos)
-            return Error{"the settings dbfilename and appenddirname must be plain file names"};
-    if (auto const forgotten = forget_clean_stop(); !forgotten) return forgotten.failure();
     if (auto const kept = keep_old_data(snapshot, aof_directory); !kept) return kept.failure();
+    if (auto const forgotten = forget_clean_stop(); !forgotten) return forgotten.failure();
     if (unlink(path(snapshot).c_str()) != 0 && errno != ENOENT) return file_failure("remove", path(snapshot));
     remove_subdirectory(path(aof_directory));
     return Done{};

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <unistd.h>
 #include <csignal>
 #include <thread>
 
@@ -42,6 +43,16 @@ Result<Done> Server::start() {
     std::optional<Obstacle> obstacle = installation_obstacle(settings);
     if (!obstacle) obstacle = rival_obstacle(settings);
     if (obstacle) return Error{obstacle->problem + "; " + obstacle->next_step};
+
+    auto const present = [&](char const* setting, char const* usual) {
+        return access(instance_.directory.path(settings.configured(setting, usual)).c_str(), F_OK) == 0;
+    };
+    bool const has_only_snapshot = present("dbfilename", "dump.rdb") && !present("appenddirname", "appendonlydir") &&
+                                   !present("appendfilename", "appendonly.aof");
+    if (has_only_snapshot && settings.configured("appendonly", "no") == "yes" && !instance_.directory.clean_stop())
+        return Error{
+            "Redis would ignore its snapshot and start empty, because 'appendonly' is yes and there is no append-only file; "
+            "start Redis once with 'appendonly no', and run CONFIG SET appendonly yes"};
 
     auto const password = settings.read_password();
     if (!password) return password.failure();
