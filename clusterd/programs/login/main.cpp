@@ -42,6 +42,7 @@ char const* role_of(std::string const& user) {
 int converse(int count, pam_message const** messages, pam_response** responses, void* password) {
     for (int index = 0; index < count; ++index)
         if (messages[index]->msg_style == PAM_PROMPT_ECHO_ON) return PAM_CONV_ERR;
+    if (count <= 0) return PAM_CONV_ERR;
     *responses = static_cast<pam_response*>(std::calloc(static_cast<std::size_t>(count), sizeof(pam_response)));
     if (*responses == nullptr) return PAM_BUF_ERR;
     for (int index = 0; index < count; ++index)
