@@ -1,5 +1,6 @@
 #include "clusterd/simulation/rehearsal.hpp"
 
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 
 #include <algorithm>
@@ -167,13 +168,22 @@ private:
         });
     }
 
+    // The primary continued without this node's replica, and was then lost too. No configuration makes a promotion safe.
+    bool was_left_behind(NodeIndex n, GroupSpec const& g) const {
+        ResourceSpec const* const replicated = replicated_resource(g);
+        DecisionPtr const decision = replicated && c_.machine(n).node ? c_.machine(n).node->decision() : nullptr;
+        if (!decision) return false;
+        auto const mark = decision->old_copies.find(replicated->name);
+        return mark != decision->old_copies.end() && mark->second.node == n && !healthy(other(n), g);
+    }
+
     // The groups that a healthy node could run and none does.
     std::vector<std::pair<GroupSpec const*, NodeIndex>> idle() const {
         std::vector<std::pair<GroupSpec const*, NodeIndex>> found;
         for (auto const& g : spec_.groups) {
             if (settled_.contains(g.name) || serves(NodeIndex::a, g) || serves(NodeIndex::b, g)) continue;
             for (NodeIndex n : {NodeIndex::a, NodeIndex::b})
-                if (healthy(n, g)) {
+                if (healthy(n, g) && !was_left_behind(n, g)) {
                     found.emplace_back(&g, n);
                     break;
                 }

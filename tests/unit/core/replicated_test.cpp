@@ -255,7 +255,7 @@ TEST(Replicated, AReadAddressFollowsTheReplicaAndFallsBackToThePrimary) {
     EXPECT_EQ(pair.order(alpha, Verb::move, "db"), Outcome::done);
     EXPECT_TRUE(arrives_on(alpha));
     pair.run(5 * second);
-    EXPECT_EQ(pair.cluster.memory.probes["failover recorded"] - moves, 4U) << "each node records one move of each group";
+    EXPECT_EQ(pair.cluster.memory.probes["failover recorded"] - moves, 2U) << "each group moves once";
 }
 
 TEST(Replicated, AGroupIsHandedOverOnlyAfterTheDemotionHoweverLongThatTakes) {
