@@ -56,6 +56,10 @@ foreach(path ${scenario_files})
 endforeach()
 # The longest files start first, also in a new build tree, where CTest does not know their times yet.
 set_tests_properties(lab/links lab/hostile lab/isolation lab/reservations lab/addresses lab/starts lab/processes lab/gate PROPERTIES COST 100)
+# Database servers need much processor time, so these files run apart from the scenarios that count lost requests.
+set_tests_properties(lab/copies lab/mariadb lab/ocf_promotable lab/postgres lab/postgres_faults lab/redis_faults lab/redis_pair
+                     lab/redis_recipes lab/sentinel PROPERTIES LABELS servers TIMEOUT 1500)
+set_tests_properties(lab/mariadb lab/postgres PROPERTIES COST 100)
 set_tests_properties(lab/load PROPERTIES RUN_SERIAL TRUE)   # takes all of both cores
 
 # What the README's first command shows, without its building.

@@ -20,7 +20,8 @@ LAYERS = [
     ["clusterd/adapters/" + name for name in ("api", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["resources", "agents"],
     ["clusterd/programs/console"],
-    ["clusterd/programs/" + name for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "worker")],
+    ["clusterd/programs/" + name
+     for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "worker")],
 ]
 LEVELS = {module: level for level, row in enumerate(LAYERS) for module in row}
 EVERYWHERE = "clusterd/revision.hpp"

@@ -30,7 +30,7 @@ class Run(unittest.TestCase):
             "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{trees[name]}"} for name in trees],
             "buildPresets": [{"name": name, "configurePreset": name} for name in trees]}))
         self.tests = {"unit/fine": "true", "lab/fine": "true", "lab/load": "true", "asan/fine": "true",
-                      "first-week/fine": "true"}
+                      "first-week/fine": "true", "servers/fine": "true"}
 
     def script(self, name, command):
         path = self.tree / name
@@ -64,7 +64,7 @@ class Run(unittest.TestCase):
 
     @needs_root
     def test_a_clean_run_counts_the_tests_of_all_stages(self):
-        self.assert_passes(self.run_script(ci="true"), "\n5 passed, 0 failed, 0 skipped\n")
+        self.assert_passes(self.run_script(ci="true"), "\n6 passed, 0 failed, 0 skipped\n")
 
     def test_a_unit_test_that_fails_once_fails_the_run(self):
         self.tests["unit/once"] = FAILS_ONCE
@@ -94,7 +94,7 @@ class Run(unittest.TestCase):
     @needs_root
     def test_keep_going_reports_every_failure_and_still_fails(self):
         self.tests.update({"unit/bad": "false", "lab/bad": "false", "asan/bad": "false"})
-        self.assert_fails(self.run_script("--keep-going"), "\n5 passed, 3 failed, 0 skipped\n")
+        self.assert_fails(self.run_script("--keep-going"), "\n6 passed, 3 failed, 0 skipped\n")
 
     def test_a_missing_test_program_is_a_failure_and_not_a_skip(self):
         self.tests["unit/expected-but-missing"] = None

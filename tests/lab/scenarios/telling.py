@@ -81,11 +81,13 @@ def metrics(run):
         run.expect(not said.stdout + said.stderr, f"promtool says {said.stdout}{said.stderr}")
         told = set(re.findall(r"^# TYPE (\S+)", text, re.M))
         run.notes["metrics"] = len(told)
+        # This pair has no replicated resource and no clone. The unit tests cover their metrics.
+        of_other_resources = {f"clusterd_copy_{name}" for name in ("kept", "role", "lag_bytes", "current")} | {"clusterd_resource_standby_state"}
         # Nothing was ever close to a permit's end, or renewed by now, on who went on alone: that one may be missing.
-        page = names_in(read(os.path.join(SOURCE, "docs/metrics.md")))
+        page = names_in(read(os.path.join(SOURCE, "docs/metrics.md"))) - of_other_resources
         run.expect(told == page, f"told and not in docs/metrics.md: {told - page}; the other way round: {page - told}")
         for each in ("clusterd.rules.yml", "clusterd-dashboard.json"):
-            lacking = names_in(read(os.path.join(PACKAGING, each))) - told
+            lacking = names_in(read(os.path.join(PACKAGING, each))) - told - of_other_resources
             run.expect(not lacking, f"{each} names what there isn't: {lacking}")
 
         run.step("alert rules and the dashboard's questions")
