@@ -27,15 +27,8 @@ bool primary_needs_replica(CopySituation const& s) {
     return s.own.following && (s.peer_is_primary() || (s.own.streaming && s.lacks_final_position()));
 }
 
-std::optional<ActionKind> due_replica_call(CopySituation const& s, bool before_promotion) {
+std::optional<ActionKind> call_to_join_primary(CopySituation const& s) {
     CopyRole const role = s.own.role;
-    if (s.state != ResourceState::offline || role == CopyRole::unknown || role == CopyRole::primary) return std::nullopt;
-    bool const may_stop = s.must_stop || (!s.wanted && !s.maintenance && s.may_start && !primary_needs_replica(s));
-    if (may_stop) return role == CopyRole::stopped ? std::nullopt : std::optional(ActionKind::stop_copy);
-    if (role == CopyRole::replica && s.own.following) {
-        if (before_promotion || must_stop_following(s)) return ActionKind::unfollow;
-        if (s.lacks_final_position()) return ActionKind::look_at_copy;  // Clients wait, so the next regular look is too late.
-    }
     if (!s.wanted || role == CopyRole::starting || role == CopyRole::rebuilding) return std::nullopt;
     // In maintenance mode an operator may have stopped the server, or may be working on its data.
     if (s.maintenance && (role == CopyRole::stopped || s.own.needs_rebuild)) return std::nullopt;
@@ -48,6 +41,18 @@ std::optional<ActionKind> due_replica_call(CopySituation const& s, bool before_p
     }
     if (!s.own.following && !s.own.needs_rebuild && may_follow_peer(s)) return ActionKind::follow;
     return std::nullopt;
+}
+
+std::optional<ActionKind> due_replica_call(CopySituation const& s, bool before_promotion) {
+    CopyRole const role = s.own.role;
+    if (s.state != ResourceState::offline || role == CopyRole::unknown || role == CopyRole::primary) return std::nullopt;
+    bool const may_stop = s.must_stop || (!s.wanted && !s.maintenance && s.may_start && !primary_needs_replica(s));
+    if (may_stop) return role == CopyRole::stopped ? std::nullopt : std::optional(ActionKind::stop_copy);
+    if (role == CopyRole::replica && s.own.following) {
+        if (before_promotion || must_stop_following(s)) return ActionKind::unfollow;
+        if (s.lacks_final_position()) return ActionKind::look_at_copy;  // Clients wait, so the next regular look is too late.
+    }
+    return call_to_join_primary(s);
 }
 
 }  // namespace
