@@ -22,33 +22,36 @@ void ReplicatedService::act(Machine& machine, Running& running, Running::Queued 
     if (sets_waiting && (!fails || random_.chance(0.5))) order_waiting(node, kind == ActionKind::wait_on, takes);
     if (kind == ActionKind::stop) servers[at(node)].accepts_writes = false;
     cluster_.note(std::string(name_of(node)) + ": call " + std::to_string(static_cast<int>(kind)) + (fails ? " (fails)" : ""));
-    Answer answer = [=, this, &machine](Running& resource) {
-        if (is_copy_call(kind)) {
-            bool const succeeded = !fails && copy_call(node, kind);
-            resource.busy = true;  // Delivering the state may already bring the next call.
-            observe(node);
-            resource.busy = false;
-            cluster_.deliver_to(machine, queued.instance, event::CopyCallEnded{name_, queued.action.action, succeeded, "failed"});
-            if (resource.truth == Truth::on && servers[at(node)].role != CopyRole::primary) crash_server(node, false);
-            return;
-        }
-        ResourceState state = ResourceState::failed;
-        if (kind == ActionKind::probe) state = probe(node);
-        if (kind == ActionKind::start && !fails) state = promote(machine, resource);
-        if (kind == ActionKind::stop && !fails) state = demote(machine, resource);
-        if (kind == ActionKind::kill) {
-            kill_server(node);
-            state = ResourceState::offline;
-        }
-        if (state == ResourceState::offline) cluster_.set_truth(machine, resource, Truth::off);
-        resource.busy = true;
+    cluster_.after(takes + 1, [this, &machine, queued, fails, serial = running.serial] {
+        cluster_.finish(machine, name_, serial, [&](Running& resource) { answer(machine, resource, queued, fails); });
+    });
+}
+
+void ReplicatedService::answer(Machine& machine, Running& resource, Running::Queued const& queued, bool fails) {
+    NodeIndex const node = machine.self;
+    ActionKind const kind = queued.action.kind;
+    if (is_copy_call(kind)) {
+        bool const succeeded = !fails && copy_call(node, kind);
+        resource.busy = true;  // Delivering the state may already bring the next call.
         observe(node);
         resource.busy = false;
-        cluster_.report(machine, resource, queued, state, state == ResourceState::failed ? "the call failed" : "");
-    };
-    cluster_.after(takes + 1, [this, &machine, serial = running.serial, answer = std::move(answer)] {
-        cluster_.finish(machine, name_, serial, answer);
-    });
+        cluster_.deliver_to(machine, queued.instance, event::CopyCallEnded{name_, queued.action.action, succeeded, "failed"});
+        if (resource.truth == Truth::on && servers[at(node)].role != CopyRole::primary) crash_server(node, false);
+        return;
+    }
+    ResourceState state = ResourceState::failed;
+    if (kind == ActionKind::probe) state = probe(node);
+    if (kind == ActionKind::start && !fails) state = promote(machine, resource);
+    if (kind == ActionKind::stop && !fails) state = demote(machine, resource);
+    if (kind == ActionKind::kill) {
+        kill_server(node);
+        state = ResourceState::offline;
+    }
+    if (state == ResourceState::offline) cluster_.set_truth(machine, resource, Truth::off);
+    resource.busy = true;
+    observe(node);
+    resource.busy = false;
+    cluster_.report(machine, resource, queued, state, state == ResourceState::failed ? "the call failed" : "");
 }
 
 ResourceState ReplicatedService::probe(NodeIndex node) const {

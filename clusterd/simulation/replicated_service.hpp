@@ -49,8 +49,6 @@ public:
     LogPrefix acknowledged;
 
 private:
-    using Answer = std::function<void(Running&)>;
-
     // replicated_service.cpp: the servers and the client.
     void tick();
     void replicate(NodeIndex replica);
@@ -62,6 +60,7 @@ private:
     bool has_bounded_loss() const;
 
     // replicated_driver.cpp: the driver's calls.
+    void answer(Machine& machine, Running& resource, Running::Queued const& queued, bool fails);
     void observe(NodeIndex node);
     ResourceState probe(NodeIndex node) const;
     ResourceState promote(Machine& machine, Running& running);

@@ -71,19 +71,25 @@ json::object object_of(Struct const& value) {
     return object;
 }
 
+inline void read_value(json::value const& from, std::string const& path, Duration& to) {
+    if (!from.is_int64()) throw Bad(path + ": a number of microseconds is expected");
+    if (from.get_int64() < 0 || from.get_int64() > INT64_MAX / 1'000'000) throw Bad(path + ": is out of range");
+    to = std::chrono::microseconds(from.get_int64());
+}
+
+inline void read_value(json::value const& from, std::string const& path, std::string& to) {
+    if (!from.is_string()) throw Bad(path + ": a string is expected");
+    to = from.get_string();
+}
+
+inline void read_value(json::value const& from, std::string const& path, bool& to) {
+    if (!from.is_bool()) throw Bad(path + ": true or false is expected");
+    to = from.get_bool();
+}
+
 template <class Value>
 void read_value(json::value const& from, std::string const& path, Value& to) {
-    if constexpr (std::is_same_v<Value, Duration>) {
-        if (!from.is_int64()) throw Bad(path + ": a number of microseconds is expected");
-        if (from.get_int64() < 0 || from.get_int64() > INT64_MAX / 1'000'000) throw Bad(path + ": is out of range");
-        to = std::chrono::microseconds(from.get_int64());
-    } else if constexpr (std::is_same_v<Value, std::string>) {
-        if (!from.is_string()) throw Bad(path + ": a string is expected");
-        to = from.get_string();
-    } else if constexpr (std::is_same_v<Value, bool>) {
-        if (!from.is_bool()) throw Bad(path + ": true or false is expected");
-        to = from.get_bool();
-    } else if constexpr (std::is_integral_v<Value>) {
+    if constexpr (std::is_integral_v<Value>) {
         if (!from.is_int64()) throw Bad(path + ": an integer is expected");
         if (!std::in_range<Value>(from.get_int64())) throw Bad(path + ": is out of range");
         to = static_cast<Value>(from.get_int64());
