@@ -32,7 +32,7 @@ std::set<std::string> undefined_symbols(std::string const& library) {
     std::set<std::string> undefined, defined;
     std::string const text = output_of("nm -C '" + library + "'");
     EXPECT_NE(text.rfind("failed: ", 0), 0U) << text;
-    static std::regex const line("^(?:[0-9a-f]+)? +([A-Za-z]) (.+)$");
+    static std::regex const line("^(?:[0-9a-f]+)? +([A-Za-z]) ");  // Matching the name too would overflow the stack for a long one.
     std::size_t at = 0;
     while (at < text.size()) {
         std::size_t end = text.find('\n', at);
@@ -40,8 +40,8 @@ std::set<std::string> undefined_symbols(std::string const& library) {
         std::string const one = text.substr(at, end - at);
         at = end + 1;
         std::smatch m;
-        if (!std::regex_match(one, m, line)) continue;
-        (m[1] == "U" || m[1] == "w" || m[1] == "v" ? undefined : defined).insert(m[2]);
+        if (!std::regex_search(one, m, line, std::regex_constants::match_continuous)) continue;
+        (m[1] == "U" || m[1] == "w" || m[1] == "v" ? undefined : defined).insert(m.suffix());
     }
     for (auto const& d : defined) undefined.erase(d);
     return undefined;

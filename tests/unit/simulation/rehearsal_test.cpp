@@ -1,4 +1,5 @@
 // What `clusterctl rehearse` finds: planted flaws of a configuration with the fewest faults that show them, and nothing in a good one.
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/simulation/rehearsal.hpp"
 #include "config/parse.hpp"
 #include "tests/paths.hpp"
@@ -117,7 +118,10 @@ TEST_P(Example, StaysOnlineWhereverANodeCouldRunIt) {
     std::stringstream text;
     text << in.rdbuf();
     auto const config = config_of(text.str());
-    for (auto const& [group, f] : findings(config, 150)) ADD_FAILURE() << group << ": " << told(f, config->spec) << ": " << f.because;
+    // A replicated resource has servers and a client to simulate, which makes each schedule many times slower.
+    auto const is_replicated = [](GroupSpec const& g) { return replicated_resource(g) != nullptr; };
+    bool const slow = std::any_of(config->spec.groups.begin(), config->spec.groups.end(), is_replicated);
+    for (auto const& [group, f] : findings(config, slow ? 50 : 150)) ADD_FAILURE() << group << ": " << told(f, config->spec) << ": " << f.because;
 }
 std::vector<std::string> examples() {
     std::vector<std::string> names;
