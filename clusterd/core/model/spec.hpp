@@ -216,8 +216,21 @@ struct WitnessSpec {
     std::string s3_region;
     bool operator==(WitnessSpec const&) const = default;
 };
+// The name of a witness in etcd is this prefix, followed by the members' URLs with a space between them.
+inline constexpr std::string_view etcd_witness_prefix = "etcd:";
+inline bool is_etcd_witness(std::string_view quorum_disk) { return quorum_disk.starts_with(etcd_witness_prefix); }
 // Whether a quorum disk's name is the URL of a witness.
-inline bool is_witness(std::string_view quorum_disk) { return quorum_disk.starts_with("http://") || quorum_disk.starts_with("https://"); }
+inline bool is_witness(std::string_view quorum_disk) {
+    return quorum_disk.starts_with("http://") || quorum_disk.starts_with("https://") || is_etcd_witness(quorum_disk);
+}
+
+// What decides which node continues when the nodes lose each other, in a pair that has neither a quorum disk nor a witness.
+struct TiebreakerSpec {
+    enum class Kind : std::uint8_t { none, fence, gateway };
+    Kind kind = Kind::none;
+    std::string gateway;  // An IPv4 or IPv6 address. It is set only for Kind::gateway.
+    bool operator==(TiebreakerSpec const&) const = default;
+};
 
 struct Spec {
     std::string cluster;
@@ -225,6 +238,7 @@ struct Spec {
     std::array<NodeSpec, 2> nodes;
     std::optional<std::string> quorum_disk;  // absolute path, or the URL of an HTTP witness
     WitnessSpec witness;
+    TiebreakerSpec tiebreaker;
     Timing timing;
     WatchdogSpec watchdog;
     std::vector<NetworkSpec> networks;

@@ -1,0 +1,1 @@
+// The reasons for checks of groups, hooks, and groups that stay together.
