@@ -9,6 +9,7 @@ if(CLUSTERD_CORE_ONLY)
       agents/http_answer agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid
       resources/replication/postgres/formats
+      clusterd/adapters/connections/connection_list
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
@@ -26,6 +27,7 @@ if(CLUSTERD_CORE_ONLY)
   target_link_libraries(parsers PUBLIC config wire PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
+  target_link_libraries(parsers INTERFACE connections)
   target_link_libraries(parsers INTERFACE agents api console link net quorum resources sentinel store)
 endif()
 

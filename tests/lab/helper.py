@@ -11,9 +11,9 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 class Helper:
     """A Python program of the lab's in a namespace of it, while the block runs."""
 
-    def __init__(self, lab, holder, name, arguments):
-        self.path = os.path.join(lab.base, f"{name}.jsonl")
-        self.log = os.path.join(lab.base, f"{name}.log")
+    def __init__(self, lab, holder, name, arguments, instance=""):
+        self.path = os.path.join(lab.base, f"{name}{instance}.jsonl")
+        self.log = os.path.join(lab.base, f"{name}{instance}.log")
         if os.path.exists(self.path):
             os.unlink(self.path)
         with open(self.log, "w") as log:

@@ -17,7 +17,7 @@ LAYERS = [
     ["clusterd/platform/os"],
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard"],
     ["clusterd/platform/databases"],
-    ["clusterd/adapters/" + name for name in ("api", "gate", "hosts", "link", "metrics", "quorum", "store")]
+    ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["resources", "agents"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name

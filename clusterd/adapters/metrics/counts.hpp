@@ -60,6 +60,7 @@ struct Counts {
     std::vector<Histogram> heartbeats;                                         // by link
     Histogram scheduling{short_times};
     Histogram disk_cycles{short_times};
+    std::size_t peer_connections = 0;
     std::uint64_t alerts_sent = 0, alert_tries_failed = 0, alerts_lost = 0;
 };
 

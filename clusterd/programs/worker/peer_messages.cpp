@@ -26,6 +26,8 @@ constexpr auto peer_keywords = std::to_array<PeerKeyword>({
     {PeerMessage::this_is_stored, "this is stored", PeerPayload::none},
     {PeerMessage::macs, "macs", PeerPayload::follows},
     {PeerMessage::own_addresses, "own-addresses", PeerPayload::follows},
+    {PeerMessage::wants_connections, "wants connections", PeerPayload::none},
+    {PeerMessage::connections, "connections", PeerPayload::follows},
     {PeerMessage::readiness_request, "ready?", PeerPayload::none},
     {PeerMessage::readiness, "ready", PeerPayload::follows},
     {PeerMessage::key_news, "keys", PeerPayload::follows},

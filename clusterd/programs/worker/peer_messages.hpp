@@ -19,6 +19,8 @@ enum class PeerMessage {
     this_is_stored,       // See Word in events.hpp.
     macs,                 // The MAC addresses of the sender's interfaces.
     own_addresses,        // The sender's IP addresses, without the floating ones.
+    wants_connections,    // See client_connections.hpp.
+    connections,          // See adapters/connections/connection_list.hpp.
     readiness_request,    // See standby.hpp.
     readiness,
     key_news,  // See wire/key_news.hpp.

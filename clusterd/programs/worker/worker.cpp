@@ -54,6 +54,8 @@ void Worker::observe(Now now, Event const& event) {
             clients_->gone(changed->resource);
         // While a state is unknown, the gate stays as it is. It still closes when the permit expires.
         if (changed->state != ResourceState::unknown) addresses_->resource_changed(changed->resource, changed->state);
+        if (changed->state != ResourceState::unknown)
+            connections_.keeper().online(changed->resource, changed->state == ResourceState::online && !enforcement_->is_stopping());
         guard_state_->action_ended(changed->action);
     }
     if (auto const* call = std::get_if<event::CopyCallEnded>(&event)) guard_state_->action_ended(call->action);
@@ -72,6 +74,7 @@ void Worker::activate_configuration() {
     hosts_->configure(std::shared_ptr<Spec const>(active_config_, &spec));
     fences_->configure(spec);
     clients_->configure(spec);
+    connections_.configure(spec, self_);
     addresses_->configure();
     if (!addresses_->empty()) enforcement_->require_gate(spec.timing.permit);
     enforcement_->configure_ports(spec, self_);
@@ -132,6 +135,7 @@ void Worker::on_stray_resource(std::string const& resource, std::string const& m
 void Worker::on_peer_connected() {
     versions_.peer_connected();
     addresses_->peer_connected();
+    connections_.peer_connected();
     recorder_.send_own_history();
     revisions_.peer_connected();
     if (standby_) standby_->peer_up();
@@ -254,7 +258,11 @@ void Worker::create_enforcement(guard::Shared* shared) {
         Enforcement::Callbacks{.permit_to_hosts = [this](effect::Permit const& permit) { hosts_->perform(permit); },
                                .use_address_lifetimes = [this] { hosts_->no_gate(); },
                                .cancel_waiting_starts = [this] { fences_->emergency_stop(); },
-                               .addresses_closed = [this] { addresses_->keeper().nothing_online(); },
+                               .addresses_closed = 
+                                   [this] {
+                                       addresses_->keeper().nothing_online();
+                                       connections_.keeper().nothing_online();
+                                   },
                                .stopped = [this](event::EmergencyStopped result) { queue_.dispatch(std::move(result)); },
                                .record = [this](effect::RecordEvent const& event) { recorder_.record(event); }});
 }
@@ -267,6 +275,7 @@ void Worker::create_peer_parts(WorkerStart const& start) {
     sync.up = [this](Incarnation) { on_peer_connected(); };
     sync.down = [this](std::string const&) {
         if (key_change_) key_change_->peer_down();
+        connections_.keeper().peer_lost();
         queue_.dispatch(event::SyncDown{});
     };
     sync.message = [this](SyncMessage message) { queue_.dispatch(event::SyncReceived{std::move(message)}); };

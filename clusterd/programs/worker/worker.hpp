@@ -5,6 +5,7 @@
 // resume from is in shared memory before an event's effects are performed, and they are performed in the order the core gave them.
 #pragma once
 
+#include "clusterd/programs/worker/client_connections.hpp"
 #include "clusterd/programs/worker/effect_runner.hpp"
 #include "clusterd/programs/worker/managed_mounts.hpp"
 #include "clusterd/programs/worker/managed_units.hpp"
@@ -82,6 +83,7 @@ private:
     RevisionKeeper revisions_;
     MetricsService metrics_;
     ConfigChanges config_changes_;
+    ClientConnections connections_{loop_, peer_, recorder_, counts_};
     Loop::HandlePtr trim_memory_;
     std::unique_ptr<Standby> standby_;
     std::unique_ptr<GuardClient> guard_;

@@ -1,0 +1,199 @@
+// See connection_keeper.hpp.
+#include "clusterd/adapters/connections/connection_keeper.hpp"
+
+#include "clusterd/adapters/connections/socket_table.hpp"
+#include "clusterd/adapters/connections/tickle.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+using connections::ListUpdate;
+using std::chrono::milliseconds;
+
+constexpr Duration between_looks = milliseconds(100);
+// With very many sockets, a pause of this many times the length of a look limits the work to a tenth of a processor.
+constexpr int pause_per_look = 9;
+// The first delay lets the address's announcement go first. Linux answers a connection's tickles only every 500 ms, so the second
+// round helps only if the first one was lost on its way to the client, and the later rounds also if the answer was lost.
+constexpr std::array<Duration, 5> tickle_delays{milliseconds(1), milliseconds(30), milliseconds(550), milliseconds(1500),
+                                                milliseconds(4000)};
+
+std::vector<std::string> encode_all(std::vector<ListUpdate> const& updates) {
+    std::vector<std::string> texts;
+    for (ListUpdate const& update : updates) texts.push_back(encode_list_update(update));
+    return texts;
+}
+
+}  // namespace
+
+ConnectionKeeper::ConnectionKeeper(Loop& loop, Callbacks callbacks) : loop_(loop), callbacks_(std::move(callbacks)) {}
+
+void ConnectionKeeper::with_lists(std::function<Completion(Lists&)> job) {
+    if (!thread_) {
+        thread_.emplace("connections", loop_);
+        thread_->run(as_any_thread);
+    }
+    thread_->run([this, job = std::move(job), lists = lists_, back = thread_->back()] {
+        std::size_t const before = lists->received.size();
+        if (Completion completion = job(*lists)) back->post(std::move(completion));
+        if (std::size_t const after = lists->received.size(); after != before)
+            back->post([this, after] { callbacks_.received_changed(after); });
+    });
+}
+
+// The work of a timer only starts a job, because a timer must not be replaced within its own call.
+void ConnectionKeeper::at_time(Loop::HandlePtr& timer, Duration delay, Completion work) {
+    timer = loop_.at(loop_.now().mono + delay, std::move(work));
+}
+
+bool ConnectionKeeper::is_configured(IpAddress const& address) const {
+    return std::ranges::any_of(addresses_, [&](auto const& entry) { return entry.second == address; });
+}
+
+void ConnectionKeeper::report(std::string const& why) {
+    if (!std::exchange(reported_, true)) callbacks_.failed(why);
+}
+
+// ---- which addresses are here --------------------------------------------------------------------------------------------------
+
+void ConnectionKeeper::configure(std::map<std::string, IpAddress> addresses_by_resource) {
+    for (auto const& [resource, address] : std::exchange(addresses_, std::move(addresses_by_resource))) {
+        if (is_configured(address)) continue;
+        address_left(address);
+        with_lists([removed = address](Lists& lists) -> Completion {
+            lists.received.forget(removed);
+            return {};
+        });
+    }
+}
+
+void ConnectionKeeper::online(std::string const& resource, bool here) {
+    auto const found = addresses_.find(resource);
+    if (found == addresses_.end()) return;
+    if (here)
+        address_came(found->second);
+    else
+        address_left(found->second);
+}
+
+void ConnectionKeeper::nothing_online() {
+    for (auto const& [resource, address] : addresses_) address_left(address);
+}
+
+void ConnectionKeeper::address_came(IpAddress const& address) {
+    if (!served_.try_emplace(address).second) return;
+    with_lists([address](Lists& lists) -> Completion {
+        lists.sent.begin(address);
+        lists.counters_when_complete.clear();
+        return {};
+    });
+    schedule_tickles(address, 0);
+    look_after(between_looks);
+}
+
+void ConnectionKeeper::address_left(IpAddress const& address) {
+    if (served_.erase(address) == 0) return;
+    with_lists([this, address](Lists& lists) -> Completion {
+        auto const current = connections::list_connections({address});
+        auto const last = lists.sent.end(address, current ? *current : connections::ConnectionsByAddress{});
+        return [this, updates = encode_all(last)] { send(updates); };
+    });
+}
+
+// ---- telling the peer ----------------------------------------------------------------------------------------------------------
+
+void ConnectionKeeper::peer_wants_lists() {
+    peer_wants_lists_ = true;
+    if (served_.empty()) return;
+    with_lists([](Lists& lists) -> Completion {
+        lists.sent.begin_all_again();
+        lists.counters_when_complete.clear();
+        return {};
+    });
+    look_after(Duration{0});
+}
+
+void ConnectionKeeper::peer_lost() {
+    peer_wants_lists_ = false;
+}
+
+void ConnectionKeeper::look_after(Duration delay) {
+    if (looking_ || !peer_wants_lists_ || served_.empty()) return;
+    looking_ = true;
+    at_time(look_timer_, delay, [this] { look(); });
+}
+
+void ConnectionKeeper::look() {
+    std::set<IpAddress> addresses;
+    for (auto const& [address, timer] : served_) addresses.insert(address);
+    with_lists([this, addresses](Lists& lists) -> Completion {
+        Instant const began = boot_now();
+        std::string const counters = connections::connection_counters();
+        std::vector<std::string> updates;
+        std::string error;
+        if (counters.empty() || counters != lists.counters_when_complete) {
+            auto const current = connections::list_connections(addresses);
+            auto const round = current ? lists.sent.follow(*current) : connections::SentLists::Updates{};
+            lists.counters_when_complete = round.complete ? counters : "";
+            updates = encode_all(round.updates);
+            if (!current) error = current.error();
+        }
+        return [this, updates = std::move(updates), error, took = boot_now() - began] {
+            send(updates);
+            if (!error.empty()) report(error);
+            looking_ = false;
+            look_after(std::max(between_looks, took * pause_per_look));
+        };
+    });
+}
+
+void ConnectionKeeper::send(std::vector<std::string> const& updates) const {
+    if (!peer_wants_lists_) return;
+    for (std::string const& update : updates) callbacks_.send(update);
+}
+
+// ---- taking over ---------------------------------------------------------------------------------------------------------------
+
+void ConnectionKeeper::take(std::string_view update) {
+    with_lists([this, text = std::string(update)](Lists& lists) -> Completion {
+        auto const decoded = connections::decode_list_update(text);
+        if (!decoded) return {};
+        lists.received.apply(*decoded);
+        if (decoded->kind == ListUpdate::Kind::remove) return {};
+        return [this, address = decoded->address, kind = decoded->kind] {
+            if (served_.contains(address)) {
+                schedule_tickles(address, 0);  // The previous owner's last connections have arrived after the address.
+            } else if (kind == ListUpdate::Kind::replace && is_configured(address)) {
+                with_lists([address](Lists&) -> Completion {
+                    connections::abort_connections(address);
+                    return {};
+                });
+            }
+        };
+    });
+}
+
+void ConnectionKeeper::schedule_tickles(IpAddress const& address, std::size_t round) {
+    auto const served = served_.find(address);
+    if (served == served_.end()) return;
+    at_time(served->second, tickle_delays.at(round), [this, address, round] { tickle(address, round); });
+}
+
+void ConnectionKeeper::tickle(IpAddress const& address, std::size_t round) {
+    with_lists([this, address, round](Lists& lists) -> Completion {
+        auto const waiting = lists.received.of(address);
+        auto const sent = connections::send_tickles(address, waiting);
+        if (!sent) return [this, why = sent.error()] { report(why); };
+        if (round + 1 == tickle_delays.size() || waiting.empty()) {
+            lists.received.forget(address);
+            return {};
+        }
+        return [this, address, round] { schedule_tickles(address, round + 1); };
+    });
+}
+
+}  // namespace clusterd

@@ -1,0 +1,70 @@
+// Makes sure that clients learn at once when their TCP connections to a virtual IP address are gone.
+//
+// The node that has the address keeps its peer's list of the connections up to date. The node that gets the address sends a tickle
+// to each of them. All methods are called on the loop's thread and return at once: the lists and all work on them belong to a thread
+// of ordinary priority.
+#pragma once
+
+#include "clusterd/adapters/connections/ledger.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace clusterd {
+
+class ConnectionKeeper {
+public:
+    struct Callbacks {
+        std::function<void(std::string const& update)> send;
+        std::function<void(std::size_t connections)> received_changed;
+        std::function<void(std::string const& why)> failed;  // It is called only for the first failure.
+    };
+    ConnectionKeeper(Loop& loop, Callbacks callbacks);
+
+    void configure(std::map<std::string, IpAddress> addresses_by_resource);
+    void online(std::string const& resource, bool here);
+    void nothing_online();
+
+    // Lists are sent only between these two calls, because an older peer does not know them.
+    void peer_wants_lists();
+    void peer_lost();
+    void take(std::string_view update);
+
+private:
+    struct Lists {
+        connections::SentLists sent;
+        connections::ReceivedLists received;
+        std::string counters_when_complete;
+    };
+    using Completion = std::function<void()>;
+
+    // Runs `job` on the thread, and then its result, if there is one, on the loop.
+    void with_lists(std::function<Completion(Lists&)> job);
+    void at_time(Loop::HandlePtr& timer, Duration delay, Completion work);
+    void address_came(IpAddress const& address);
+    void address_left(IpAddress const& address);
+    void look_after(Duration delay);
+    void look();
+    void send(std::vector<std::string> const& updates) const;
+    void schedule_tickles(IpAddress const& address, std::size_t round);
+    void tickle(IpAddress const& address, std::size_t round);
+    bool is_configured(IpAddress const& address) const;
+    void report(std::string const& why);
+
+    Loop& loop_;
+    Callbacks const callbacks_;
+    std::map<std::string, IpAddress> addresses_;
+    std::map<IpAddress, Loop::HandlePtr> served_;  // The addresses that are online here, each with the timer of its next tickles.
+    bool peer_wants_lists_ = false;
+    bool looking_ = false;  // A look is scheduled or running.
+    bool reported_ = false;
+    Loop::HandlePtr look_timer_;
+    std::shared_ptr<Lists> const lists_ = std::make_shared<Lists>();
+    std::optional<IoThread> thread_;  // It starts with the first job.
+};
+
+}  // namespace clusterd

@@ -1,0 +1,126 @@
+// See socket_table.hpp.
+#include "clusterd/adapters/connections/socket_table.hpp"
+
+#include "clusterd/platform/os/files.hpp"
+
+#include <libmnl/libmnl.h>
+#include <linux/inet_diag.h>
+#include <linux/sock_diag.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <functional>
+#include <memory>
+#include <sstream>
+
+namespace clusterd::connections {
+namespace {
+
+// In these states the client may still wait for data. A FIN that was sent after the address had gone never arrived.
+constexpr std::uint32_t waiting_states =
+    1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT | 1U << TCP_FIN_WAIT1 | 1U << TCP_LAST_ACK | 1U << TCP_CLOSING;
+constexpr std::size_t diag_buffer_size = 32768;
+
+using DiagSocket = std::unique_ptr<mnl_socket, decltype(&mnl_socket_close)>;
+using SocketVisitor = std::function<void(inet_diag_msg const&)>;
+
+struct DiagRequest {
+    nlmsghdr header;
+    inet_diag_req_v2 body;
+};
+
+DiagSocket open_diag_socket() {
+    return {mnl_socket_open2(NETLINK_SOCK_DIAG, SOCK_CLOEXEC), mnl_socket_close};
+}
+
+DiagRequest diag_request(std::uint16_t type, std::uint16_t flags, std::uint8_t family) {
+    DiagRequest request{};
+    request.header = {.nlmsg_len = sizeof request, .nlmsg_type = type, .nlmsg_flags = flags};
+    request.body.sdiag_family = family;
+    request.body.sdiag_protocol = IPPROTO_TCP;
+    request.body.idiag_states = waiting_states;
+    return request;
+}
+
+// A server that listens on IPv6 sees its IPv4 clients with mapped addresses.
+IpAddress address_of_socket(std::uint8_t family, void const* words) {
+    constexpr std::array<std::uint8_t, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+    auto const* const bytes = static_cast<std::uint8_t const*>(words);
+    bool const is_mapped = family == AF_INET6 && std::equal(mapped.begin(), mapped.end(), bytes);
+    IpAddress address{.v6 = family == AF_INET6 && !is_mapped};
+    std::copy_n(is_mapped ? bytes + mapped.size() : bytes, address.v6 ? 16 : 4, address.bytes.begin());
+    return address;
+}
+
+int visit_diag_message(nlmsghdr const* message, void* visitor) {
+    if (mnl_nlmsg_get_payload_len(message) >= sizeof(inet_diag_msg))
+        (*static_cast<SocketVisitor*>(visitor))(*static_cast<inet_diag_msg const*>(mnl_nlmsg_get_payload(message)));
+    return MNL_CB_OK;
+}
+
+Result<Done> for_each_socket(SocketVisitor visitor) {
+    auto const failure = [] { return Error{std::string("the kernel does not list its TCP sockets: ") + std::strerror(errno)}; };
+    DiagSocket const socket = open_diag_socket();
+    if (!socket) return failure();
+    std::vector<char> buffer(diag_buffer_size);
+    for (std::uint8_t const family : std::array<std::uint8_t, 2>{AF_INET, AF_INET6}) {
+        DiagRequest const request = diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, family);
+        if (mnl_socket_sendto(socket.get(), &request, sizeof request) < 0) return failure();
+        for (int status = MNL_CB_OK; status != MNL_CB_STOP;) {
+            ssize_t const size = mnl_socket_recvfrom(socket.get(), buffer.data(), buffer.size());
+            if (size < 0) return failure();
+            status = mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0, visit_diag_message, &visitor);
+            if (status == MNL_CB_ERROR) return failure();
+        }
+    }
+    return Done{};
+}
+
+}  // namespace
+
+Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& addresses) {
+    ConnectionsByAddress found;
+    auto const listed = for_each_socket([&](inet_diag_msg const& socket) {
+        IpAddress const local = address_of_socket(socket.idiag_family, socket.id.idiag_src);
+        IpAddress const client = address_of_socket(socket.idiag_family, socket.id.idiag_dst);
+        if (addresses.contains(local) && !addresses.contains(client))
+            found[local].insert({client, ntohs(socket.id.idiag_dport), ntohs(socket.id.idiag_sport)});
+    });
+    if (!listed) return listed.failure();
+    return found;
+}
+
+// The id includes the socket's cookie, so a newer connection with the same ports is never hit.
+void abort_connections(IpAddress const& address) {
+    std::vector<DiagRequest> requests;
+    (void)for_each_socket([&](inet_diag_msg const& socket) {
+        if (address_of_socket(socket.idiag_family, socket.id.idiag_src) != address) return;
+        requests.push_back(diag_request(SOCK_DESTROY, NLM_F_REQUEST, socket.idiag_family));
+        requests.back().body.id = socket.id;
+    });
+    DiagSocket const socket = open_diag_socket();
+    if (!socket) return;
+    for (DiagRequest const& request : requests) (void)mnl_socket_sendto(socket.get(), &request, sizeof request);
+}
+
+// The file has a line of names and a line of values for each protocol. Its TCP counters cover IPv6 too.
+std::string connection_counters() {
+    auto const text = os::read_file("/proc/net/snmp", 65536);
+    if (!text) return {};
+    std::istringstream file(*text);
+    std::string names;
+    std::string values;
+    while (std::getline(file, names) && std::getline(file, values) && !names.starts_with("Tcp:")) {
+    }
+    std::istringstream name_list(names);
+    std::istringstream value_list(values);
+    std::string counters;
+    for (std::string name, value; name_list >> name && value_list >> value;)
+        if (name == "ActiveOpens" || name == "PassiveOpens" || name == "CurrEstab") counters += value + " ";
+    return counters;
+}
+
+}  // namespace clusterd::connections

@@ -1,0 +1,24 @@
+// The kernel's table of TCP sockets, read through sock_diag. Forwarded connections and those of IPVS have no socket here.
+// All functions block.
+#pragma once
+
+#include "clusterd/adapters/connections/ledger.hpp"
+#include "clusterd/core/model/result.hpp"
+
+#include <set>
+#include <string>
+
+namespace clusterd::connections {
+
+// The connections of other machines whose local end is one of the addresses, including those that this side has begun to close.
+Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& addresses);
+
+// Aborts this machine's sockets on an address that has moved away, so that their servers release what the clients held.
+// It does nothing on a kernel without CONFIG_INET_DIAG_DESTROY.
+void abort_connections(IpAddress const& address);
+
+// A value that changes whenever a connection opens or closes. Reading it is much cheaper than list_connections().
+// It is empty if the kernel's counters cannot be read.
+std::string connection_counters();
+
+}  // namespace clusterd::connections
