@@ -27,6 +27,8 @@ Result<Done> Control::connect(Instant deadline) {
     auto connected = session_.open(settings_.local_login());
     if (!connected && session_.access_denied())
         return Error{connected.error() + "; root@localhost must be able to log in with the plugin unix_socket"};
+    // Some of this session's statements contain the replication password.
+    if (connected) connected = session_.run({"SET SESSION sql_log_off = 1, SESSION slow_query_log = 0"}, deadline);
     if (connected) connected = take_over_control(deadline);
     if (!connected) session_.close();
     return connected;

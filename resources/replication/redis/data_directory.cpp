@@ -10,16 +10,23 @@
 #include <sys/stat.h>
 #include <algorithm>
 #include <cstring>
+#include <ctime>
 
 namespace clusterd::redis {
 namespace {
+
+constexpr char const* old_data_draft = "clusterd-old.tmp";
 
 Error file_failure(std::string const& action, std::string const& path) {
     return {fmt::format("cannot {} {}: {}", action, path, std::strerror(errno))};
 }
 
-UniqueFd open_subdirectory(std::string const& path) {
-    return UniqueFd(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+UniqueFd open_subdirectory(UniqueFd const& parent, std::string const& name) {
+    return UniqueFd(openat(parent.get(), name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+}
+
+bool is_plain_name(std::string const& name) {
+    return !name.empty() && !name.starts_with('.') && name.find('/') == std::string::npos;
 }
 
 std::vector<std::string> names_in(UniqueFd const& directory) {
@@ -30,11 +37,15 @@ std::vector<std::string> names_in(UniqueFd const& directory) {
 }
 
 // The directory has only files.
-void remove_subdirectory(std::string const& path) {
-    UniqueFd const directory = open_subdirectory(path);
+void remove_subdirectory(UniqueFd const& parent, std::string const& subdirectory) {
+    UniqueFd const directory = open_subdirectory(parent, subdirectory);
     if (!directory) return;
     for (std::string const& name : names_in(directory)) unlinkat(directory.get(), name.c_str(), 0);
-    rmdir(path.c_str());
+    unlinkat(parent.get(), subdirectory.c_str(), AT_REMOVEDIR);
+}
+
+bool rename_within(UniqueFd const& directory, std::string const& from, std::string const& to) {
+    return renameat(directory.get(), from.c_str(), directory.get(), to.c_str()) == 0;
 }
 
 // The names differ only in a counter, as in appendonly.aof.10.incr.aof.
@@ -62,8 +73,25 @@ off_t size_without_final_zeros(UniqueFd const& file, off_t size) {
 
 }  // namespace
 
+// The server's user may be able to replace the directory with a link to any other one.
+Result<UniqueFd> DataDirectory::open() const {
+    std::optional<Account> const account = server_account(settings_);
+    if (!account) return Error{"there is no user " + settings_.user};
+    UniqueFd directory(::open(settings_.data.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    struct stat status{};
+    if (!directory || fstat(directory.get(), &status) != 0 || status.st_uid != account->user)
+        return Error{settings_.data + " is not a directory that belongs to " + settings_.user};
+    return directory;
+}
+
+UniqueFd DataDirectory::open_file(std::string const& name, int flags) const {
+    auto const directory = open();
+    if (!directory) return {};
+    return UniqueFd(openat(directory->get(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
+}
+
 void DataDirectory::trim_unwritten_end(std::string const& aof_directory) const {
-    UniqueFd const directory = open_subdirectory(path(aof_directory));
+    UniqueFd const directory = open_file(aof_directory, O_RDONLY | O_DIRECTORY);
     UniqueFd const file(openat(directory.get(), newest_increment(directory).c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
     std::optional<Account> const account = server_account(settings_);
     struct stat status{};
@@ -73,7 +101,7 @@ void DataDirectory::trim_unwritten_end(std::string const& aof_directory) const {
 }
 
 std::string DataDirectory::read(std::string const& name, std::size_t limit) const {
-    UniqueFd const file(open(path(name).c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    UniqueFd const file = open_file(name, O_RDONLY);
     if (!file) return {};
     auto const content = os::read_up_to(file.get(), limit + 1);
     return content && content->size() <= limit ? *content : std::string();
@@ -84,12 +112,9 @@ Result<Done> DataDirectory::write_for_server(std::string const& name, std::strin
     if (!account) return Error{"there is no user " + settings_.user};
     if (read(name, content.size()) == content) return Done{};
     auto const hand_over = [&](int file) { return fchown(file, account->user, account->group) == 0 ? fsync(file) : -1; };
-    // The server's user may be able to replace the directory with a link to any other one.
-    UniqueFd const directory(open(settings_.data.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    struct stat status{};
-    if (!directory || fstat(directory.get(), &status) != 0 || status.st_uid != account->user)
-        return Error{settings_.data + " is not a directory that belongs to " + settings_.user};
-    return os::replace_file_in(directory.get(), settings_.data, name, content, {.sync = hand_over});
+    auto const directory = open();
+    if (!directory) return directory.failure();
+    return os::replace_file_in(directory->get(), settings_.data, name, content, {.sync = hand_over});
 }
 
 bool DataDirectory::has_data_files() const {
@@ -114,61 +139,73 @@ std::optional<CleanStop> DataDirectory::clean_stop() const {
 }
 
 Result<Done> DataDirectory::record_clean_stop(CleanStop stop) const {
+    auto const directory = open();
+    if (!directory) return directory.failure();
     stop.stamp = stamp_of(stop.snapshot);
-    return os::replace_file(path(clean_stop_file), encode(stop));
+    return os::replace_file_in(directory->get(), settings_.data, clean_stop_file, encode(stop));
 }
 
 Result<Done> DataDirectory::forget_clean_stop() const {
-    std::string const file = path(clean_stop_file);
-    if (unlink(file.c_str()) != 0 && errno != ENOENT) return file_failure("remove", file);
-    return os::sync_directory_of(file);
+    auto const directory = open();
+    if (!directory) return directory.failure();
+    if (unlinkat(directory->get(), clean_stop_file, 0) != 0 && errno != ENOENT) return file_failure("remove", path(clean_stop_file));
+    if (fsync(directory->get()) != 0) return file_failure("sync the directory", settings_.data);
+    return Done{};
 }
 
 Result<Done> DataDirectory::keep_old_data(std::string const& snapshot, std::string const& aof_directory) const {
-    for (std::string const& name : {snapshot, aof_directory})
-        if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos)
-            return Error{"the settings dbfilename and appenddirname must be plain file names"};
+    if (!is_plain_name(snapshot) || !is_plain_name(aof_directory))
+        return Error{"the settings dbfilename and appenddirname must be plain file names"};
     if (has_old_data()) return Done{};
-    std::string const kept = path(old_data_directory);
-    std::string const draft = kept + ".tmp";
-    remove_subdirectory(draft);
-    if (mkdir(draft.c_str(), 0700) != 0) return file_failure("create", draft);
-    UniqueFd const target = open_subdirectory(draft);
-    if (!target) return file_failure("open", draft);
-    if (linkat(AT_FDCWD, path(snapshot).c_str(), target.get(), snapshot.c_str(), 0) != 0 && errno != ENOENT)
+    auto const directory = open();
+    if (!directory) return directory.failure();
+    remove_subdirectory(*directory, old_data_draft);
+    if (mkdirat(directory->get(), old_data_draft, 0700) != 0) return file_failure("create", path(old_data_draft));
+    UniqueFd const target = open_subdirectory(*directory, old_data_draft);
+    if (!target) return file_failure("open", path(old_data_draft));
+    if (linkat(directory->get(), snapshot.c_str(), target.get(), snapshot.c_str(), 0) != 0 && errno != ENOENT)
         return file_failure("make a hard link to", path(snapshot));
-    UniqueFd const source = open_subdirectory(path(aof_directory));
+    UniqueFd const source = open_subdirectory(*directory, aof_directory);
     if (!source && errno != ENOENT) return file_failure("open", path(aof_directory));
     for (std::string const& name : names_in(source)) {
         if (linkat(source.get(), name.c_str(), target.get(), name.c_str(), 0) != 0 && errno != ENOENT)
             return file_failure("make a hard link to", path(aof_directory + "/" + name));
     }
     if (names_in(target).empty()) {
-        remove_subdirectory(draft);
+        remove_subdirectory(*directory, old_data_draft);
         return Done{};
     }
-    if (fsync(target.get()) != 0 || rename(draft.c_str(), kept.c_str()) != 0) return file_failure("create", kept);
-    return os::sync_directory_of(kept);
+    if (fsync(target.get()) != 0 || !rename_within(*directory, old_data_draft, old_data_directory) || fsync(directory->get()) != 0)
+        return file_failure("create", path(old_data_directory));
+    return Done{};
 }
 
 Result<Done> DataDirectory::set_data_aside(std::string const& snapshot, std::string const& aof_directory) const {
     if (auto const kept = keep_old_data(snapshot, aof_directory); !kept) return kept.failure();
     if (auto const forgotten = forget_clean_stop(); !forgotten) return forgotten.failure();
-    if (unlink(path(snapshot).c_str()) != 0 && errno != ENOENT) return file_failure("remove", path(snapshot));
-    remove_subdirectory(path(aof_directory));
+    auto const directory = open();
+    if (!directory) return directory.failure();
+    if (unlinkat(directory->get(), snapshot.c_str(), 0) != 0 && errno != ENOENT) return file_failure("remove", path(snapshot));
+    remove_subdirectory(*directory, aof_directory);
     return Done{};
 }
 
 bool DataDirectory::has_old_data() const {
-    return static_cast<bool>(open_subdirectory(path(old_data_directory)));
+    auto const directory = open();
+    return directory && open_subdirectory(*directory, old_data_directory);
 }
 
+// The rename makes sure that an incomplete set of files is never taken for the old data.
 void DataDirectory::discard_old_data() const {
-    // The rename makes sure that an incomplete set of files is never taken for the old data.
-    std::string const kept = path(old_data_directory);
-    std::string const draft = kept + ".tmp";
-    remove_subdirectory(draft);
-    if (rename(kept.c_str(), draft.c_str()) == 0) remove_subdirectory(draft);
+    auto const directory = open();
+    if (!directory) return;
+    remove_subdirectory(*directory, old_data_draft);
+    if (rename_within(*directory, old_data_directory, old_data_draft)) remove_subdirectory(*directory, old_data_draft);
+}
+
+void DataDirectory::archive_old_data() const {
+    if (auto const directory = open())
+        (void)rename_within(*directory, old_data_directory, fmt::format("{}-{}", old_data_directory, std::time(nullptr)));
 }
 
 }  // namespace clusterd::redis

@@ -1,6 +1,7 @@
 // The files that clusterd keeps in a Redis server's data directory.
 //
-// The directory belongs to the server's user, and clusterd runs as root. So no symbolic link in the directory is followed.
+// The directory belongs to the server's user, and clusterd runs as root. So no symbolic link in the directory is followed, and
+// nothing is changed unless the directory still belongs to that user.
 #pragma once
 
 #include "clusterd/platform/os/unique_fd.hpp"
@@ -19,6 +20,8 @@ public:
     explicit DataDirectory(Settings const& settings) : settings_(settings) {}
 
     [[nodiscard]] std::string path(std::string const& name) const { return settings_.data + "/" + name; }
+    // The descriptor is empty if that fails.
+    [[nodiscard]] UniqueFd open_file(std::string const& name, int flags) const;
     // Only the server's user can read the file. If the content is unchanged, this also succeeds on a full disk.
     Result<Done> write_for_server(std::string const& name, std::string const& content) const;
     // A file that cannot be read, or is longer than `limit`, counts as empty.
@@ -42,8 +45,11 @@ public:
     Result<Done> set_data_aside(std::string const& snapshot, std::string const& aof_directory) const;
     [[nodiscard]] bool has_old_data() const;
     void discard_old_data() const;
+    // Gives the old data a name with the time, so that it is not taken for the backup of a later rebuild.
+    void archive_old_data() const;
 
 private:
+    Result<UniqueFd> open() const;
     [[nodiscard]] std::string stamp_of(std::string const& name) const;
 
     Settings const& settings_;

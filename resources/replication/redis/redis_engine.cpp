@@ -57,9 +57,7 @@ public:
         if (status->pid == 0 || instance_.identity.phase() != Identity::Phase::steady)
             return Error{"Redis is not running as a replica"};
         link_.reset();
-        // Files from an unfinished rebuild must not be taken for the backup of a later one.
-        std::string const old = instance_.directory.path(old_data_directory);
-        (void)std::rename(old.c_str(), (old + "-" + std::to_string(std::time(nullptr))).c_str());
+        instance_.directory.archive_old_data();
         return instance_.roles->promote(deadline);
     }
 

@@ -29,8 +29,7 @@ std::string without_log_prefix(std::string const& line) {
     return mark == std::string::npos ? line : line.substr(mark + 3);
 }
 
-UniqueFd open_plain_file(std::string const& path, int flags) {
-    UniqueFd file(open(path.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
+UniqueFd only_if_plain(UniqueFd file) {
     struct stat status{};
     if (!file || fstat(file.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink != 1) return {};
     return file;
@@ -62,17 +61,21 @@ bool reports_damaged_data(std::string const& text) {
 }  // namespace
 
 UniqueFd ServerOutput::open_log() const {
-    UniqueFd file = open_plain_file(log_.path, O_RDONLY);
+    UniqueFd file = only_if_plain(UniqueFd(open(log_.path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)));
     struct stat status{};
     if (!file || fstat(file.get(), &status) != 0 || status.st_uid != user_) return {};
     return file;
+}
+
+UniqueFd ServerOutput::open_output(int flags) const {
+    return only_if_plain(directory_.open_file(output_file, flags));
 }
 
 UniqueFd ServerOutput::begin(std::string log, uid_t user) {
     log_.path = std::move(log);
     user_ = user;
     log_.begun_at = lseek(open_log().get(), 0, SEEK_END);
-    UniqueFd file = open_plain_file(output_.path, O_WRONLY | O_APPEND | O_CREAT);
+    UniqueFd file = open_output(O_WRONLY | O_APPEND | O_CREAT);
     output_.begun_at = lseek(file.get(), 0, SEEK_END);
     return file;
 }
@@ -80,13 +83,13 @@ UniqueFd ServerOutput::begin(std::string log, uid_t user) {
 StartFailure ServerOutput::start_failure() const {
     std::string const logged = tail_of(open_log(), log_.begun_at, examined_output);
     std::string const text =
-        logged.empty() ? tail_of(open_plain_file(output_.path, O_RDONLY), output_.begun_at, examined_output) : logged;
+        logged.empty() ? tail_of(open_output(O_RDONLY), output_.begun_at, examined_output) : logged;
     if (text.empty()) return {"see the server's log"};
     return {last_lines(text) + "; see " + (logged.empty() ? output_ : log_).path, reports_damaged_data(text)};
 }
 
 void ServerOutput::limit_size() {
-    UniqueFd const file = open_plain_file(output_.path, O_RDWR | O_APPEND);
+    UniqueFd const file = open_output(O_RDWR | O_APPEND);
     if (!file || lseek(file.get(), 0, SEEK_END) <= largest_output) return;
     std::string const newest = tail_of(file, 0, kept_output);
     if (ftruncate(file.get(), 0) == 0) (void)os::write_all(file.get(), newest);

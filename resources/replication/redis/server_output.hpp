@@ -3,6 +3,7 @@
 #pragma once
 
 #include "clusterd/platform/os/unique_fd.hpp"
+#include "resources/replication/redis/data_directory.hpp"
 
 #include <sys/types.h>
 #include <string>
@@ -16,7 +17,7 @@ struct StartFailure {
 
 class ServerOutput {
 public:
-    explicit ServerOutput(std::string path) : output_{std::move(path)} {}
+    explicit ServerOutput(DataDirectory const& directory) : directory_(directory), output_{directory.path(output_file)} {}
 
     // Opens the file for a new server; the descriptor is empty if that fails. `log` is read only if it belongs to `user`.
     UniqueFd begin(std::string log, uid_t user);
@@ -31,7 +32,9 @@ private:
         off_t begun_at = 0;
     };
     [[nodiscard]] UniqueFd open_log() const;
+    [[nodiscard]] UniqueFd open_output(int flags) const;
 
+    DataDirectory const& directory_;
     File output_;
     File log_;
     uid_t user_ = 0;
