@@ -39,7 +39,7 @@ def start_with_existing_data(pair, node):
 @scenario(daemons=False, fresh=True)
 def mariadb_recipe(run):
     """The example file in Debian's layout: the existing data is copied to the other node, and survives a move, a kill -9 and a
-    power cut. The move needs no rebuild."""
+    power cut. The move needs no rebuild, and leaves no password in the general log."""
     with Pair(run, RecipeAdapter(), start=False) as pair:
         start_with_existing_data(pair, run.beta)
         first = pair.settle()
@@ -48,8 +48,13 @@ def mariadb_recipe(run):
             run.expect(rows == "2\t00FF0D0A5C\tOLD\n2\t00FF0D0A5C\tnew", f"{node.name} has {rows!r}")
             run.expect(not was_rebuilt(pair, node, "debian-10.11.flag"), f"{node.name} has lost the package's flag file")
         mark_data(pair, "before-move")
+        for node in pair.nodes:
+            pair.adapter.sql(node, "SET GLOBAL general_log_file = '/run/mysqld/general.log', GLOBAL general_log = ON")
         first.ctl("move", "data", "--to", pair.other(first).name, check=True, timeout=180)
         second = pair.settle(pair.other(first).name)
+        logged = "".join(node.run(["cat", "/run/mysqld/general.log"], check=False).stdout for node in pair.nodes)
+        run.expect("Connect" in logged, "the general log is empty")
+        run.expect("MASTER_PASSWORD" not in logged and "SHA1(" not in logged, "the replication password is in the general log")
         run.expect(not was_rebuilt(pair, first, "before-move"), "the old primary was rebuilt after a move")
         end_process(pair.server(second), signal.SIGKILL)
         third = pair.settle()

@@ -152,6 +152,28 @@ def redis_max_loss(run):
         run.expect(period <= adapter.max_loss_ms, f"the lost writes span {period:.0f} ms")
 
 
+class AsyncWrites(UnconfirmedWrites):
+    strict = False
+
+    def __init__(self):
+        RedisAdapter.__init__(self, 'replication="async" accept-loss="no" max-loss="10s"')
+
+
+@scenario(daemons=False, fresh=True)
+def redis_async(run):
+    """In async mode a move loses nothing, and the primary goes on without its replica."""
+    with Pair(run, AsyncWrites()) as pair:
+        begin_on_alpha(run, pair)
+        run.alpha.ctl("move", pair.adapter.group, "--to", "beta", check=True, timeout=120)
+        pair.settle("beta")
+        run.alpha.power_cut()
+        pair.wait("alpha's copy to be outdated", lambda: not pair.copy(run.alpha, seen_by=run.beta)["current"])
+        pair.wait_for_write()
+        run.alpha.power_on()
+        pair.settle("beta")
+        run.expect(not pair.check(), "writes were lost")
+
+
 def wait_for_message(pair, node, text):
     pair.wait(f"the status to mention '{text}'", lambda: text in node.ctl("--json", "status").stdout)
 
