@@ -1,4 +1,5 @@
 """Decides which linters check which files. A job is a function that returns a list of findings."""
+import re
 from functools import partial
 
 from . import scripts, tools, tree
@@ -37,6 +38,17 @@ def report_missing_linter(path, kind):
     return [f"{path}: no linter is set up for {kind} yet. Add one to tests/linter/checks.py together with this file."]
 
 
+def first_header_of(path):
+    """The header that a source file includes before anything else. Checking the source file also checks that header on its own."""
+    if path.endswith(tree.HEADER_SUFFIXES):
+        return None
+    lines = (tools.ROOT / path).read_text(encoding="utf-8", errors="replace").splitlines()
+    first = next((line for line in lines if line.strip() and not line.startswith("//")), "")
+    match = re.fullmatch(r'#include "(.+)"', first)
+    # Compiler warnings are turned off in tests, so a test does not check a header of the product.
+    return match[1] if match and tree.is_test(match[1]) == tree.is_test(path) else None
+
+
 def plan(kinds, all_files, exempt):
     """Returns the jobs for the files in `kinds`, a map from path to language. The quick jobs come first."""
     cpp, shell, python = ([path for path in kinds if kinds[path] == kind] for kind in (tree.CPP, tree.SHELL, tree.PYTHON))
@@ -50,5 +62,6 @@ def plan(kinds, all_files, exempt):
     jobs += scripts.plan(javascript)
     if cpp:
         tidy = Tidy(all_files, exempt)
-        jobs += [partial(tidy.check, path) for path in cpp]
+        covered = {header for path in cpp if (header := first_header_of(path))}
+        jobs += [partial(tidy.check, path) for path in cpp if path not in covered]
     return jobs

@@ -99,6 +99,8 @@ class LintTest(unittest.TestCase):
             "warning.cpp": (NARROWING, "clang-diagnostic-shorten-64-to-32"),
             "warning.hpp": (f"inline {NARROWING}", "clang-diagnostic-shorten-64-to-32"),
             "tests/incomplete.hpp": ("Missing value();\n", "unknown type name"),
+            "first.hpp": (f"inline {NARROWING}", "clang-diagnostic-shorten-64-to-32"),
+            "first.cpp": ('#include "first.hpp"\n\n' + NULL_AS_ZERO, "modernize-use-nullptr"),
             "long.cpp": (function("++value;", 80), "readability-function-size"),
             "complex.cpp": (function("if (value > 0) --value;", 26), "readability-function-cognitive-complexity"),
             "library.sh": (BAD_SHELL, "SC2086"),
