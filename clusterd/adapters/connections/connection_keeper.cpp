@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ctime>
 #include <utility>
 
 namespace clusterd {
@@ -15,12 +16,18 @@ using connections::ListUpdate;
 using std::chrono::milliseconds;
 
 constexpr Duration between_looks = milliseconds(100);
-// With very many sockets, a pause of this many times the length of a look limits the work to a tenth of a processor.
+// With very many sockets, a pause of this many times a look's processor time limits the work to a tenth of a processor.
 constexpr int pause_per_look = 9;
 // The first delay lets the address's announcement go first. Linux answers a connection's tickles only every 500 ms, so the second
 // round helps only if the first one was lost on its way to the client, and the later rounds also if the answer was lost.
 constexpr std::array<Duration, 5> tickle_delays{milliseconds(1), milliseconds(30), milliseconds(550), milliseconds(1500),
                                                 milliseconds(4000)};
+
+Duration processor_time_of_thread() {
+    timespec used{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
+    return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+}
 
 std::vector<std::string> encode_all(std::vector<ListUpdate> const& updates) {
     std::vector<std::string> texts;
@@ -131,7 +138,7 @@ void ConnectionKeeper::look() {
     std::set<IpAddress> addresses;
     for (auto const& [address, timer] : served_) addresses.insert(address);
     with_lists([this, addresses](Lists& lists) -> Completion {
-        Instant const began = boot_now();
+        Duration const began = processor_time_of_thread();
         std::string const counters = connections::connection_counters();
         std::vector<std::string> updates;
         std::string error;
@@ -142,7 +149,7 @@ void ConnectionKeeper::look() {
             updates = encode_all(round.updates);
             if (!current) error = current.error();
         }
-        return [this, updates = std::move(updates), error, took = boot_now() - began] {
+        return [this, updates = std::move(updates), error, took = processor_time_of_thread() - began] {
             send(updates);
             if (!error.empty()) report(error);
             looking_ = false;
