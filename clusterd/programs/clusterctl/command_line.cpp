@@ -2,6 +2,7 @@
 // complete by it (complete.cpp).
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/exporting/export_verb.hpp"
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/name_advice.hpp"
 #include "clusterd/programs/clusterctl/output.hpp"
@@ -178,6 +179,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_key(verbs, options, chosen);
     add_agent(verbs, options, chosen);
     add_show(verbs, options, chosen);
+    add_export(verbs, options, chosen);
     add_report(verbs, options, chosen);
     add_console(verbs, options, chosen);
     add_help_and_version(app, options, chosen);
