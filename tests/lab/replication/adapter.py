@@ -72,5 +72,9 @@ class Adapter:
         """All integers that are stored."""
         raise NotImplementedError
 
+    def repair(self, node, message):
+        """Does what the manual says about a server that cannot load its files. Returns whether it changed anything."""
+        return False
+
     def use_disk_space(self, connection):
         """Makes the servers ask for new disk space. The harness calls this while a disk is full, and ignores failures."""

@@ -166,6 +166,8 @@ class Pair:
         if not self.adapter.accepts_loss and self.refuses(self.nodes, seen):
             self.accept_loss(self.lab[seen["last_primary"]])
         for copy in seen["copies"]:
+            if copy["role"] == "stopped" and not seen["primary"] and self.adapter.repair(self.lab[copy["node"]], copy["progress"]):
+                self.run.step(f"  repaired by hand: {copy['progress']}")
             if copy["kept"] and seen["primary"] and copy["role"] != "unknown":
                 self._copy_command(self.lab[copy["node"]], "discard")
                 self.counts["discards"] += 1

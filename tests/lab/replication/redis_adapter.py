@@ -105,6 +105,15 @@ class RedisAdapter(Adapter):
     def keys(self, connection):
         return [int(key) for key in connection("SMEMBERS", "keys")]
 
+    def repair(self, node, message):
+        """A power cut can leave a hole in the part of the append-only file that was not flushed yet."""
+        if "redis-check-aof" not in message:
+            return False
+        manifest = "/var/lib/redis/appendonlydir/appendonly.aof.manifest"
+        checked = node.run(["redis-check-aof", "--fix", manifest], input="y\n", check=False)
+        print(checked.stdout)
+        return "truncated" in checked.stdout
+
     def use_disk_space(self, connection):
         connection("SET", "ballast", os.urandom(100_000))
         connection("BGSAVE")
