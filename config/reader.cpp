@@ -1,6 +1,7 @@
 // See reader.hpp.
 #include "config/reader.hpp"
 
+#include "config/address_lists.hpp"
 #include "config/depends.hpp"
 #include "config/interfaces.hpp"
 #include "config/nearest.hpp"
@@ -56,6 +57,18 @@ std::optional<std::string> why_not_addresses(std::string const& value) {
     if (words.empty()) return "contains no address";
     for (std::string const& word : words) {
         if (auto const address = parse_address(word); !address) return "has " + quoted(word) + ", which " + address.error();
+    }
+    return std::nullopt;
+}
+
+// A row of the kind address_prefix or gateway takes a list if it has a `max`, which is the number of values.
+std::optional<std::string> why_not_list(Attribute const& row, std::string const& value) {
+    auto const words = split_blanks(value);
+    if (std::ssize(words) > *parse_integer(row.max)) return "has too many addresses; the limit is " + std::string(row.max);
+    if (row.kind == Kind::address_prefix) return error_of(parse_address_list(value));
+    if (words.size() < 2) return error_of(parse_gateway(value));
+    for (std::string const& word : words) {
+        if (auto const address = parse_gateway(word); !address) return "has " + quoted(word) + ", which " + address.error();
     }
     return std::nullopt;
 }
@@ -147,11 +160,11 @@ std::optional<std::string> why_not(Attribute const& row, std::string const& valu
         case Kind::addresses:
             return why_not_addresses(value);
         case Kind::address_prefix:
-            return error_of(parse_address_prefix(value));
+            return row.max.empty() ? error_of(parse_address_prefix(value)) : why_not_list(row, value);
         case Kind::network:
             return error_of(parse_network(value));
         case Kind::gateway:
-            return error_of(parse_gateway(value));
+            return row.max.empty() ? error_of(parse_gateway(value)) : why_not_list(row, value);
         case Kind::listen:
             return value == "0.0.0.0" || value == "::" ? std::nullopt : error_of(parse_address(value));
         case Kind::interface:

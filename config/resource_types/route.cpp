@@ -4,6 +4,9 @@
 #include "config/validation.hpp"
 #include "config/values.hpp"
 
+#include <algorithm>
+#include <set>
+
 namespace clusterd {
 namespace {
 
@@ -15,20 +18,50 @@ std::string route_identity(ElementAttributes const& given, IpPrefix const& desti
            " in table " + given.text("table");
 }
 
+void validate_route_weights(ElementValidation const& element, std::size_t gateways) {
+    if (!element.given.given("weights")) return;
+    auto const weights = split_blanks(element.given.text("weights"));
+    auto const is_valid = [](std::string const& word) {
+        auto const weight = parse_integer(word);
+        return weight && *weight >= 1 && *weight <= 256;
+    };
+    if (gateways < 2)
+        element.attribute_error("weights", "weights need at least two addresses in the attribute 'gateway'");
+    else if (weights.size() != gateways || !std::ranges::all_of(weights, is_valid))
+        element.attribute_error("weights", "write one number from 1 to 256 for each of the " + std::to_string(gateways) + " gateways");
+}
+
+void validate_next_hops(ElementValidation const& element, IpPrefix const& destination) {
+    ElementAttributes const& given = element.given;
+    auto const require_same_family = [&](std::string const& name, std::string const& text, IpAddress const& address) {
+        if (address.v6 != destination.address.v6)
+            element.attribute_error(name, text + " and " + given.text("destination") + " must both be IPv4 or both be IPv6");
+    };
+    auto const gateways = split_blanks(given.text("gateway"));
+    auto const source = parse_address(given.text("source"));
+    if (gateways.empty() && !source && !given.given("interface"))
+        element.error("the route has no next hop; add the attribute 'gateway', 'interface' or both");
+    std::set<IpAddress> seen;
+    for (std::string const& text : gateways) {
+        IpAddress const gateway = *parse_gateway(text);
+        if (is_link_local(gateway) && !given.given("interface"))
+            element.attribute_error("gateway", "a route with a link-local address also needs the attribute 'interface'");
+        require_same_family("gateway", text, gateway);
+        if (!seen.insert(gateway).second) element.attribute_error("gateway", text + " is listed twice; to prefer a gateway, use the attribute 'weights'");
+    }
+    if (source) require_same_family("source", given.text("source"), *source);
+    validate_route_weights(element, gateways.size());
+}
+
 void validate_route(ElementValidation const& element) {
     ElementAttributes const& given = element.given;
     if (!given.given("destination")) return;
     IpPrefix const destination = *parse_network(given.text("destination"));
-    auto const gateway = parse_gateway(given.text("gateway"));
-    auto const source = parse_address(given.text("source"));
-    if (!gateway && !source && !given.given("interface"))
-        element.error("the route has no next hop; add the attribute 'gateway', 'interface' or both");
-    if (gateway && is_link_local(*gateway) && !given.given("interface"))
-        element.attribute_error("gateway", "a route with a link-local address also needs the attribute 'interface'");
-    for (auto const& [name, address] : {std::pair{"gateway", &gateway}, {"source", &source}}) {
-        if (*address && (*address)->v6 != destination.address.v6)
-            element.attribute_error(name,
-                                    given.text(name) + " and " + given.text("destination") + " must both be IPv4 or both be IPv6");
+    if (!given.written("type") || given.text("type") == "unicast") {
+        validate_next_hops(element, destination);
+    } else if (given.given("type")) {
+        for (char const* name : {"gateway", "weights", "interface", "source"})
+            if (given.given(name)) element.attribute_error(name, "a route of the type " + given.text("type") + " has no next hop; remove the attribute");
     }
     std::string const identity = route_identity(given, destination);
     element.require_unique("destination", "route " + identity, "the route to " + identity);
@@ -42,9 +75,20 @@ TypeInfo route_type() {
          .kind = AttributeKind::network,
          .description = "the destination network; 0.0.0.0/0 and ::/0 are the default routes",
          .required = true},
+        {.name = "type",
+         .kind = AttributeKind::choice,
+         .description = "unicast (the default) forwards packets; blackhole discards them silently; unreachable and prohibit reject "
+                        "them with an ICMP error",
+         .choices = {"unicast", "blackhole", "unreachable", "prohibit"}},
         {.name = "gateway",
          .kind = AttributeKind::gateway,
-         .description = "the next hop; if this attribute is not set, the destination is directly connected to the interface"},
+         .description = "the next hop, or the next hops of a multipath route; if this attribute is not set, the destination is "
+                        "directly connected to the interface",
+         .max = "16"},
+        {.name = "weights",
+         .kind = AttributeKind::text,
+         .description = "each gateway's share of the connections, as one number from 1 to 256 for each gateway; by default, the "
+                        "shares are equal"},
         {.name = "interface",
          .kind = AttributeKind::interface,
          .description = "the outgoing interface; by default, the kernel chooses the interface that reaches the gateway"},
