@@ -193,7 +193,7 @@ void AddressWatch::deprecate_if_possible(Entry& entry) {
     // The change would add an address that has just been removed.
     if (std::none_of(local->begin(), local->end(), [&](AddressOnLink const& a) { return a.address == w.address && a.link == w.link.index; })) return;
     if (entry.renewal != forever) entry.renewal = boot_now();
-    else if (!set_lifetime(w.address, w.prefix, w.link.index, 0, true)) return;
+    else if (!set_lifetime(w.address, w.prefix, w.link.index, 0, true, w.options)) return;
     w.deprecated = true;
 }
 
@@ -228,7 +228,7 @@ void AddressWatch::yield_to(Entry& entry, AddressOnLink const& secondary) {
     if (expires && seconds == 0) return;
     entry.yielded_at = boot_now();
     // If adding fails, the event of the removal reports the address as lost.
-    if (remove_address(w.address, w.prefix, w.link.index)) (void)add_address(w.address, w.prefix, w.link.index, seconds);
+    if (remove_address(w.address, w.prefix, w.link.index)) (void)add_address(w.address, w.prefix, w.link.index, seconds, false, w.options);
 }
 
 void AddressWatch::run() {
@@ -288,7 +288,7 @@ bool AddressWatch::renew(Entry& entry) {
         Instant const before = boot_now();
         std::uint32_t const seconds = lifetime_for(w.lifetime.permit_end() - before, w.lifetime.alone);
         if (seconds == 0) return false;
-        if (!set_lifetime(w.address, w.prefix, w.link.index, seconds, w.deprecated)) return false;  // the interface is gone: an event tells
+        if (!set_lifetime(w.address, w.prefix, w.link.index, seconds, w.deprecated, w.options)) return false;  // the interface is gone: an event tells
         if (boot_now() - before < slow_renewal) break;
     }
     return true;
@@ -323,7 +323,7 @@ void AddressWatch::on_message(int type, void const* body, std::size_t size) {
             Link const& link = e.watched.link;
             if (l->ifi_index != link.index) continue;
             if (type == RTM_DELLINK) {
-                lose(e, link_obstacle(link.name, false, false, false), false);
+                lose_interface(e, false);
                 continue;
             }
             link_changed(e, (l->ifi_flags & IFF_UP) != 0, (l->ifi_flags & lower_up) != 0);
@@ -337,9 +337,10 @@ void AddressWatch::on_message(int type, void const* body, std::size_t size) {
 void AddressWatch::link_changed(Entry& entry, bool up, bool carrier) {
     Link& link = entry.watched.link;
     if (entry.lost || (link.up == up && link.carrier == carrier)) return;
+    if (!up && !entry.watched.parent.empty()) return lose_interface(entry, true);
     link.up = up;
     link.carrier = carrier;
-    if (entry.watched.blocked) entry.watched.blocked(link_obstacle(link.name, true, up, carrier));
+    if (entry.watched.blocked) entry.watched.blocked(link_obstacle(entry.watched.parent.empty() ? link.name : entry.watched.parent, true, up, carrier));
     if (up && carrier && link.resolves) moved(entry, link.mac);
 }
 
@@ -360,12 +361,19 @@ void AddressWatch::verify(Entry& entry) {
     if (there && now && *now) link_changed(entry, (*now)->up, (*now)->carrier);
     if (there) return;
     if (now && (!*now || !(*now)->up))
-        lose(entry, link_obstacle(link.name, now->has_value(), false, false), false);
+        lose_interface(entry, now->has_value());
     else
         lose(entry,
              fmt::format("{} was removed from {} outside the cluster{}", format_address(entry.watched.address), link.name,
                          entry.renewal != forever ? ", or the address's lifetime expired because the permit to run resources wasn't renewed in time" : ""),
              true);
+}
+
+// The driver can set up its own macvlan again. If the parent has gone too, the driver's next start reports that obstacle.
+void AddressWatch::lose_interface(Entry& entry, bool exists) {
+    std::string const& name = entry.watched.link.name;
+    if (entry.watched.parent.empty()) return lose(entry, link_obstacle(name, exists, false, false), false);
+    lose(entry, fmt::format("the macvlan interface {} was {} outside the cluster", name, exists ? "set down" : "removed"), true);
 }
 
 void AddressWatch::lose(Entry& entry, std::string message, bool restart_here) {

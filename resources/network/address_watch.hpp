@@ -44,6 +44,8 @@ public:
         // text when the interface works again.
         std::function<void(std::string const& obstacle)> blocked = {};
         bool deprecated = false;  // An IPv6 address that is not is deprecated as soon as the node has one of its own beside it.
+        AddressOptions options = {};
+        std::string parent = {};  // The parent's name if `link` is the macvlan of a virtual MAC address.
     };
     std::uint64_t watch(Watched watched);
     void forget(std::uint64_t id);  // after it returned, `lost` isn't running and won't be called, and nothing is renewed
@@ -69,9 +71,10 @@ private:
     void read_events();
     void on_message(int type, void const* body, std::size_t size);
     void verify(Entry& entry);
-    static void link_changed(Entry& entry, bool up, bool carrier);
+    void link_changed(Entry& entry, bool up, bool carrier);
     static void moved(Entry& entry, Mac const& mac);
     void lose(Entry& entry, std::string message, bool restart_here);
+    void lose_interface(Entry& entry, bool exists);
     void take_requests();
     void review_entries();
     static void deprecate_if_possible(Entry& entry);

@@ -5,6 +5,7 @@
 #include "resources/network/address_watch.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/net/macvlan.hpp"
 #include "clusterd/platform/net/neighbours.hpp"
 #include "clusterd/platform/net/subnets.hpp"
 
@@ -13,6 +14,7 @@
 #include <poll.h>
 #include <unistd.h>
 #include <algorithm>
+#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -30,17 +32,22 @@ constexpr Duration answered_within = milliseconds(10);  // of what is asked ahea
 constexpr milliseconds permit_patience{1000};  // for a permit with enough left for a lifetime
 constexpr Duration asked_keeps = std::chrono::seconds(2);  // whom prepare() asked may be another one's answer by then
 
+std::mutex macvlan_mutex;  // addresses share a macvlan: none may be removed between its creation and the adding of an address
+
 class IpAddressDriver final : public Driver {
 public:
     IpAddressDriver(ResourceSpec const& resource, DriverContext context) : name_(resource.name), context_(std::move(context)) {
         Attributes const attributes(resource.attributes);
         text_ = attributes.text("address");
         interface_ = attributes.text("interface");
+        label_ = attributes.text("label");
+        virtual_mac_ = net::parse_mac(attributes.text("virtual-mac"));
+        has_gate_ = attributes.yes("gate", true);
         announcements_ = std::clamp(attributes.number("announce", 5), 0, 100);
         ask_neighbours_ = attributes.yes("probe-conflict", true);
         auto const permit = parse_duration(attributes.text("permit"));
         if (permit && context_.permit_end)
-            lifetime_ = {.renew_every = *permit / 4, .alone = !attributes.yes("gate", true), .permit_end = context_.permit_end};
+            lifetime_ = {.renew_every = *permit / 4, .alone = !has_gate_, .permit_end = context_.permit_end};
         if (auto prefix = parse_address_prefix(text_))
             wanted_ = *prefix;
         else
@@ -55,9 +62,11 @@ public:
         if (!stands) return unknown(stands.error());
         if (stands->empty()) {
             end_watch();
+            // The guard removes only the address.
+            if (auto const removed = remove_unused_macvlan(); !removed) return unknown(removed.error());
             return {ResourceState::offline, {}, true};
         }
-        auto const link = find_interface();
+        auto const link = find_holder();
         if (!link) return unknown(link.error());
         if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
         // Known to the guard in any case: an emergency stop may have forgotten it, and whoever put it there may be gone.
@@ -87,6 +96,7 @@ public:
         if (!but_from || !ears) return;
         if (context_.peer_macs)
             for (net::Mac const& mac : context_.peer_macs()) but_from->push_back(mac);
+        if (virtual_mac_) but_from->push_back(*virtual_mac_);
         (*ears)->listen_for({wanted_.address}, *but_from);
         asked_at_ = boot_now();
         for (int i = 0; i < asks_ahead; ++i) {
@@ -98,6 +108,8 @@ public:
 
     DriverOutcome start(Instant deadline) override {
         if (!broken_.empty()) return {ResourceState::failed, broken_, false};
+        if (virtual_mac_ && !has_gate_)
+            return {ResourceState::failed, text_ + ": a virtual MAC address needs the address firewall; install nftables, and restart clusterd", false};
         bool const repair = watching_ != 0 && !watch_->watches(watching_);  // It was here until a moment ago, so nobody is asked.
         if (repair) std::this_thread::sleep_for(patience(before_repair, deadline));
         auto const link = find_interface();
@@ -105,7 +117,9 @@ public:
         if (auto const why = unfit(*link); !why.empty()) return {ResourceState::failed, why, false};
         auto const stands = present();
         if (!stands) return failed(stands.error());
-        if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
+        auto const holder = virtual_mac_ ? find_holder() : link;
+        if (!holder) return failed(holder.error());
+        if (auto const wrong = misplaced(*stands, *holder); !wrong.empty()) return {ResourceState::failed, wrong, true};
         if (stands->empty()) {
             if (ask_neighbours_ && !repair && !free_by_what_was_asked_ahead(**link)) {
                 auto const other = net::who_else_has(wanted_.address, **link, patience(start_patience, deadline));
@@ -116,18 +130,12 @@ public:
             }
         }
         ahead_.reset();
-        // Named to the guard also where it stands already: an earlier host may have died in between.
-        if (auto const owned = own(**link); !owned)
-            return failed("cannot register the address with the main clusterd process: " + owned.error());
-        bool const deprecated = stands->empty() ? has_other_source(**link) : stands->front().deprecated;
-        if (stands->empty()) {
-            if (!wanted_.address.v6) net::keep_secondaries((*link)->index);  // for the guard, which may have to remove it
-            std::uint32_t const lifetime = first_lifetime(deadline);
-            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("cannot add the address, because this node's permit to run resources expires too soon; see 'clusterctl show timing'");
-            if (auto const added = net::add_address(wanted_.address, wanted_.length, (*link)->index, lifetime, deprecated); !added)
-                return failed(added.error());
-        }
-        return watch(**link, announcements_, stands->empty() || has_lifetime(stands->front()), deprecated);
+        if (!virtual_mac_) return put_on(**link, *stands, deadline);
+        std::lock_guard const lock(macvlan_mutex);
+        auto const macvlan = net::ensure_macvlan(**link, *virtual_mac_, wanted_.address.v6);
+        DriverOutcome const outcome = macvlan ? put_on(*macvlan, *stands, deadline) : failed(macvlan.error());
+        if (outcome.state != ResourceState::online) (void)net::remove_macvlan_if_unused(**link, *virtual_mac_);
+        return outcome;
     }
 
     // From wherever it stands: an address of the cluster may not be on this node while it is offline here.
@@ -147,6 +155,7 @@ public:
         if (!left->empty())
             return failed(fmt::format("the address could not be removed from {} ({})", net::link_name(left->front().link),
                                       errors.empty() ? "another program keeps adding the address" : errors));
+        if (auto const removed = remove_unused_macvlan(); !removed) return failed(removed.error());
         // A record too many costs nothing: the sweep finds nothing to remove.
         if (owned_on_.empty()) owned_on_ = interface_.empty() && !stands->empty() ? net::link_name(stands->front().link) : interface_;
         disown();
@@ -159,7 +168,47 @@ private:
         return {ResourceState::unknown, fmt::format("{}: {}", text_, why), true};
     }
 
-    Result<std::vector<net::AddressOnLink>> present() const { return net::find_floating_address(wanted_.address, interface_); }
+    DriverOutcome put_on(net::Link const& link, std::vector<net::AddressOnLink> const& stands, Instant deadline) {
+        // Named to the guard also where it stands already: an earlier host may have died in between.
+        if (auto const owned = own(link); !owned)
+            return failed("cannot register the address with the main clusterd process: " + owned.error());
+        bool const deprecated = stands.empty() ? has_other_source(link) : stands.front().deprecated;
+        if (stands.empty()) {
+            if (!wanted_.address.v6) net::keep_secondaries(link.index);  // for the guard, which may have to remove it
+            std::uint32_t const lifetime = first_lifetime(deadline);
+            if (lifetime == 0 && lifetime_.renew_every.count() > 0) return failed("cannot add the address, because this node's permit to run resources expires too soon; see 'clusterctl show timing'");
+            if (auto const added = net::add_address(wanted_.address, wanted_.length, link.index, lifetime, deprecated, options_on(link)); !added)
+                return failed(added.error());
+        }
+        return watch(link, announcements_, stands.empty() || has_lifetime(stands.front()), deprecated);
+    }
+
+    net::AddressOptions options_on(net::Link const& link) const {
+        return {label_.starts_with(':') ? link.name + label_ : label_, virtual_mac_ ? net::macvlan_route_metric : 0};
+    }
+
+    Result<std::vector<net::AddressOnLink>> present() const {
+        if (!virtual_mac_) return net::find_floating_address(wanted_.address, interface_);
+        auto const holder = find_holder();
+        if (!holder) return holder.failure();
+        return net::find_floating_address(wanted_.address, *holder ? (*holder)->name : interface_);
+    }
+
+    // The interface that the address belongs on: the macvlan of a virtual MAC address, or else the configured interface.
+    Result<std::optional<net::Link>> find_holder() const {
+        auto link = find_interface();
+        if (!virtual_mac_ || !link || !*link) return link;
+        return net::find_link(net::macvlan_name(**link, *virtual_mac_));
+    }
+
+    Result<Done> remove_unused_macvlan() const {
+        if (!virtual_mac_) return Done{};
+        auto const parent = find_interface();
+        if (!parent) return parent.failure();
+        if (!*parent) return Done{};  // its macvlans went with it
+        std::lock_guard const lock(macvlan_mutex);
+        return net::remove_macvlan_if_unused(**parent, *virtual_mac_);
+    }
 
     Result<std::optional<net::Link>> find_interface() const {
         if (!interface_.empty()) return net::find_link(interface_);
@@ -169,7 +218,7 @@ private:
     }
 
     bool has_other_source(net::Link const& link) const {
-        if (!wanted_.address.v6) return false;
+        if (!wanted_.address.v6 || virtual_mac_) return false;  // the node's own connections leave through the parent
         auto const local = net::list_addresses();
         return local && net::should_be_deprecated(*local, wanted_.address, link.index);
     }
@@ -231,7 +280,7 @@ private:
             if (link && a.link == link->index && a.prefix == wanted_.length) continue;
             return fmt::format(
                 "{}: the address is on {} as /{}, but should be on {} as /{}; remove the address manually, or take this resource offline to remove the address", text_,
-                net::link_name(a.link), a.prefix, link ? link->name : interface_.empty() ? "the subnet's interface" : interface_, wanted_.length);
+                net::link_name(a.link), a.prefix, link ? link->name : virtual_mac_ ? "a macvlan of " + interface_ : interface_.empty() ? "the subnet's interface" : interface_, wanted_.length);
         }
         return {};
     }
@@ -249,7 +298,8 @@ private:
         };
         auto blocked = [changed = context_.changed, about](std::string const& why) { changed({ResourceState::online, {}, true, about(why)}); };
         watching_ = watch_->watch({wanted_.address, wanted_.length, link, std::move(lost), announcements, context_.may_announce,
-                                   with_lifetime ? lifetime_ : net::Lifetime{}, std::move(blocked), deprecated});
+                                   with_lifetime ? lifetime_ : net::Lifetime{}, std::move(blocked), deprecated, options_on(link),
+                                   virtual_mac_ ? interface_ : std::string()});
         auto const stands = present();
         if (!stands) return unknown(stands.error());
         if (!stands->empty()) return {ResourceState::online, {}, true};
@@ -267,6 +317,9 @@ private:
     DriverContext const context_;
     std::string text_, interface_;  // without an interface, it is found by subnet
     std::string owned_on_;          // the interface that the guard was told
+    std::string label_;
+    std::optional<net::Mac> virtual_mac_;
+    bool has_gate_ = true;
     int announcements_ = 0;
     bool ask_neighbours_ = true;
     net::Lifetime lifetime_;

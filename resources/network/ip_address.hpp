@@ -1,6 +1,7 @@
 // The type `ip-address`: an IPv4 or IPv6 address on one of the node's interfaces.
 //
-// Attributes: address (with prefix), interface (optional), announce (how many times neighbours are told), probe-conflict. Online: the address
+// Attributes: address (with prefix), interface (optional), announce (how many times neighbours are told), probe-conflict, label,
+// virtual-mac (the address is then on a macvlan of the interface: platform/net/macvlan.hpp). Online: the address
 // stands on the interface; one that is down or has no carrier is an obstacle, not a failure. It is named to the guard before it is added, so that an emergency stop
 // or the sweep of the next start removes it. Not online while another machine answers for it. Offline is proven by asking the
 // kernel again.

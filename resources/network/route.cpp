@@ -19,6 +19,22 @@ namespace {
 // The kernel gives the route of a local IPv6 subnet the metric 256, and network managers give it 100 or more.
 constexpr std::uint32_t usual_ipv6_metric = 1024, metric_before_ipv6_subnets = 1;
 
+// Empty unless the route has several gateways.
+std::vector<net::NextHop> next_hops_of(Attributes const& attributes) {
+    auto const gateways = split_blanks(attributes.text("gateway")), weights = split_blanks(attributes.text("weights"));
+    std::vector<net::NextHop> hops;
+    for (std::size_t i = 0; gateways.size() > 1 && i < gateways.size(); ++i) {
+        auto const gateway = parse_gateway(gateways[i]);
+        auto const weight = parse_integer(i < weights.size() ? weights[i] : "1");
+        if (gateway && weight) hops.push_back({*gateway, static_cast<int>(*weight)});
+    }
+    return hops;
+}
+
+bool same_next_hops(std::vector<net::NextHop> const& one, std::vector<net::NextHop> const& other) {
+    return std::ranges::is_permutation(one, other, [](auto const& a, auto const& b) { return a.gateway == b.gateway && a.weight == b.weight; });
+}
+
 class RouteDriver final : public Driver {
 public:
     RouteDriver(ResourceSpec const& resource, DriverContext context) : name_(resource.name), context_(std::move(context)) {
@@ -30,10 +46,13 @@ public:
         else
             broken_ = say(to.error());  // config/ has refused it before
         if (auto const gateway = parse_gateway(attributes.text("gateway"))) wanted_.gateway = *gateway;
+        wanted_.hops = next_hops_of(attributes);
+        for (auto const& [name, kind] : net::route_kinds)
+            if (name == attributes.text("type")) wanted_.kind = kind;
         if (auto const source = parse_address(attributes.text("source"))) wanted_.source = *source;
         wanted_.metric = static_cast<std::uint32_t>(parse_integer_or(attributes.text("metric"), wanted_.to.address.v6 ? 1024 : 0));
         if (wanted_.to.address.v6 && wanted_.metric == 0) wanted_.metric = 1024;  // as the kernel reads it
-        sets_ipv6_source_ = wanted_.to.address.v6 && wanted_.source && !wanted_.gateway && attributes.text("metric").empty();
+        sets_ipv6_source_ = wanted_.to.address.v6 && wanted_.source && !wanted_.gateway && wanted_.hops.empty() && attributes.text("metric").empty();
         if (sets_ipv6_source_) wanted_.metric = metric_before_ipv6_subnets;
         wanted_.table = static_cast<std::uint32_t>(parse_integer_or(attributes.text("table"), 254));
     }
@@ -64,7 +83,7 @@ public:
         if (before.state == ResourceState::failed) before = stop(deadline);
         if (before.state != ResourceState::offline) return {ResourceState::failed, before.message, before.restart_here};
         net::Route route = wanted_;
-        if (!interface_.empty() || !wanted_.gateway) {
+        if (!interface_.empty() || (!wanted_.gateway && uses_one_interface())) {
             auto const link = find_interface();
             if (!link) return {ResourceState::failed, say(link.error()), true};
             if (!*link) return {ResourceState::failed, say("no interface of this node has the route's subnet or source address; make the route depend on the ip-address resource"), true};
@@ -106,9 +125,12 @@ private:
         return found;
     }
 
+    bool uses_one_interface() const { return wanted_.kind == net::RouteKind::unicast && wanted_.hops.empty(); }
+
     // The named interface. Otherwise the one that the route last used, or the one in the subnet of its gateway, destination or source.
     Result<std::optional<net::Link>> find_interface() const {
         if (!interface_.empty()) return net::find_link(interface_);
+        if (!uses_one_interface()) return std::optional<net::Link>{};
         if (auto last = net::find_link(last_link_); !last || *last) return last;
         auto const local = net::list_addresses();
         if (!local) return Error{local.error()};
@@ -120,7 +142,7 @@ private:
     bool is_on_named_interface(net::Route const& route) const {
         if (interface_.empty()) return true;
         auto const link = net::find_link(interface_);
-        return !link || (*link && (*link)->index == route.link);
+        return !link || (*link && (*link)->index == (route.hops.empty() ? route.link : route.hops.front().link));
     }
 
     DriverOutcome look() const {
@@ -129,7 +151,8 @@ private:
         if (!stand) return {ResourceState::unknown, say(stand.error()), true};
         if (stand->empty()) return {ResourceState::offline, {}, true};
         net::Route const& route = stand->front();
-        if (route.gateway != wanted_.gateway || route.source != wanted_.source || !is_on_named_interface(route))
+        if (route.gateway != wanted_.gateway || route.source != wanted_.source || route.kind != wanted_.kind || !same_next_hops(route.hops, wanted_.hops) ||
+            !is_on_named_interface(route))
             return {ResourceState::failed, say(fmt::format("the route was changed to {}; take this resource offline to remove the route", net::format_route(route))), true};
         return {ResourceState::online, {}, true};
     }

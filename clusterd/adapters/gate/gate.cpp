@@ -5,13 +5,14 @@
 #include "clusterd/adapters/gate/netlink.hpp"
 #include "clusterd/adapters/gate/nft.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <algorithm>
 #include <atomic>
 #include <cstring>
 #include <ctime>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <map>
@@ -45,6 +46,19 @@ std::string zone_of(std::string const& address) {
     return percent == std::string::npos ? std::string() : address.substr(percent + 1);
 }
 
+struct GatedAddress {
+    std::optional<Address> mac;
+    std::string text;  // without the MAC address
+};
+GatedAddress split_off_mac(std::string const& text) {
+    constexpr std::size_t length = 17;
+    auto const mac = text.size() > length && text[length] == '@' ? net::parse_mac(text.substr(0, length)) : std::nullopt;
+    if (!mac) return {std::nullopt, text};
+    Address address{.mac = true};
+    std::copy(mac->begin(), mac->end(), address.bytes.begin());
+    return {address, text.substr(length + 1)};
+}
+
 // What the thread that renews has of its own; it may outlive the gate.
 struct Renewer {
     gate::Netlink socket;
@@ -76,6 +90,7 @@ struct Gate::Impl {
     std::set<Address> cluster, allowed;
     std::set<std::pair<std::string, std::string>> link_local;  // address and interface
     std::map<Address, std::set<std::string>> allowed_zones;    // an address stays open while it is served on any interface
+    std::set<std::string> with_mac, served_with_mac;           // as given to set_addresses(); `cluster` and `allowed` have their MACs, too
     Instant end = long_ago;         // of the permit
     Instant pushed_end = long_ago;  // what the kernel was told; long_ago: that nothing is allowed
     Instant pushed_at = long_ago;
@@ -107,7 +122,10 @@ struct Gate::Impl {
 
     gate::RulesetInput ruleset_input() const {
         gate::RulesetInput input{options.table, {}, {}, hooked, link_local};
-        for (auto const& address : cluster) (address.v6 ? input.v6 : input.v4).push_back(to_text(address));
+        for (auto const& address : cluster) {
+            if (address.mac) input.macs.push_back(fmt::format("0x{:02x}", fmt::join(address.bytes.begin(), address.bytes.begin() + 6, "")));
+            else (address.v6 ? input.v6 : input.v4).push_back(to_text(address));
+        }
         return input;
     }
 
@@ -115,6 +133,10 @@ struct Gate::Impl {
 
     // The same change in each of our tables that knows such addresses.
     void add_change(std::vector<ElementChange>& changes, char const* set, Address const& address, bool present, std::uint64_t timeout_ms) const {
+        if (address.mac) {
+            if (egress) changes.push_back({NFPROTO_NETDEV, std::string(set) + "mac", address, present, timeout_ms});
+            return;
+        }
         std::string const name = std::string(set) + (address.v6 ? "6" : "4");
         changes.push_back({NFPROTO_INET, name, address, present, timeout_ms});
         if (!address.v6) changes.push_back({NFPROTO_ARP, name, address, present, timeout_ms});
@@ -221,14 +243,16 @@ struct Gate::Impl {
     }
 
     bool stands(int inet_rules = gate::main_inet_rules) {
-        auto const count4 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6; }));
-        auto const count6 = static_cast<int>(cluster.size()) - count4;
+        auto const count4 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return !a.v6 && !a.mac; }));
+        auto const count6 = static_cast<int>(std::count_if(cluster.begin(), cluster.end(), [](Address const& a) { return a.v6; }));
         if (control.rules(NFPROTO_INET, options.table) != inet_rules + (link_local.empty() ? 0 : gate::link_local_inet_rules)) return false;
         if (control.rules(NFPROTO_ARP, options.table) != gate::main_arp_rules) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster4") != count4) return false;
         if (control.elements(NFPROTO_INET, options.table, "cluster6") != count6) return false;
         if (control.elements(NFPROTO_ARP, options.table, "cluster4") != count4) return false;
-        int const wanted = gate::egress_rules_per_interface * static_cast<int>(hooked.size());
+        int const macs = static_cast<int>(cluster.size()) - count4 - count6;
+        if (egress && macs > 0 && control.elements(NFPROTO_NETDEV, options.table, "clustermac") != macs) return false;
+        int const wanted = (gate::egress_rules_per_interface + (macs > 0 ? gate::mac_rules_per_interface : 0)) * static_cast<int>(hooked.size());
         return !egress || control.rules(NFPROTO_NETDEV, options.table) == wanted;
     }
 
@@ -423,7 +447,11 @@ struct Gate::Impl {
     Result<Done> set_addresses(std::vector<std::string> const& addresses) {
         std::set<Address> wanted;
         decltype(link_local) zones;
-        for (auto const& text : addresses) {
+        std::set<std::string> now_with_mac;
+        for (auto const& given : addresses) {
+            auto const [mac, text] = split_off_mac(given);
+            if (mac) wanted.insert(*mac);
+            if (mac) now_with_mac.insert(given);
             auto const address = gate::parse_address(text);
             if (!address) return Error{fmt::format("\"{}\" is not an IPv4 or IPv6 address", text)};
             wanted.insert(*address);
@@ -441,7 +469,9 @@ struct Gate::Impl {
         cluster = std::move(wanted);
         outdated = outdated || run.running();  // its late commit would put the ones before in their place
         if (usable() && !changes.empty()) send(changes);
-        if (std::exchange(link_local, zones) != zones && state == State::active) {
+        bool const other_mac_rules = std::exchange(with_mac, now_with_mac).empty() != now_with_mac.empty();
+        std::erase_if(served_with_mac, [this](std::string const& given) { return !with_mac.contains(given); });
+        if ((std::exchange(link_local, zones) != zones || other_mac_rules) && state == State::active) {
             state = State::restoring;
             start_run(Part::sets);
         }
@@ -456,7 +486,25 @@ struct Gate::Impl {
         start_run(Part::sets);
     }
 
-    Result<Done> change_allowed(std::string const& text, bool present) {
+    // The caller's push() opens the MAC address together with the IP address.
+    void change_allowed_mac(Address const& mac, std::string const& given, bool present) {
+        if (present && with_mac.contains(given)) {
+            served_with_mac.insert(given);
+            allowed.insert(mac);
+            return;
+        }
+        served_with_mac.erase(given);
+        bool const in_use = std::any_of(served_with_mac.begin(), served_with_mac.end(), [&](auto const& other) { return split_off_mac(other).mac == mac; });
+        if (in_use || !allowed.erase(mac) || !usable()) return;
+        std::vector<ElementChange> changes;
+        add_change(changes, "allowed", mac, false, 0);
+        if (!changes.empty()) send(changes);
+    }
+
+    Result<Done> change_allowed(std::string const& given, bool present) {
+        GatedAddress const split = split_off_mac(given);
+        std::string const& text = split.text;
+        if (split.mac) change_allowed_mac(*split.mac, given, present);
         auto const address = gate::parse_address(text);
         if (!address) return Error{fmt::format("\"{}\" is not an IPv4 or IPv6 address", text)};
         if (present) {
@@ -482,6 +530,7 @@ struct Gate::Impl {
         for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed) add_change(changes, "allowed", address, false, 0);
         allowed.clear();
         allowed_zones.clear();
+        served_with_mac.clear();
         if (usable() && !changes.empty()) send(changes);
     }
 };

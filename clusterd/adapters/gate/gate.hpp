@@ -6,7 +6,7 @@
 //   1. an allowed address is silent from permit end - 15 ms on, to the kernel's timer granularity, without any of our processes running;
 //   2. a renewal that was delayed between reading the clock and the kernel's commit (a freeze) is undone at once afterwards;
 //   3. when someone removes our tables (`nft flush ruleset`), they are put back at once, counted and told.
-// The same holds for packets that NAT translates from or to such an address. Packets that are forwarded with the address unchanged pass: they are
+// The same holds for packets that NAT or IPVS translates from or to such an address. Packets that are forwarded with the address unchanged pass: they are
 // between the owner and a container or guest on this node.
 // Called by the worker on its loop's thread. nft(8) sets the tables up; renewals go over netlink from a thread of their own, for the kernel
 // takes one change of a ruleset after the other, and somebody's list of a million addresses may take seconds.
@@ -59,6 +59,8 @@ public:
 
     // All addresses of the cluster, whoever owns them; IPv4 or IPv6, a prefix length is ignored. Before open() or after.
     // A link-local address names its interface, here and below: fe80::1%eth0.
+    // An address with a virtual MAC address starts with that: 00:00:5e:00:01:33@10.0.0.100. Frames from and to the MAC address pass only while one of
+    // its addresses is allowed.
     Result<Done> set_addresses(std::vector<std::string> const& addresses);
 
     // This node serves `address` from now on, while a permit holds; and no more.

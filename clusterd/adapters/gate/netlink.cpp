@@ -40,7 +40,7 @@ void put_element(nlmsghdr* header, std::string const& table, ElementChange const
     nlattr* element = mnl_attr_nest_start(header, NFTA_LIST_ELEM);
     nlattr* key = mnl_attr_nest_start(header, NFTA_SET_ELEM_KEY);
     if (change.port != 0) mnl_attr_put_u16(header, NFTA_DATA_VALUE, htons(change.port));
-    else mnl_attr_put(header, NFTA_DATA_VALUE, change.address.v6 ? 16 : 4, change.address.bytes.data());
+    else mnl_attr_put(header, NFTA_DATA_VALUE, change.address.mac ? 6 : change.address.v6 ? 16 : 4, change.address.bytes.data());
     mnl_attr_nest_end(header, key);
     if (with_timeout) mnl_attr_put_u64(header, NFTA_SET_ELEM_TIMEOUT, htobe64(change.timeout_ms));
     mnl_attr_nest_end(header, element);

@@ -19,6 +19,7 @@ namespace clusterd::gate {
 struct Address {
     bool v6 = false;
     std::array<std::uint8_t, 16> bytes{};  // network order; the first four for IPv4
+    bool mac = false;                      // a virtual MAC address, in the first six bytes
     friend auto operator<=>(Address const&, Address const&) = default;
 };
 std::optional<Address> parse_address(std::string const& text);  // a prefix length is cut off

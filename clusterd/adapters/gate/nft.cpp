@@ -14,12 +14,13 @@ namespace {
 std::string sets(std::string const& family, RulesetInput const& in, bool with_v6) {
     std::string out;
     auto const set = [&](char const* name, char const* type, std::vector<std::string> const& all) {
-        out += fmt::format("add set {0} {1} cluster{2} {{ type {3}; }}\nflush set {0} {1} cluster{2}\n", family, in.table, name, type);
-        out += fmt::format("add set {} {} allowed{} {{ type {}; flags timeout; }}\n", family, in.table, name, type);
+        out += fmt::format("add set {0} {1} cluster{2} {{ {3}; }}\nflush set {0} {1} cluster{2}\n", family, in.table, name, type);
+        out += fmt::format("add set {} {} allowed{} {{ {}; flags timeout; }}\n", family, in.table, name, type);
         if (!all.empty()) out += fmt::format("add element {} {} cluster{} {{ {} }}\n", family, in.table, name, fmt::join(all, ", "));
     };
-    set("4", "ipv4_addr", in.v4);
-    if (with_v6) set("6", "ipv6_addr", in.v6);
+    set("4", "type ipv4_addr", in.v4);
+    if (with_v6) set("6", "type ipv6_addr", in.v6);
+    if (family == "netdev") set("mac", "typeof @ll,48,48", in.macs);
     return out;
 }
 
@@ -51,6 +52,33 @@ add rule inet {0} after_snat ip saddr @cluster4 ip saddr != @allowed4 drop
 add rule inet {0} after_snat ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
 )";
     return fmt::format(rules, table, "c1d0:c1d0");
+}
+
+// IPVS gives the replies of real servers their virtual source address in the forward and output hooks, not in the NAT hook. Requests need no
+// rule of their own, because IPVS takes them from the input hook after the gate's chain.
+std::string ipvs_rules(std::string const& table) {
+    constexpr auto rules = R"(add chain inet {0} before_ipvs {{ type filter hook forward priority 98; policy accept; }}
+add chain inet {0} after_ipvs {{ type filter hook forward priority 101; policy accept; }}
+add rule inet {0} before_ipvs ip saddr @cluster4 ip saddr != @allowed4 meta priority set {1}
+add rule inet {0} before_ipvs ip6 saddr @cluster6 ip6 saddr != @allowed6 meta priority set {1}
+add rule inet {0} after_ipvs meta priority {1} meta priority set none accept
+add rule inet {0} after_ipvs ip saddr @cluster4 ip saddr != @allowed4 drop
+add rule inet {0} after_ipvs ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
+add chain inet {0} after_local_ipvs {{ type filter hook output priority -97; policy accept; }}
+add rule inet {0} after_local_ipvs oifname "lo" accept
+add rule inet {0} after_local_ipvs ip saddr @cluster4 ip saddr != @allowed4 drop
+add rule inet {0} after_local_ipvs ip6 saddr != fe80::/10 ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
+)";
+    return fmt::format(rules, table, "c1d0:c1d0");
+}
+
+// The frames of a macvlan pass the hooks of its parent. One frame from a virtual MAC address would make the switch send the owner's traffic here.
+// The header is read by offset, because `ether saddr` implies a test of the input interface, which a locally sent frame does not have.
+std::string mac_rules(std::string const& table, std::string const& interface, int number) {
+    return fmt::format("add rule netdev {0} egress{1} @ll,48,48 @clustermac @ll,48,48 != @allowedmac drop\n"
+                       "add chain netdev {0} ingress{1} {{ type filter hook ingress device \"{2}\" priority -300; policy accept; }}\n"
+                       "add rule netdev {0} ingress{1} @ll,0,48 @clustermac @ll,0,48 != @allowedmac drop\n",
+                       table, number, interface);
 }
 
 // A link-local address is the cluster's only on its configured interface. Docker, for one, puts fe80::1 on its own bridge.
@@ -91,7 +119,7 @@ add chain arp {0} output {{ type filter hook output priority -300; policy accept
 add rule arp {0} output arp saddr ip @cluster4 arp saddr ip != @allowed4 drop
 )";
     std::string out = fmt::format("add table inet {0}\nflush table inet {0}\nadd table arp {0}\nflush table arp {0}\n", in.table);
-    return out + sets("inet", in, true) + sets("arp", in, false) + fmt::format(rules, in.table) + nat_rules(in.table) + link_local_rules(in);
+    return out + sets("inet", in, true) + sets("arp", in, false) + fmt::format(rules, in.table) + nat_rules(in.table) + ipvs_rules(in.table) + link_local_rules(in);
 }
 
 std::string sets_ruleset(RulesetInput const& in, bool egress) {
@@ -105,11 +133,13 @@ std::string egress_ruleset(RulesetInput const& in, bool anew) {
     out += sets("netdev", in, true);
     int number = 0;
     for (auto const& interface : in.interfaces) {
-        std::string const chain = fmt::format("egress{}", number++);
+        std::string const chain = fmt::format("egress{}", number);
         out += fmt::format("add chain netdev {0} {1} {{ type filter hook egress device \"{2}\" priority -300; policy accept; }}\n"
                            "add rule netdev {0} {1} arp saddr ip @cluster4 arp saddr ip != @allowed4 drop\n"
                            "add rule netdev {0} {1} ip6 saddr @cluster6 ip6 saddr != @allowed6{3} drop\n",
                            in.table, chain, interface, except_link_local_of_others(in, interface));
+        if (!in.macs.empty()) out += mac_rules(in.table, interface, number);
+        ++number;
     }
     return out;
 }

@@ -18,6 +18,7 @@ struct RulesetInput {
     std::vector<std::string> v4, v6;      // all cluster addresses
     std::vector<std::string> interfaces;  // egress_ruleset only
     std::set<std::pair<std::string, std::string>> link_local = {};  // address and interface; on other interfaces they are not ours
+    std::vector<std::string> macs = {};  // virtual MAC addresses, as numbers: 0x00005e000133
 };
 // Sets up, or puts right, the tables in one transaction. Allowed elements that stand keep their timeouts, and none are added: a
 // ruleset that reaches the kernel late (we were frozen) must not open anything.
@@ -28,7 +29,8 @@ std::string egress_ruleset(RulesetInput const& input, bool anew);
 // rules that follow close nothing that may be open.
 std::string sets_ruleset(RulesetInput const& input, bool egress);
 std::string removal(std::string const& table, std::initializer_list<char const*> families);
-inline constexpr int main_inet_rules = 21, main_arp_rules = 1, egress_rules_per_interface = 2;
+inline constexpr int main_inet_rules = 29, main_arp_rules = 1, egress_rules_per_interface = 2;
+inline constexpr int mac_rules_per_interface = 2;  // in addition, if there are virtual MAC addresses
 inline constexpr int link_local_inet_rules = 2;   // in addition, if there are link-local addresses
 inline constexpr int inet_rules_without_nat = 6;  // in the table that version 0.1.0 installs
 

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <linux/if_addr.h>
 #include <net/if.h>
+#include <netlink/attr.h>
 #include <netlink/errno.h>
 #include <netlink/netlink.h>
 #include <netlink/route/addr.h>
@@ -178,7 +179,7 @@ void keep_secondaries(int link) {
 
 namespace {
 
-Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated, int how) {
+Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated, AddressOptions const& options, int how) {
     auto a = object(address, prefix, link);
     if (!a) return Error{a.error()};
     unsigned flags = address.v6 ? IFA_F_NODAD : 0;
@@ -191,20 +192,25 @@ Result<int> put(IpAddress const& address, int prefix, int link, std::uint32_t li
     }
     auto socket = connect();
     if (!socket) return Error{socket.error()};
-    return rtnl_addr_add(socket->get(), a->get(), how);
+    if (!options.label.empty() && rtnl_addr_set_label(a->get(), options.label.c_str()) < 0)
+        return Error{"the label " + options.label + " has more than 15 characters; use a shorter label"};
+    nl_msg* request = nullptr;
+    if (int const e = rtnl_addr_build_add_request(a->get(), how, &request); e < 0) return e;
+    if (options.route_metric != 0) nla_put_u32(request, IFA_RT_PRIORITY, options.route_metric);
+    return nl_send_sync(socket->get(), request);  // frees the request
 }
 
 }  // namespace
 
-Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated) {
-    auto const e = put(address, prefix, link, lifetime, deprecated, NLM_F_CREATE | NLM_F_EXCL);
+Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated, AddressOptions const& options) {
+    auto const e = put(address, prefix, link, lifetime, deprecated, options, NLM_F_CREATE | NLM_F_EXCL);
     if (!e) return Error{e.error()};
     if (*e < 0 && *e != -NLE_EXIST) return failed("the kernel refused to add the address", *e);
     return Done{};
 }
 
-Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated) {
-    auto const e = put(address, prefix, link, lifetime, deprecated, NLM_F_REPLACE);
+Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated, AddressOptions const& options) {
+    auto const e = put(address, prefix, link, lifetime, deprecated, options, NLM_F_REPLACE);
     if (!e) return Error{e.error()};
     if (*e < 0) return failed("the kernel refused to renew the address's lifetime", *e);
     return Done{};

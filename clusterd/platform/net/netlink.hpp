@@ -38,6 +38,11 @@ struct AddressOnLink {
     bool operator==(AddressOnLink const&) const = default;
 };
 
+struct AddressOptions {
+    std::string label = {};          // IPv4 only
+    std::uint32_t route_metric = 0;  // of the subnet's route; 0: the kernel's default
+};
+
 Result<std::optional<Link>> find_link(std::string const& name);
 Result<std::optional<Link>> find_link(int index);
 Result<std::vector<Mac>> local_macs();
@@ -48,9 +53,9 @@ Result<std::vector<AddressOnLink>> list_addresses();
 Result<std::vector<AddressOnLink>> find_address(IpAddress const& address);
 // IPv6 without duplicate address detection (the driver has probed), so that it is usable at once. `lifetime` in seconds: then the
 // kernel takes it off by itself, up to 1250 ms late (resources/network/lifetime.hpp); 0: it stays. `deprecated` is for IPv6 only.
-Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime = 0, bool deprecated = false);
+Result<Done> add_address(IpAddress const& address, int prefix, int link, std::uint32_t lifetime = 0, bool deprecated = false, AddressOptions const& options = {});
 // Counted anew from now. The kernel *adds* an address that isn't there: only while nobody may be taking it off.
-Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated = false);
+Result<Done> set_lifetime(IpAddress const& address, int prefix, int link, std::uint32_t lifetime, bool deprecated = false, AddressOptions const& options = {});
 // The other addresses of its subnet stay.
 Result<Done> remove_address(IpAddress const& address, int prefix, int link);  // gone already is done
 

@@ -2,6 +2,7 @@
 #include "clusterd/platform/net/routes.hpp"
 
 #include "clusterd/platform/net/netlink.hpp"
+#include "clusterd/platform/net/netlink_request.hpp"
 
 #include <fmt/format.h>
 
@@ -19,38 +20,9 @@
 namespace clusterd::net {
 namespace {
 
-struct Deleter {
-    void operator()(nl_sock* s) const { nl_socket_free(s); }
-    void operator()(nl_msg* m) const { nlmsg_free(m); }
-};
-template <class T>
-using Owned = std::unique_ptr<T, Deleter>;
-
 std::size_t size_of(IpAddress const& address) { return address.v6 ? 16 : 4; }
 
 std::uint32_t metric_of(Route const& route) { return route.metric == 0 && route.to.address.v6 ? 1024 : route.metric; }  // what IPv6 makes of none
-
-int remember_error(sockaddr_nl*, nlmsgerr* error, void* to) {
-    *static_cast<int*>(to) = -error->error;
-    return NL_STOP;
-}
-
-// The request is sent, and every answer given to `each`; the kernel's errno, 0 where it agreed.
-Result<int> talk(nl_msg* request, int (*each)(nl_msg*, void*), void* to) {
-    Owned<nl_sock> const socket(nl_socket_alloc());
-    if (!socket) return Error{"not enough memory for a netlink socket"};
-    int error = 0, e = nl_connect(socket.get(), NETLINK_ROUTE);
-    if (e < 0) return Error{fmt::format("the netlink request to the kernel failed: {}", nl_geterror(e))};
-    int const on = 1;  // without it the kernel lists all routes, and they are told apart here
-    setsockopt(nl_socket_get_fd(socket.get()), SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof on);
-    nl_socket_modify_err_cb(socket.get(), NL_CB_CUSTOM, remember_error, &error);
-    if (each) nl_socket_modify_cb(socket.get(), NL_CB_VALID, NL_CB_CUSTOM, each, to);
-    e = nl_send_auto(socket.get(), request);
-    if (e >= 0) e = each ? nl_recvmsgs_default(socket.get()) : nl_wait_for_ack(socket.get());
-    if (e == -NLE_DUMP_INTR) return EAGAIN;
-    if (e < 0 && error == 0) return Error{fmt::format("the netlink request to the kernel failed: {}", nl_geterror(e))};
-    return error;
-}
 
 std::optional<IpAddress> address_in(nlattr* attribute, bool v6) {
     IpAddress address{.v6 = v6};
@@ -66,11 +38,36 @@ struct Found {
     std::vector<Route> routes;
 };
 
-int collect(nl_msg* message, void* to) {
-    Found& found = *static_cast<Found*>(to);
-    nlmsghdr* const header = nlmsg_hdr(message);
+std::vector<NextHop> next_hops_in(nlattr* attribute, bool v6) {
+    std::vector<NextHop> hops;
+    auto* hop = static_cast<rtnexthop*>(nla_data(attribute));
+    for (int left = nla_len(attribute); left >= static_cast<int>(sizeof *hop) && RTNH_OK(hop, left); left -= RTNH_ALIGN(hop->rtnh_len), hop = RTNH_NEXT(hop)) {
+        nlattr* const gateway = nla_find(reinterpret_cast<nlattr*>(RTNH_DATA(hop)), hop->rtnh_len - static_cast<int>(sizeof *hop), RTA_GATEWAY);
+        hops.push_back({address_in(gateway, v6).value_or(IpAddress{.v6 = v6}), hop->rtnh_hops + 1, hop->rtnh_ifindex});
+    }
+    return hops;
+}
+
+int put_next_hops(nl_msg* message, Route const& route) {
+    std::vector<unsigned char> bytes;
+    for (NextHop const& hop : route.hops) {
+        auto const gateway_size = static_cast<unsigned short>(RTA_LENGTH(size_of(hop.gateway)));
+        struct {
+            rtnexthop header;
+            rtattr attribute;
+            std::array<std::uint8_t, 16> gateway;
+        } const entry{{static_cast<unsigned short>(sizeof(rtnexthop) + gateway_size), 0, static_cast<unsigned char>(hop.weight - 1), route.link},
+                      {gateway_size, RTA_GATEWAY},
+                      hop.gateway.bytes};
+        auto const* const first = reinterpret_cast<unsigned char const*>(&entry);
+        bytes.insert(bytes.end(), first, first + entry.header.rtnh_len);
+    }
+    return nla_put(message, RTA_MULTIPATH, static_cast<int>(bytes.size()), bytes.data());
+}
+
+void collect(nlmsghdr* header, Found& found) {
     nlattr* attributes[RTA_MAX + 1] = {};
-    if (header->nlmsg_type != RTM_NEWROUTE || nlmsg_parse(header, sizeof(rtmsg), attributes, RTA_MAX, nullptr) < 0) return NL_OK;
+    if (header->nlmsg_type != RTM_NEWROUTE || nlmsg_parse(header, sizeof(rtmsg), attributes, RTA_MAX, nullptr) < 0) return;
     auto const* const r = static_cast<rtmsg const*>(nlmsg_data(header));
     bool const v6 = r->rtm_family == AF_INET6;
     Route route{.table = attributes[RTA_TABLE] ? nla_get_u32(attributes[RTA_TABLE]) : r->rtm_table};
@@ -78,17 +75,19 @@ int collect(nl_msg* message, void* to) {
     route.to.length = r->rtm_dst_len;
     if (r->rtm_protocol != found.protocol || (r->rtm_flags & RTM_F_CLONED) != 0 || route.table != found.table || route.to.length != found.to.length ||
         route.to.address != found.to.address)
-        return NL_OK;
+        return;
     route.gateway = address_in(attributes[RTA_GATEWAY], v6);
     route.source = address_in(attributes[RTA_PREFSRC], v6);
     if (attributes[RTA_OIF]) route.link = static_cast<int>(nla_get_u32(attributes[RTA_OIF]));
     if (attributes[RTA_PRIORITY]) route.metric = nla_get_u32(attributes[RTA_PRIORITY]);
+    route.kind = static_cast<RouteKind>(r->rtm_type);
+    if (route.kind != RouteKind::unicast) route.link = 0;  // IPv6 names the loopback interface
+    if (attributes[RTA_MULTIPATH]) route.hops = next_hops_in(attributes[RTA_MULTIPATH], v6);
     found.routes.push_back(route);
-    return NL_OK;
 }
 
-Result<Owned<nl_msg>> request(int type, int flags, IpPrefix const& to, std::uint32_t table, unsigned char protocol = route_protocol) {
-    Owned<nl_msg> message(nlmsg_alloc_simple(type, flags));
+Result<NetlinkMessage> request(int type, int flags, IpPrefix const& to, std::uint32_t table, unsigned char protocol = route_protocol) {
+    NetlinkMessage message(nlmsg_alloc_simple(type, flags));
     rtmsg r{};
     r.rtm_family = to.address.v6 ? AF_INET6 : AF_INET;
     r.rtm_table = table < 256 ? static_cast<unsigned char>(table) : static_cast<unsigned char>(RT_TABLE_UNSPEC);
@@ -98,19 +97,21 @@ Result<Owned<nl_msg>> request(int type, int flags, IpPrefix const& to, std::uint
     return message;
 }
 
-Result<Owned<nl_msg>> request_about(int type, int flags, Route const& route) {
+Result<NetlinkMessage> request_about(int type, int flags, Route const& route) {
     auto message = request(type, flags, route.to, route.table);
     if (!message) return message;
     auto* const r = static_cast<rtmsg*>(nlmsg_data(nlmsg_hdr(message->get())));
     bool const adding = type == RTM_NEWROUTE;
     r->rtm_dst_len = static_cast<unsigned char>(route.to.length);
-    r->rtm_type = RTN_UNICAST;
-    r->rtm_scope = adding ? (route.gateway || route.to.address.v6 ? RT_SCOPE_UNIVERSE : RT_SCOPE_LINK) : RT_SCOPE_NOWHERE;
+    r->rtm_type = static_cast<unsigned char>(route.kind);
+    bool const is_on_link = route.kind == RouteKind::unicast && !route.gateway && route.hops.empty() && !route.to.address.v6;
+    r->rtm_scope = adding ? (is_on_link ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE) : RT_SCOPE_NOWHERE;
     auto const put = [&](int what, IpAddress const& address) { return nla_put(message->get(), what, static_cast<int>(size_of(address)), address.bytes.data()); };
     int e = put(RTA_DST, route.to.address);
     if (e == 0 && route.gateway) e = put(RTA_GATEWAY, *route.gateway);
     if (e == 0 && route.source) e = put(RTA_PREFSRC, *route.source);
-    if (e == 0 && route.link != 0) e = nla_put_u32(message->get(), RTA_OIF, static_cast<std::uint32_t>(route.link));
+    if (e == 0 && adding && !route.hops.empty()) e = put_next_hops(message->get(), route);
+    if (e == 0 && route.link != 0 && route.hops.empty()) e = nla_put_u32(message->get(), RTA_OIF, static_cast<std::uint32_t>(route.link));
     if (e == 0 && metric_of(route) != 0) e = nla_put_u32(message->get(), RTA_PRIORITY, metric_of(route));
     if (e < 0) return Error{"not enough memory for a netlink message"};
     return message;
@@ -121,7 +122,7 @@ Result<std::vector<Route>> routes_of_protocol(IpPrefix const& to, std::uint32_t 
         auto const message = request(RTM_GETROUTE, NLM_F_DUMP, to, table, protocol);
         if (!message) return Error{message.error()};
         Found found{to, table, protocol, {}};
-        auto const e = talk(message->get(), collect, &found);
+        auto const e = send_request(NETLINK_ROUTE, message->get(), [&found](nlmsghdr* header) { collect(header, found); });
         if (!e) return Error{e.error()};
         if (*e == 0) return std::move(found.routes);
         if (*e == ENOENT) return std::vector<Route>{};  // there is no such table
@@ -130,7 +131,7 @@ Result<std::vector<Route>> routes_of_protocol(IpPrefix const& to, std::uint32_t 
 }
 
 bool overrides_subnet_route(Route const& route) {
-    if (route.to.address.v6 || route.gateway || !route.source) return false;
+    if (route.to.address.v6 || route.gateway || !route.hops.empty() || !route.source) return false;
     auto const kernels = routes_of_protocol(route.to, route.table, RTPROT_KERNEL);
     return kernels && std::any_of(kernels->begin(), kernels->end(), [&](Route const& r) { return r.link == route.link && r.metric == route.metric; });
 }
@@ -142,7 +143,7 @@ Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table) 
 Result<Done> add_route(Route const& route) {
     auto const message = request_about(RTM_NEWROUTE, overrides_subnet_route(route) ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_EXCL, route);
     if (!message) return Error{message.error()};
-    auto const e = talk(message->get(), nullptr, nullptr);
+    auto const e = send_request(NETLINK_ROUTE, message->get());
     if (!e) return Error{e.error()};
     switch (*e) {
         case 0: return Done{};
@@ -163,7 +164,7 @@ Result<Done> add_route(Route const& route) {
 Result<Done> remove_route(Route const& route) {
     auto const message = request_about(RTM_DELROUTE, 0, route);
     if (!message) return Error{message.error()};
-    auto const e = talk(message->get(), nullptr, nullptr);
+    auto const e = send_request(NETLINK_ROUTE, message->get());
     if (!e) return Error{e.error()};
     if (*e == 0 || *e == ESRCH || *e == ENOENT || *e == ENODEV) return Done{};
     return Error{fmt::format("the kernel refused to remove the route: {}", std::strerror(*e))};
@@ -172,6 +173,9 @@ Result<Done> remove_route(Route const& route) {
 std::string format_route(Route const& route) {
     std::string text = fmt::format("{}/{}", format_address(route.to.address), route.to.length);
     if (route.gateway) text += " via " + format_address(*route.gateway);
+    for (NextHop const& hop : route.hops) text += fmt::format(" nexthop via {} weight {}", format_address(hop.gateway), hop.weight);
+    for (auto const& [name, kind] : route_kinds)
+        if (kind == route.kind && kind != RouteKind::unicast) text.insert(0, std::string(name) + " ");
     if (route.link != 0) text += " dev " + link_name(route.link);
     if (route.source) text += " src " + format_address(*route.source);
     return text;

@@ -15,6 +15,16 @@ namespace clusterd::net {
 
 inline constexpr unsigned char route_protocol = 79;  // `ip route show proto 79`; not one of <linux/rtnetlink.h> or of iproute2's rt_protos
 
+enum class RouteKind : std::uint8_t { unicast = 1, blackhole = 6, unreachable = 7, prohibit = 8 };  // the kernel's numbers
+inline constexpr std::pair<std::string_view, RouteKind> route_kinds[] = {
+    {"unicast", RouteKind::unicast}, {"blackhole", RouteKind::blackhole}, {"unreachable", RouteKind::unreachable}, {"prohibit", RouteKind::prohibit}};
+
+struct NextHop {
+    IpAddress gateway;
+    int weight = 1;
+    int link = 0;  // as the kernel reports it; add_route() uses the route's link for all next hops
+};
+
 struct Route {
     IpPrefix to;
     std::optional<IpAddress> gateway;
@@ -22,6 +32,8 @@ struct Route {
     std::optional<IpAddress> source;
     std::uint32_t metric = 0;
     std::uint32_t table = 254;
+    RouteKind kind = RouteKind::unicast;
+    std::vector<NextHop> hops = {};  // of a multipath route, which has no `gateway`
 };
 
 // Ours to that network in that table.

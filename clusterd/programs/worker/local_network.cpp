@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/platform/net/subnets.hpp"
+#include "config/address_lists.hpp"
 #include "config/attributes.hpp"
 #include "config/interfaces.hpp"
 
@@ -20,10 +21,24 @@ std::vector<ResourceSpec const*> resources_possible_on(Spec const& spec, NodeInd
     return all;
 }
 
+bool uses_network_on(ResourceSpec address, NetworkSpec const& network, std::string const& node) {
+    std::string const both = Attributes(address.attributes).text("address");
+    if (both.find('=') == std::string::npos) return uses_network(address, network);
+    address.attributes["address"] = addresses_on(both, node);
+    // Both sites may call their interface eth0, so the subnet decides if the network has a ping target in one of the two.
+    ResourceSpec by_subnet = address;
+    by_subnet.attributes.erase("interface");
+    if (uses_network(by_subnet, network)) return true;
+    by_subnet.attributes["address"] = both;
+    return !uses_network(by_subnet, network) && uses_network(address, network);
+}
+
 // A group with an address for each site can run on this node, although the network of the other site's address is not here.
 bool serves_the_other_site(Spec const& spec, NetworkSpec const& network, NodeIndex self) {
     return std::any_of(spec.groups.begin(), spec.groups.end(), [&](GroupSpec const& group) {
-        auto const is_elsewhere = [&](ResourceSpec const& r) { return !r.possible[at(self)] && uses_network(r, network); };
+        auto const is_elsewhere = [&](ResourceSpec const& r) {
+            return uses_network(r, network) && !(r.possible[at(self)] && uses_network_on(r, network, name_of(spec, self)));
+        };
         return group.possible[at(self)] && std::any_of(group.resources.begin(), group.resources.end(), is_elsewhere);
     });
 }
@@ -40,7 +55,8 @@ std::string next_hop_to(IpAddress const& target, std::vector<IpPrefix> const& su
     for (ResourceSpec const* route : routes) {
         Attributes const attributes(route->attributes);
         auto const destination = parse_network(attributes.text("destination"));
-        auto const gateway = parse_gateway(attributes.text("gateway"));
+        auto const gateways = split_blanks(attributes.text("gateway"));
+        auto const gateway = parse_gateway(gateways.empty() ? std::string() : gateways.front());
         if (!destination || !in_subnet(target, *destination) || destination->length <= longest) continue;
         bool const same_interface = !interface.empty() && interface_on(attributes.text("interface"), node) == interface;
         if (!same_interface && !(gateway && is_on_link(*gateway))) continue;
@@ -58,14 +74,14 @@ std::vector<AddressKeeper::Address> floating_addresses(Spec const& spec, NodeInd
         for (ResourceSpec const& resource : group.resources) {
             if (resource.type != "ip-address") continue;
             Attributes const attributes(resource.attributes);
-            auto const prefix = parse_address_prefix(attributes.text("address"));
+            auto const prefix = parse_address_prefix(addresses_on(attributes.text("address"), name_of(spec, self)));
             if (!prefix) continue;
             std::string const named = interface_on(attributes.text("interface"), name_of(spec, self));
             auto const found = named.empty()
                                    ? interfaces.find(net::link_for_floating_address(interfaces.addresses(), prefix->address))
                                    : interfaces.find(named);
-            all.push_back(
-                {group.name, resource.name, *prefix, found ? found->name : named, attributes.yes("probe-conflict", true)});
+            all.push_back({group.name, resource.name, *prefix, found ? found->name : named, attributes.yes("probe-conflict", true),
+                           net::parse_mac(attributes.text("virtual-mac"))});
         }
     }
     return all;
@@ -101,9 +117,9 @@ LocalNetworks local_networks(Spec const& spec, NodeIndex self) {
         std::string interface = interface_on(network.interface, node);
         std::vector<IpPrefix> subnets;
         for (ResourceSpec const* address : addresses) {
-            if (!uses_network(*address, network)) continue;
+            if (!uses_network_on(*address, network, node)) continue;
             Attributes const attributes(address->attributes);
-            if (auto const prefix = parse_address_prefix(attributes.text("address"))) subnets.push_back(*prefix);
+            if (auto const prefix = parse_address_prefix(addresses_on(attributes.text("address"), node))) subnets.push_back(*prefix);
             if (interface.empty()) interface = interface_on(attributes.text("interface"), node);
         }
         network.interface = interface;
