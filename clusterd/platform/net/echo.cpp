@@ -1,6 +1,8 @@
 // See echo.hpp.
 #include "clusterd/platform/net/echo.hpp"
 
+#include <net/if.h>  // before <linux/if.h>, which then leaves out what the two have in common
+
 #include <arpa/inet.h>
 #include <linux/icmp.h>
 #include <netinet/icmp6.h>
