@@ -1,7 +1,7 @@
 // See builder.hpp: an <ip-address> with several addresses becomes one resource for each address.
 //
-// The first address keeps the element's name and health checks. The others are named NAME-ADDRESS, depend on the first, and have the
-// attribute `part-of`. A dependency on the element's name becomes a dependency on all of them.
+// The first address keeps the element's name and health checks. The others are named NAME-ADDRESS, depend on the first, and have
+// the attribute `part-of`. A dependency on the element's name becomes a dependency on all of them.
 #include "config/address_lists.hpp"
 #include "config/builder.hpp"
 #include "config/parse.hpp"
@@ -95,7 +95,8 @@ std::vector<ResourceSpec> SpecBuilder::address_parts(ResourceSpec const& element
         return {};
     }
     if (ip_addresses_.size() + choices->size() > 4 * config_max_addresses) {
-        problems_.error(element.line, place + ": too many addresses; the limit is " + std::to_string(config_max_addresses) + " per node");
+        problems_.error(element.line,
+                        place + ": too many addresses; the limit is " + std::to_string(config_max_addresses) + " per node");
         return {};
     }
     std::vector<ResourceSpec> parts;

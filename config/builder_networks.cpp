@@ -44,9 +44,12 @@ void SpecBuilder::check_interface_nodes(std::string const& value, std::string co
 void SpecBuilder::check_link_local(ResourceSpec const& resource, std::map<std::string, int>& lines) {
     if (!resource.traits.floating_address || !resource.attributes.contains("address")) return;
     auto const list = parse_address_list(resource.attributes.at("address"));
-    auto const is_per_node = [](ListedAddress const& listed) { return !listed.node.empty() && is_link_local(listed.prefix.address); };
+    auto const is_per_node = [](ListedAddress const& listed) {
+        return !listed.node.empty() && is_link_local(listed.prefix.address);
+    };
     if (list && std::ranges::any_of(*list, is_per_node))
-        return validation_.error(resource, "a link-local address is valid in every subnet, so it cannot differ per node; remove NODE=");
+        return validation_.error(resource,
+                                 "a link-local address is valid in every subnet, so it cannot differ per node; remove NODE=");
     auto const prefix = parse_address_prefix(resource.attributes.at("address"));
     if (!prefix || !is_link_local(prefix->address)) return;
     std::string const address = format_address(prefix->address);

@@ -40,7 +40,8 @@ void SpecBuilder::real_server(Element const& source, ResourceSpec& of) {
     auto const virtual_port = of.attributes.contains("port") ? *parse_integer(of.attributes.at("port")) : 0;
     ServerEndpoint const server{*address, static_cast<std::uint16_t>(given.integer("port", virtual_port))};
     validate_real_server_check(validation, server);
-    validation.require_unique("address", real_server_attribute(server, of.name), "the real server " + format_server_endpoint(server));
+    validation.require_unique("address", real_server_attribute(server, of.name),
+                              "the real server " + format_server_endpoint(server));
     for (auto const& [name, value] : given.of(rows))
         if (name != "address" && name != "port") of.attributes[real_server_attribute(server, name)] = value;
 

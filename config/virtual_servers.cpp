@@ -10,11 +10,21 @@ constexpr std::string_view real_server_prefix = "real-server ";
 
 Attribute real_server_number(std::string_view name, std::string_view description, std::string_view default_value,
                              std::string_view min, std::string_view max) {
-    return {.name = name, .kind = AttributeKind::integer, .description = description, .default_value = default_value, .min = min, .max = max};
+    return {.name = name,
+            .kind = AttributeKind::integer,
+            .description = description,
+            .default_value = default_value,
+            .min = min,
+            .max = max};
 }
 
 Attribute real_server_duration(std::string_view name, std::string_view description, std::string_view default_value) {
-    return {.name = name, .kind = AttributeKind::duration, .description = description, .default_value = default_value, .min = "100ms", .max = "1h"};
+    return {.name = name,
+            .kind = AttributeKind::duration,
+            .description = description,
+            .default_value = default_value,
+            .min = "100ms",
+            .max = "1h"};
 }
 
 std::map<std::string, std::string> http_check_attributes(ServerEndpoint const& target, Attributes const& given) {
@@ -98,7 +108,8 @@ ElementInfo real_server_element() {
           .description = "how the real server is checked; with none, the real server always counts as up",
           .default_value = "none",
           .choices = {"none", "tcp", "http", "https", "dns", "command"}},
-         real_server_number("check-port", "the port that the check connects to; by default, the real server's port", "", "1", "65535"),
+         real_server_number("check-port", "the port that the check connects to; by default, the real server's port", "", "1",
+                            "65535"),
          {.name = "path", .kind = path, .description = "http and https: the path to request; by default /"},
          {.name = "status", .kind = status_range, .description = "http and https: the status that passes; by default 200-299"},
          {.name = "body", .kind = text, .description = "http and https: text that the response body must contain"},

@@ -17,8 +17,9 @@ void validate_address_label(ElementValidation const& element) {
     std::ranges::replace(plain, ':', '_');
     if (label.starts_with(':') && is_interface_name(element.given.text("interface"))) plain += element.given.text("interface");
     if (!is_interface_name(plain))
-        element.attribute_error("label", "a label has at most 15 characters, including the interface's name, and no spaces or '/'; "
-                                         "write a label such as eth0:web");
+        element.attribute_error("label",
+                                "a label has at most 15 characters, including the interface's name, and no spaces or '/'; "
+                                "write a label such as eth0:web");
     auto const list = parse_address_list(element.given.text("address"));
     if (list && std::ranges::all_of(*list, [](ListedAddress const& listed) { return listed.prefix.address.v6; }))
         element.attribute_error("label", "only IPv4 addresses have labels; remove the attribute");

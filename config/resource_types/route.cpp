@@ -28,7 +28,8 @@ void validate_route_weights(ElementValidation const& element, std::size_t gatewa
     if (gateways < 2)
         element.attribute_error("weights", "weights need at least two addresses in the attribute 'gateway'");
     else if (weights.size() != gateways || !std::ranges::all_of(weights, is_valid))
-        element.attribute_error("weights", "write one number from 1 to 256 for each of the " + std::to_string(gateways) + " gateways");
+        element.attribute_error("weights",
+                                "write one number from 1 to 256 for each of the " + std::to_string(gateways) + " gateways");
 }
 
 void validate_next_hops(ElementValidation const& element, IpPrefix const& destination) {
@@ -47,7 +48,8 @@ void validate_next_hops(ElementValidation const& element, IpPrefix const& destin
         if (is_link_local(gateway) && !given.given("interface"))
             element.attribute_error("gateway", "a route with a link-local address also needs the attribute 'interface'");
         require_same_family("gateway", text, gateway);
-        if (!seen.insert(gateway).second) element.attribute_error("gateway", text + " is listed twice; to prefer a gateway, use the attribute 'weights'");
+        if (!seen.insert(gateway).second)
+            element.attribute_error("gateway", text + " is listed twice; to prefer a gateway, use the attribute 'weights'");
     }
     if (source) require_same_family("source", given.text("source"), *source);
     validate_route_weights(element, gateways.size());
@@ -61,7 +63,9 @@ void validate_route(ElementValidation const& element) {
         validate_next_hops(element, destination);
     } else if (given.given("type")) {
         for (char const* name : {"gateway", "weights", "interface", "source"})
-            if (given.given(name)) element.attribute_error(name, "a route of the type " + given.text("type") + " has no next hop; remove the attribute");
+            if (given.given(name))
+                element.attribute_error(name,
+                                        "a route of the type " + given.text("type") + " has no next hop; remove the attribute");
     }
     std::string const identity = route_identity(given, destination);
     element.require_unique("destination", "route " + identity, "the route to " + identity);

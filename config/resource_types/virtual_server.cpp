@@ -39,7 +39,8 @@ void validate_real_servers(Spec const& spec, ResourceSpec const& resource, Valid
     for (auto const& entry : servers) {
         std::string const host = format_address(entry.first.address);
         if (entry.first.address.v6 != v6)
-            file.error(resource, host + " is not an " + (v6 ? "IPv6" : "IPv4") + " address; use one virtual server for each IP version");
+            file.error(resource,
+                       host + " is not an " + (v6 ? "IPv6" : "IPv4") + " address; use one virtual server for each IP version");
         auto const is_own = [&](NodeSpec const& node) { return std::ranges::count(node.links, host, &LinkSpec::address) != 0; };
         if (attributes.text("method") != "nat" && std::ranges::any_of(spec.nodes, is_own))
             file.warning(resource, host + " is a node of this cluster. With method=" + quoted(attributes.text("method")) +
@@ -88,8 +89,15 @@ TypeInfo virtual_server_type() {
     using enum AttributeKind;
     std::vector<Attribute> attributes{
         {.name = "address", .kind = address, .description = "the virtual IP address that clients connect to"},
-        {.name = "port", .kind = integer, .description = "the port that clients connect to; 0 means all ports", .min = "0", .max = "65535"},
-        {.name = "protocol", .kind = choice, .description = "the transport protocol; by default tcp", .choices = {"tcp", "udp", "sctp"}},
+        {.name = "port",
+         .kind = integer,
+         .description = "the port that clients connect to; 0 means all ports",
+         .min = "0",
+         .max = "65535"},
+        {.name = "protocol",
+         .kind = choice,
+         .description = "the transport protocol; by default tcp",
+         .choices = {"tcp", "udp", "sctp"}},
         {.name = "fwmark",
          .kind = integer,
          .description = "the firewall mark of the packets to balance, instead of an address, a port and a protocol",
@@ -102,7 +110,8 @@ TypeInfo virtual_server_type() {
          .choices = {"rr", "wrr", "lc", "wlc", "lblc", "lblcr", "dh", "sh", "sed", "nq", "fo", "ovf", "mh", "twos"}},
         {.name = "method",
          .kind = choice,
-         .description = "how packets are forwarded. nat: with address translation; dr: by direct routing; tun: in an IP-in-IP tunnel",
+         .description =
+             "how packets are forwarded. nat: with address translation; dr: by direct routing; tun: in an IP-in-IP tunnel",
          .default_value = "nat",
          .choices = {"nat", "dr", "tun"}},
         {.name = "persistence",
@@ -110,7 +119,9 @@ TypeInfo virtual_server_type() {
          .description = "how long new connections of a client keep going to the same real server; by default, not at all",
          .min = "1s",
          .max = "31d"},
-        {.name = "sorry-server", .kind = text, .description = "the ADDRESS:PORT that gets the connections while all real servers are down"},
+        {.name = "sorry-server",
+         .kind = text,
+         .description = "the ADDRESS:PORT that gets the connections while all real servers are down"},
     };
     return {
         .name = "virtual-server",

@@ -90,7 +90,8 @@ Value nested_value(nlmsghdr* response, int outer, int inner) {
 }
 
 ServiceSettings read_settings(nlmsghdr* response) {
-    auto const name = nested_value<std::array<char, IP_VS_SCHEDNAME_MAXLEN>>(response, IPVS_CMD_ATTR_SERVICE, IPVS_SVC_ATTR_SCHED_NAME);
+    auto const name =
+        nested_value<std::array<char, IP_VS_SCHEDNAME_MAXLEN>>(response, IPVS_CMD_ATTR_SERVICE, IPVS_SVC_ATTR_SCHED_NAME);
     auto const flags = nested_value<ip_vs_flags>(response, IPVS_CMD_ATTR_SERVICE, IPVS_SVC_ATTR_FLAGS);
     auto const timeout = nested_value<std::uint32_t>(response, IPVS_CMD_ATTR_SERVICE, IPVS_SVC_ATTR_TIMEOUT);
     return {std::string(name.data(), strnlen(name.data(), name.size())), (flags.flags & IP_VS_SVC_F_PERSISTENT) != 0 ? timeout : 0};

@@ -9,6 +9,18 @@
 #include <cstdio>
 
 namespace clusterd {
+namespace {
+
+// An exception that left the thread would end the agent host, with the drivers of all other resources.
+CheckOutcome run_real_server_check(Agent& agent, Instant deadline) {
+    try {
+        return agent.check(deadline);
+    } catch (std::exception const& error) {
+        return {Health::unknown, fmt::format("the check failed with an internal error: {}", error.what())};
+    }
+}
+
+}  // namespace
 
 PoolWatch::PoolWatch(ResourceSpec const& resource, ServerPool pool, DriverContext context)
     : name_(resource.name), context_(std::move(context)), pool_(std::move(pool)) {
@@ -44,7 +56,7 @@ void PoolWatch::check_repeatedly(std::size_t server, Agent& agent, HealthSpec co
     while (!halted_) {
         lock.unlock();
         Instant const begun = boot_now();
-        CheckOutcome const outcome = agent.check(begun + check.timeout);
+        CheckOutcome const outcome = run_real_server_check(agent, begun + check.timeout);
         lock.lock();
         if (halted_) return;
         if (pool_.record(server, outcome)) changed_signal_.notify_all();

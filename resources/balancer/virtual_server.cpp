@@ -47,7 +47,9 @@ public:
     DriverOutcome stop(Instant /*deadline*/) override {
         halt_watch();
         if (auto const removed = ipvs::remove_service(configured_.id()); !removed) return {ResourceState::failed, removed.error()};
-        auto const end_commands = [this] { return end_processes(context_.guard, resource_.name, [](std::string const& why) { return why; }); };
+        auto const end_commands = [this] {
+            return end_processes(context_.guard, resource_.name, [](std::string const& why) { return why; });
+        };
         auto const runs_command = [](ServerPool::Server const& server) { return server.check && server.check->type == "command"; };
         if (watch_ && std::ranges::any_of(configured_.servers(), runs_command)) {
             end_commands();

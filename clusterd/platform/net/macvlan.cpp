@@ -74,8 +74,9 @@ std::vector<InterfaceSetting> macvlan_settings(std::string const& name, Link con
     std::string const own4 = "ipv4/conf/" + name;
     std::string const own6 = "ipv6/conf/" + name;
     std::string const parent4 = "ipv4/conf/" + link_name(parent.index);
-    return {{parent4 + "/arp_ignore", 1, true}, {parent4 + "/arp_announce", 2}, {own4 + "/arp_ignore", 1}, {own4 + "/arp_announce", 2},
-            {own4 + "/rp_filter", 2},           {own6 + "/accept_ra", 0},       {own6 + "/accept_dad", 0}, {own6 + "/addr_gen_mode", 0}};
+    return {{parent4 + "/arp_ignore", 1, true}, {parent4 + "/arp_announce", 2}, {own4 + "/arp_ignore", 1},
+            {own4 + "/arp_announce", 2},        {own4 + "/rp_filter", 2},       {own6 + "/accept_ra", 0},
+            {own6 + "/accept_dad", 0},          {own6 + "/addr_gen_mode", 0}};
 }
 
 // The address that the kernel derives from the MAC address (EUI-64). Neighbour discovery needs it.

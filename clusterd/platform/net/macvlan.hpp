@@ -14,7 +14,8 @@ inline constexpr std::uint32_t macvlan_route_metric = 4096;
 // "vmac0133.2": the last two bytes of the MAC address, and the parent's index.
 std::string macvlan_name(Link const& parent, Mac const& mac);
 
-// Creates the interface if necessary, and sets it up. This also stops the parent from responding to ARP for the macvlan's addresses.
+// Creates the interface if necessary, and sets it up. This also stops the parent from responding to ARP for the macvlan's
+// addresses.
 Result<Link> ensure_macvlan(Link const& parent, Mac const& mac, bool with_ipv6);
 
 Result<Done> remove_macvlan_if_unused(Link const& parent, Mac const& mac);

@@ -36,7 +36,8 @@ Result<int> send_request(int protocol, nl_msg* request, std::function<void(nlmsg
     }
     if (status >= 0) status = each ? nl_recvmsgs_default(socket.get()) : nl_wait_for_ack(socket.get());
     if (status == -NLE_DUMP_INTR) return EAGAIN;
-    if (status < 0 && kernel_error == 0) return Error{std::string("the netlink request to the kernel failed: ") + nl_geterror(status)};
+    if (status < 0 && kernel_error == 0)
+        return Error{std::string("the netlink request to the kernel failed: ") + nl_geterror(status)};
     return kernel_error;
 }
 

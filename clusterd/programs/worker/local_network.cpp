@@ -119,7 +119,8 @@ LocalNetworks local_networks(Spec const& spec, NodeIndex self) {
         for (ResourceSpec const* address : addresses) {
             if (!uses_network_on(*address, network, node)) continue;
             Attributes const attributes(address->attributes);
-            if (auto const prefix = parse_address_prefix(addresses_on(attributes.text("address"), node))) subnets.push_back(*prefix);
+            if (auto const prefix = parse_address_prefix(addresses_on(attributes.text("address"), node)))
+                subnets.push_back(*prefix);
             if (interface.empty()) interface = interface_on(attributes.text("interface"), node);
         }
         network.interface = interface;

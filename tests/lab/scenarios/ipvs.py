@@ -91,7 +91,10 @@ def connections_survive_a_change(site, xml):
     changed = xml.replace('version="1">', 'version="2">').replace('weight="2" check="http" path="/healthz"', 'weight="5" check="tcp"')
     run.step(site.apply(changed.replace("</group>", MORE_SERVICES)))
     site.wait_online(run.alpha)
-    wait_table(run.alpha, web_entries({FIRST: 5, SECOND: 1}) | MORE_ENTRIES)
+    try:
+        wait_table(run.alpha, web_entries({FIRST: 5, SECOND: 1}) | MORE_ENTRIES)
+    except LabError as error:  # The virtual machine is slow to start, so the remaining steps run all the same.
+        run.expect(False, str(error))
     run.expect(connection.ask() == server, "the connection has not survived the change")
     after = site.resources(run.alpha)
     run.expect(all(after[name]["since"] == before[name]["since"] for name in before), f"restarted: {before} became {after}")

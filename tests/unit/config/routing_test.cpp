@@ -19,12 +19,14 @@ Spec routing_spec(std::string const& resources) {
 }
 
 std::string balanced(std::string const& servers, std::string const& attributes = "address='10.0.0.100' port='80'") {
-    return "<ip-address name='ip' address='10.0.0.100/24'/><virtual-server name='lb' " + attributes + ">" + servers + "</virtual-server>";
+    return "<ip-address name='ip' address='10.0.0.100/24'/><virtual-server name='lb' " + attributes + ">" + servers +
+           "</virtual-server>";
 }
 
 TEST(AddressLists, BecomeOneResourceForEachAddress) {
-    auto const resources = routing_spec("<ip-address name='ip' address='10.0.0.1/24 10.0.0.2/24 fd00::3/64' label='eth0:a'>"
-                                        "<health type='ping' address='10.0.0.9'/></ip-address><dummy name='d' depends='ip'/>")
+    auto const resources = routing_spec(
+                               "<ip-address name='ip' address='10.0.0.1/24 10.0.0.2/24 fd00::3/64' label='eth0:a'>"
+                               "<health type='ping' address='10.0.0.9'/></ip-address><dummy name='d' depends='ip'/>")
                                .groups.at(0)
                                .resources;
     ASSERT_EQ(resources.size(), 4U);
@@ -45,8 +47,9 @@ TEST(AddressLists, KeepTheOtherAddressesOnlineWhenOneIsAddedOrRemoved) {
 }
 
 TEST(AddressLists, GiveEachNodeItsOwnAddressAndDnsRecord) {
-    auto const resources = routing_spec("<ip-address name='ip' address='beta=198.51.100.10/24 alpha=192.0.2.10/24'/>"
-                                        "<network-name name='n' dns-name='a.example' server='10.0.0.9' key-file='/k' depends='ip'/>")
+    auto const resources = routing_spec(
+                               "<ip-address name='ip' address='beta=198.51.100.10/24 alpha=192.0.2.10/24'/>"
+                               "<network-name name='n' dns-name='a.example' server='10.0.0.9' key-file='/k' depends='ip'/>")
                                .groups.at(0)
                                .resources;
     ASSERT_EQ(resources.size(), 2U);
@@ -60,13 +63,15 @@ TEST(VirtualServers, StayOnlineWhenOnlyRealServersChange) {
     Spec const before = routing_spec(balanced("<real-server address='10.0.1.1' check='tcp'/>"));
     std::string const servers = "<real-server address='10.0.1.1' check='http'/><real-server address='10.0.1.2'/>";
     EXPECT_THAT(compare(before, routing_spec(balanced(servers))).adjusted, testing::ElementsAre("lb"));
-    EXPECT_THAT(compare(before, routing_spec(balanced(servers, "address='10.0.0.100' port='81'"))).replaced, testing::ElementsAre("lb"));
+    EXPECT_THAT(compare(before, routing_spec(balanced(servers, "address='10.0.0.100' port='81'"))).replaced,
+                testing::ElementsAre("lb"));
 }
 
 TEST(VirtualServers, TurnARealServersAttributesIntoACheck) {
-    Spec const spec = routing_spec(balanced("<real-server address='fd00::1' port='80' check='https' check-port='8443' path='/up'/>"
-                                            "<real-server address='fd00::2' port='80' check='http' host='shop.example'/>",
-                                            "fwmark='7'"));
+    Spec const spec =
+        routing_spec(balanced("<real-server address='fd00::1' port='80' check='https' check-port='8443' path='/up'/>"
+                              "<real-server address='fd00::2' port='80' check='http' host='shop.example'/>",
+                              "fwmark='7'"));
     std::vector<std::string> urls;
     for (auto const& [server, attributes] : real_servers_of(spec.groups.at(0).resources.at(1)))
         urls.push_back(real_server_check(server, attributes).value_or(HealthSpec{}).attributes.at("url"));

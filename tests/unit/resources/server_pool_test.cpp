@@ -11,9 +11,10 @@ CheckOutcome const passed{Health::ok, ""};
 CheckOutcome const refused{Health::failed, "refused"};
 
 ServerPool two_servers(std::string const& attributes = "") {
-    std::string const xml = "<virtual-server name='lb' fwmark='1' sorry-server='10.0.1.9:80'>"
-                            "<real-server address='10.0.1.1' port='80' check='tcp' weight='2' " +
-                            attributes + "/><real-server address='10.0.1.2' port='80' check='tcp'/></virtual-server>";
+    std::string const xml =
+        "<virtual-server name='lb' fwmark='1' sorry-server='10.0.1.9:80'>"
+        "<real-server address='10.0.1.1' port='80' check='tcp' weight='2' " +
+        attributes + "/><real-server address='10.0.1.2' port='80' check='tcp'/></virtual-server>";
     return ServerPool(parse_config(test::group(xml), "f").spec.value_or(Spec{}).groups.at(0).resources.at(0));
 }
 
