@@ -144,8 +144,8 @@ class Site(contextlib.AbstractContextManager):
         """Counts the frames that enter the switch, for each name and nftables match."""
         counters = "".join(f"counter {name} {{}}\n" for name in matches)
         rules = "".join(f"{match} counter name {name}\n" for name, match in matches.items())
-        self.on_switch("nft", "-f", "-",
-                       input=f"table bridge seen {{\n{counters}chain frames {{\ntype filter hook prerouting priority 0;\n{rules}}}\n}}\n")
+        chain = f"chain frames {{\ntype filter hook prerouting priority 0;\n{rules}}}\n"
+        self.on_switch("nft", "-f", "-", input=f"table bridge seen {{\n{counters}{chain}}}\n")
 
     def frames(self):
         listed = json.loads(self.on_switch("nft", "-j", "list", "counters"))["nftables"]
@@ -154,12 +154,10 @@ class Site(contextlib.AbstractContextManager):
     def start(self, xml):
         self.lab.write_config(xml)
         self.lab.prepare_cluster()
-        for node in self.nodes:
-            node.start(wait=False)
-        self.wait_joined()
-        if self.group_on(self.run.alpha)["owner"] != "alpha":
-            self.move(self.run.alpha)
+        self.run.alpha.start(wait=False)
         self.wait_online(self.run.alpha)
+        self.run.beta.start(wait=False)
+        self.wait_joined()
 
     def wait_joined(self):
         def joined(node):

@@ -88,7 +88,8 @@ def connections_survive_a_change(site, xml):
     run = site.run
     connection = site.connect(config.ADDRESS)
     server, before = connection.ask(), site.resources(run.alpha)
-    changed = xml.replace('version="1">', 'version="2">').replace('weight="2" check="http" path="/healthz"', 'weight="5" check="tcp"')
+    changed = xml.replace('version="1">', 'version="2">')
+    changed = changed.replace('weight="2" check="http" path="/healthz"', 'weight="5" check="tcp"')
     run.step(site.apply(changed.replace("</group>", MORE_SERVICES)))
     site.wait_online(run.alpha)
     try:
@@ -113,15 +114,15 @@ def frozen_owner_forwards_nothing(site, servers):
     connection.ask(b"hold\n")
     run.expect(all(site.frames().values()), f"the counters miss the owner's traffic: {site.frames()}")
     servers.shell(f"ip neighbour replace 10.0.1.1 lladdr {config.mac(alpha.host + 32)} dev eth0 nud permanent")
-    run.client.run(["ip", "neighbour", "replace", config.ADDRESS, "lladdr", config.mac(alpha.host), "dev", "eth0", "nud", "permanent"])
+    run.client.run(f"ip neighbour replace {config.ADDRESS} lladdr {config.mac(alpha.host)} dev eth0 nud permanent".split())
     alpha.freeze()
     site.wait_online(run.beta)
     alpha.run(["ip", "address", "replace", f"{config.ADDRESS}/24", "dev", "eth0"])  # Its lifetime may have expired.
     before = site.frames()
     servers.held[0].sendall(b"late\n")
     connection.socket.sendall(b"late\n")
-    wait_for("both sides to send again", lambda: all(site.frames()[name] >= before[name] + 2 for name in ("from_client", "from_server")),
-             LIMIT_S, every=0.5)
+    for name in ("from_client", "from_server"):
+        wait_for(f"a repeated packet {name}", lambda: site.frames()[name] >= before[name] + 2, LIMIT_S, every=0.5)
     after = site.frames()
     run.expect(all(after[name] == before[name] for name in ("requests", "replies")), f"alpha has forwarded: {before}, then {after}")
     servers.shell("ip neighbour del 10.0.1.1 dev eth0")
@@ -134,7 +135,7 @@ def frozen_owner_forwards_nothing(site, servers):
 
 @scenario(daemons=False, fresh=True)
 def recipe_ipvs(run):
-    """Real servers leave and return, the sorry server helps out, a change breaks no connection, and a frozen node forwards nothing."""
+    """Real servers leave and return, the sorry server works, a change breaks no connection, and a frozen node is silent."""
     if not shutil.which("ipvsadm", path="/usr/sbin:/sbin"):
         raise Skip("ipvsadm (sudo packaging/install-deps)")
     if "/ip_vs.ko" not in run.alpha.run(["sh", "-c", "modinfo -n ip_vs"], check=False).stdout:

@@ -1,4 +1,4 @@
-"""Routers: lists of addresses, labels, an address for each node, route types, a virtual MAC address, and a NAT gateway with conntrackd."""
+"""Routers: address lists, labels, an address for each node, route types, a virtual MAC address, and conntrackd."""
 import json
 import os
 import re
@@ -13,8 +13,7 @@ from tools import LabError, Skip, wait_for
 
 VIRTUAL_MAC = "00:00:5e:00:01:33"
 LISTED = {"10.77.0.100", "10.77.0.101", "fd77::100"}
-ROUTER = """<network name="north" interface="eth0" ping="10.77.0.9"/>
-<group name="router" preferred="alpha">
+ROUTER = """<group name="router" preferred="alpha">
   <ip-address name="ips" address="10.77.0.100/24 10.77.0.101/24 fd77::100/64" label=":web"/>
   <ip-address name="site" address="alpha=192.0.2.10/24 beta=198.51.100.10/24" interface="eth1"/>
   <dummy name="service" depends="ips site"/>
@@ -31,9 +30,12 @@ ROUTES = {("blackhole", "10.1.0.0/16", ()), ("blackhole", "fd01::/64", ()), ("un
 
 
 def routes_of(node):
-    listed = [route for version in ("-4", "-6") for route in json.loads(node.run(["ip", "-j", version, "route", "show", "proto", "79"]).stdout)]
-    return {(route.get("type", "unicast"), route["dst"], tuple(sorted((hop["gateway"], hop["weight"]) for hop in route.get("nexthops", []))))
-            for route in listed}
+    routes = set()
+    for version in ("-4", "-6"):
+        for route in json.loads(node.run(["ip", "-j", version, "route", "show", "proto", "79"]).stdout):
+            hops = sorted((hop["gateway"], hop["weight"]) for hop in route.get("nexthops", []))
+            routes.add((route.get("type", "unicast"), route["dst"], tuple(hops)))
+    return routes
 
 
 def floating(node):
@@ -46,7 +48,7 @@ def macvlans(node):
 
 @scenario(daemons=False, fresh=True)
 def address_lists_and_route_types(run):
-    """A list of addresses acts under its element's name, each node gets its own address, and all route types move and are repaired."""
+    """A list of addresses acts under its element's name, each node gets its own address, and routes move and are repaired."""
     alpha, beta = run.alpha, run.beta
     with Site(run, "router") as site:
         site.start(cluster_with(ROUTER))
@@ -67,7 +69,8 @@ def address_lists_and_route_types(run):
         alpha.ctl("online", "router", check=True)
 
         site.move(beta)
-        run.expect((floating(alpha), floating(beta)) == (set(), LISTED | {"198.51.100.10"}), f"{floating(alpha)} and {floating(beta)}")
+        run.expect((floating(alpha), floating(beta)) == (set(), LISTED | {"198.51.100.10"}),
+                   f"{floating(alpha)} and {floating(beta)}")
         run.expect((routes_of(alpha), routes_of(beta)) == (set(), ROUTES), f"routes: {routes_of(alpha)} and {routes_of(beta)}")
 
 
@@ -137,10 +140,10 @@ def virtual_mac_is_on_one_node(run):
         wait_for("beta to remove its macvlan", lambda: not macvlans(beta), LIMIT_S, every=0.1)
         site.wait_joined()
         frames = site.frames()
-        run.expect(frames["beta"] == before, f"beta sent {frames['beta'] - before} frames from the virtual MAC address without a permit")
+        run.expect(frames["beta"] == before, f"beta sent {frames['beta'] - before} frames without a permit")
         run.expect(frames["wrong"] == frames["own"] == 0, f"ARP packets mixed up the MAC addresses: {frames}")
         for node in site.nodes:
-            run.expect("stranger" not in node.ctl("--json", "events", check=True).stdout, f"{node.name} reports an address conflict")
+            run.expect("stranger" not in node.ctl("--json", "events", check=True).stdout, f"{node.name} reports a conflict")
 
 
 def with_lab_paths(text):
@@ -180,7 +183,8 @@ def recipe_nat_gateway(run):
     alpha, beta = run.alpha, run.beta
     with Site(run, "gateway") as site:
         site.add_network("provider")
-        Host(site, "internet", "provider", "ip address add 203.0.113.1/24 dev eth0; ip address add 198.51.100.7/32 dev lo").listen()
+        addresses = "ip address add 203.0.113.1/24 dev eth0; ip address add 198.51.100.7/32 dev lo"
+        Host(site, "internet", "provider", addresses).listen()
         run.client.run(["ip", "route", "add", "default", "via", config.ADDRESS])
         for node in site.nodes:
             install_gateway_files(node)
