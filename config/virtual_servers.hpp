@@ -19,6 +19,7 @@ inline constexpr std::size_t config_max_real_servers = 64, config_max_real_serve
 struct ServerEndpoint {
     IpAddress address;
     std::uint16_t port = 0;
+    // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 objects to a comparison with 0 that the compiler generates.
     auto operator<=>(ServerEndpoint const&) const = default;
 };
 // "10.0.1.21:80" or "[fd00::21]:80".

@@ -177,7 +177,7 @@ def wait_copied(standby, connection):
 
 @scenario(daemons=False, fresh=True)
 def recipe_nat_gateway(run):
-    """A connection through nat-gateway.xml survives two moves and a power cut. Without conntrackd, a connection does not survive."""
+    """A connection through nat-gateway.xml survives two moves and a power cut. Without conntrackd, a connection breaks."""
     if not shutil.which("conntrackd", path="/usr/sbin"):
         raise Skip("conntrackd (sudo packaging/install-deps)")
     alpha, beta = run.alpha, run.beta
