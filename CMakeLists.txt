@@ -89,6 +89,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(resources resources guardclient net databases ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
+  target_link_libraries(resources PUBLIC agents)   # a virtual server checks its real servers
   # libmariadb is loaded when it is first needed.
   target_include_directories(resources SYSTEM PRIVATE ${MARIADB_INCLUDE_DIRS})
 

@@ -58,6 +58,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_references();
     check_fences();
     check_depends();
+    expand_addresses();
     for (TypeInfo const& type : resource_types())
         if (type.validate_file != nullptr && attributes_.contains(&type)) type.validate_file(spec_, validation_);
     check_warm();
@@ -344,9 +345,11 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     }
     if (type->validate != nullptr) type->validate({given, made, given.what(), validation_});
     int restart_line = 0;
-    children(e, {{"health", [&](Element const& h) { health(h, made); }},
-                 {"restart", [&](Element const& r) { if (once(r, restart_line)) restart(r, made); }},
-                 {"param", [&](Element const& p) { param(p, made); }}});
+    Children known{{"health", [&](Element const& h) { health(h, made); }},
+                   {"restart", [&](Element const& r) { if (once(r, restart_line)) restart(r, made); }},
+                   {"param", [&](Element const& p) { param(p, made); }}};
+    if (made.type == "virtual-server") known.emplace_back("real-server", [&](Element const& s) { real_server(s, made); });
+    children(e, known);
     of.resources.push_back(std::move(made));
 }
 

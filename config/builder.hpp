@@ -45,6 +45,9 @@ private:
     void health(Element const& element, ResourceSpec& resource);
     void restart(Element const& element, ResourceSpec& resource);
     void param(Element const& e, ResourceSpec& of);
+    void real_server(Element const& source, ResourceSpec& of);  // in builder_real_servers.cpp
+    void expand_addresses();                                    // this and the next: builder_addresses.cpp
+    std::vector<ResourceSpec> address_parts(ResourceSpec const& element);
     void unknown_resource(Element const& element, GroupSpec const& group);
 
     // ---- what the whole file tells, in builder_rules.cpp ----

@@ -70,6 +70,9 @@ constexpr std::pair<std::string_view, std::string_view> first_format_attributes[
 
 bool is_added_value(std::string_view name, std::string_view value) {
     if (name == "unit") return !value.ends_with(".service");
+    if (name == "address" || name == "gateway") {
+        if (split_blanks(value).size() > 1 && (name == "gateway" || value.find('/') != std::string_view::npos)) return true;
+    }
     if (name == "interface") return !per_node_interfaces(value).empty();
     if (auto const prefix = parse_address_prefix(value); name == "address" && prefix) return is_link_local(prefix->address);
     if (name != "export-id") return false;

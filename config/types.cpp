@@ -1,6 +1,8 @@
 // The table's rows for elements, and what the kinds of attributes are called (types.hpp).
 #include "config/types.hpp"
 
+#include "config/virtual_servers.hpp"
+
 #include <cassert>
 
 namespace clusterd {
@@ -305,6 +307,7 @@ std::vector<ElementInfo> make_elements() {
            .description = "whether the resource's driver and health checks run in a separate process",
            .default_value = "no"},
           description}},
+        real_server_element(),
         {"param",
          "<ocf>, <fence>",
          "a parameter of the agent, with the name that the agent's meta-data uses; several parameters are allowed",
@@ -385,6 +388,8 @@ std::string allowed_text(Attribute const& attribute) {
             between = ", ";
         }
     }
+    bool const is_list = (attribute.kind == Kind::address_prefix || attribute.kind == Kind::gateway) && !attribute.max.empty();
+    if (is_list) return text + ", or up to " + std::string(attribute.max) + " such addresses, separated by spaces";
     if (!attribute.min.empty() && !attribute.max.empty()) {
         text += " from " + std::string(attribute.min) + " to " + std::string(attribute.max);
     } else if (!attribute.min.empty()) {

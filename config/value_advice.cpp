@@ -106,7 +106,10 @@ std::string exact_reason(std::string_view element_name, Attribute const& row, st
         return "isn't a name: only a-z and A-Z count as letters, and the value contains " + code_point(*foreign) +
                ". Other text can go in the attribute 'description'";
     auto known = element_name == "filesystem" ? reason_for_filesystem(row, value) : std::nullopt;
-    if (!known) known = reason_by_kind(row, value);
+    // In a list, the general reason names the wrong word.
+    auto const words = split_blanks(value);
+    bool const is_list = !row.max.empty() && words.size() > 1 && row.kind != AttributeKind::duration;
+    if (!known && !is_list) known = reason_by_kind(row, value);
     if (known) return *known;
     bool const ascii_only = row.kind != AttributeKind::path && row.kind != AttributeKind::command;
     return foreign && ascii_only ? general + "; the value contains " + character_advice(*foreign) : std::move(general);

@@ -1,5 +1,6 @@
 // The descriptor of the resource type <network-name>.
 #include "clusterd/core/model/names.hpp"
+#include "config/address_lists.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 #include "config/values.hpp"
@@ -26,7 +27,7 @@ std::string addresses_below_name(GroupSpec const& group, ResourceSpec const& nam
     for (ResourceSpec const& other : group.resources) {
         if (!other.traits.floating_address || !needed.contains(other.name) || !other.attributes.contains("address")) continue;
         std::string const& address = other.attributes.at("address");
-        addresses += (addresses.empty() ? "" : " ") + address.substr(0, address.find('/'));
+        addresses += (addresses.empty() ? "" : " ") + without_prefix_lengths(address);
     }
     return addresses;
 }

@@ -49,6 +49,9 @@ foreach(path ${scenario_files})
   if(file MATCHES "^(__init__|domain_controller|search)$")   # The two recipes take minutes: run them with lab.py.
     continue()
   endif()
+  if(file STREQUAL "ipvs")   # It needs Debian's kernel: tests/vm/ipvs runs it.
+    continue()
+  endif()
   add_test(NAME lab/${file}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lab.py run ${file}/ --bin ${PROJECT_BINARY_DIR}/bin
                    --results ${PROJECT_BINARY_DIR}/lab-results.jsonl --logs ${PROJECT_BINARY_DIR}/lab-logs)

@@ -18,7 +18,8 @@ LAYERS = [
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard"],
     ["clusterd/platform/databases"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
-    + ["resources", "agents"],
+    + ["agents"],
+    ["resources"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name
      for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "worker")],

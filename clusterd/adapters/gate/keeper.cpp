@@ -206,6 +206,7 @@ void AddressKeeper::heard(Place const& place) {
 
 bool AddressKeeper::innocent(Kept const& kept, Mac const& mac, Instant now) const {
     if (!may_look() || own_macs_.empty() || contains(own_macs_, mac)) return true;
+    if (kept.spec.virtual_mac == mac) return true;
     if (kept.online_since != forever) return now - kept.online_since < pace_.settled;
     // It may be online on the peer, and until its interfaces are known any machine may be the peer.
     return peer_macs_.empty() || contains(peer_macs_, mac);

@@ -30,6 +30,7 @@ public:
         IpPrefix address;
         std::string interface;  // on this node; empty while no interface is in its subnet
         bool ask = true;  // probe-conflict
+        std::optional<net::Mac> virtual_mac = {};  // both nodes respond with it
     };
     struct Callbacks {
         std::function<void(std::string const& resource, int times)> announce;

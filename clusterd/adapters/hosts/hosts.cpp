@@ -2,6 +2,7 @@
 #include "clusterd/adapters/hosts/hosts.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
+#include "config/address_lists.hpp"
 #include "config/attributes.hpp"
 #include "config/interfaces.hpp"
 #include "config/reservation_key.hpp"
@@ -49,7 +50,7 @@ std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
         std::string addresses;
         for (ResourceSpec const& r : g.resources)
             if (auto const it = r.attributes.find("address"); r.type == "ip-address" && it != r.attributes.end())
-                addresses += (addresses.empty() ? "" : " ") + it->second.substr(0, it->second.find('/'));
+                addresses += (addresses.empty() ? "" : " ") + without_prefix_lengths(it->second);
         if (addresses.empty()) continue;
         for (ResourceSpec const& r : g.resources)
             if (auto const it = r.attributes.find("ready"); r.type == "process" && it != r.attributes.end())
@@ -121,6 +122,9 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (!gate) r.attributes["gate"] = "no";
         }
         if (auto const it = ready_addresses.find(r.name); it != ready_addresses.end()) r.attributes["group-addresses"] = it->second;
+        for (char const* const name : {"address", "group-addresses"})
+            if (auto const it = r.attributes.find(name); it != r.attributes.end() && it->second.find('=') != std::string::npos)
+                r.attributes[name] = addresses_on(it->second, node);
         if (r.attributes.contains("interface")) r.attributes["interface"] = interface_on(r.attributes.at("interface"), node);
         for (HealthSpec& check : r.health)
             if (auto const it = check.attributes.find("interface"); it != check.attributes.end()) it->second = interface_on(it->second, node);

@@ -18,11 +18,20 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
     differs(was.timing != is.timing, "the timing");
 }
 
+// The driver of a virtual server applies changes of the real servers while it stays online (config/virtual_servers.hpp).
+bool differ_only_in_real_servers(AttributeMap const& was, AttributeMap const& is) {
+    auto const without_real_servers = [](AttributeMap::Map attributes) {
+        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server "); });
+        return attributes;
+    };
+    return was == is || without_real_servers(was) == without_real_servers(is);
+}
+
 }  // namespace
 
 // What it depends on belongs to how it was started: it must not be online without what it needs.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {
-    return was.type == is.type && was.attributes == is.attributes && was.depends == is.depends && was.isolate == is.isolate;
+    return was.type == is.type && differ_only_in_real_servers(was.attributes, is.attributes) && was.depends == is.depends && was.isolate == is.isolate;
 }
 
 std::set<std::string> ConfigChange::makes_way() const {

@@ -110,8 +110,12 @@ bool uses_network(ResourceSpec const& resource, NetworkSpec const& network) {
     auto const interface = resource.attributes.find("interface"), address = resource.attributes.find("address");
     if (interface != resource.attributes.end() && !network.interface.empty())
         return name_the_same_interface(interface->second, network.interface);
-    return address != resource.attributes.end() &&
-           std::any_of(network.ping.begin(), network.ping.end(), [&](auto const& target) { return subnet_contains(address->second, target); });
+    if (address == resource.attributes.end()) return false;
+    for (auto const& entry : interfaces_by_node(address->second)) {  // An address for each node is written like an interface for each.
+        auto const is_in_subnet = [&](auto const& target) { return subnet_contains(std::string(entry.second), target); };
+        if (std::any_of(network.ping.begin(), network.ping.end(), is_in_subnet)) return true;
+    }
+    return false;
 }
 
 std::set<std::string> with_dependencies(GroupSpec const& group, std::string const& resource) {

@@ -128,6 +128,8 @@ private:
             if (!d.wanted_online)
                 for (auto const& other_one : g.resources) d.held_offline.insert(other_one.name);
             for (auto const& n : needed) d.held_offline.erase(n);
+            for (auto const& part : g.resources)  // the further addresses of one element
+                if (part.attributes.contains("part-of") && part.attributes.at("part-of") == r->name) d.held_offline.erase(part.name);
         }
         d.wanted_online = true;
         for (auto const& each : g.resources)

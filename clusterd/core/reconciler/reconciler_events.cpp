@@ -75,6 +75,8 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
     case ResourceState::online:
         l.warm.start_ended();
         if (l.hands_off && l.restarts.gave_up()) forgive(l);  // repaired by hand, while its group is in maintenance
+        // A new worker first takes a driver's remark for the resource's message. A remark that is repeated must not stay for ever.
+        if (l.state == ResourceState::online && !asked && l.message == why) l.message.clear();
         if (l.state != ResourceState::online) set_state(now, l, ResourceState::online, why, out);
         else if (!asked) l.but = why;
         run_checks(l, is_to_be_checked(l), out);

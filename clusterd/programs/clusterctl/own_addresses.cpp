@@ -3,6 +3,7 @@
 
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/wire/node_addresses.hpp"
+#include "config/address_lists.hpp"
 #include "config/interfaces.hpp"
 
 #include <fmt/format.h>
@@ -14,7 +15,7 @@ namespace {
 
 bool would_take_over(ResourceSpec const& resource, NodeAddress const& own) {
     if (resource.type != "ip-address") return false;
-    auto const floating = parse_address_prefix(resource.attributes.at("address"));
+    auto const floating = parse_address_prefix(addresses_on(resource.attributes.at("address"), own.node));
     auto const present = parse_gateway(own.address.substr(0, own.address.find('/')));
     if (!floating || !present || floating->address != *present) return false;
     return !is_link_local(*present) || interface_on(resource.attributes.at("interface"), own.node) == own.interface;

@@ -44,7 +44,8 @@ void FloatingAddresses::configure() {
     std::set<std::string> interfaces;
     for (auto const& floating : floating_) {
         std::string const zone = is_link_local(floating.address.address) ? "%" + floating.interface : "";
-        all.push_back(format_address(floating.address.address) + zone);
+        std::string const mac = floating.virtual_mac ? net::format_mac(*floating.virtual_mac) + "@" : "";
+        all.push_back(mac + format_address(floating.address.address) + zone);
         gate_addresses_[floating.resource] = all.back();
         if (!floating.interface.empty()) interfaces.insert(floating.interface);
     }

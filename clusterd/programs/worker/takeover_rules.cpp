@@ -1,6 +1,8 @@
 // See takeover_rules.hpp.
 #include "clusterd/programs/worker/takeover_rules.hpp"
 
+#include "config/address_lists.hpp"
+
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
@@ -156,8 +158,8 @@ InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group,
         if (r.type == "filesystem") common_.elsewhere.push_back(r.attributes.at("mount"));
         if (r.type == "network-name") common_.dns_names.push_back(r.attributes.at("dns-name"));
         if (r.type != "ip-address") continue;
-        std::string const& address = r.attributes.at("address");
-        common_.addresses.push_back(address.substr(0, address.find('/')));
+        if (auto const list = parse_address_list(r.attributes.at("address")))
+            for (ListedAddress const& listed : *list) common_.addresses.push_back(listed.text.substr(0, listed.text.find('/')));
     }
 }
 

@@ -47,9 +47,10 @@ constexpr std::pair<char const*, char const*> kind_facets[] = {
     {"path", R"x(<xs:pattern value="/.*"/>)x"},
     {"address", R"x(<xs:pattern value="[0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:]*(:[0-9.]+)?"/>)x"},
     {"addresses", R"x(<xs:pattern value="\s*[0-9A-Fa-f.:]+(\s+[0-9A-Fa-f.:]+)*\s*"/>)x"},
-    {"address-prefix", R"x(<xs:pattern value="[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/[0-9]{1,3}"/>)x"},
+    {"address-prefix", R"x(<xs:pattern value="\s*(([A-Za-z0-9._\-]+=)?([0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}|)x"
+                       R"x([0-9A-Fa-f]*:[0-9A-Fa-f:.]*/[0-9]{1,3})\s*)+"/>)x"},
     {"network-prefix", R"x(<xs:pattern value="[0-9]{1,3}(\.[0-9]{1,3}){3}/[0-9]{1,2}|[0-9A-Fa-f]*:[0-9A-Fa-f:.]*/[0-9]{1,3}"/>)x"},
-    {"gateway", R"x(<xs:pattern value="[0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:]*(:[0-9.]+)?"/>)x"},
+    {"gateway", R"x(<xs:pattern value="\s*[0-9A-Fa-f.:]+(\s+[0-9A-Fa-f.:]+)*\s*"/>)x"},
     {"listen", R"x(<xs:pattern value="[0-9]{1,3}(\.[0-9]{1,3}){3}|[0-9A-Fa-f]*:[0-9A-Fa-f:]*(:[0-9.]+)?"/>)x"},
     {"interface", R"x(<xs:pattern value="[^\s/:]{1,15}|[A-Za-z0-9._\-]+=[^\s/:]{1,15}\s+[A-Za-z0-9._\-]+=[^\s/:]{1,15}"/>)x"},
     {"dns-name", R"x(<xs:maxLength value="254"/><xs:pattern value="[A-Za-z0-9_]([A-Za-z0-9_\-]{0,61}[A-Za-z0-9_])?(\.[A-Z)x"
@@ -73,12 +74,14 @@ constexpr char const* resource_children = R"(    <xs:sequence>
       <xs:choice minOccurs="0" maxOccurs="unbounded">
         <xs:element name="health" type="health"/>
         <xs:element name="param" type="param"/>
+        <xs:element name="real-server" type="real-server"/>
       </xs:choice>
       <xs:sequence minOccurs="0">
         <xs:element name="restart" type="restart"/>
         <xs:choice minOccurs="0" maxOccurs="unbounded">
           <xs:element name="health" type="health"/>
           <xs:element name="param" type="param"/>
+          <xs:element name="real-server" type="real-server"/>
         </xs:choice>
       </xs:sequence>
     </xs:sequence>

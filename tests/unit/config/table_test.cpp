@@ -163,7 +163,7 @@ TEST_F(Schema, NestsElementsAsTheParserDoes) {
         {"node", "node"}, {"quorum", "quorum"}, {"timing", "timing"}, {"watchdog", "watchdog"}, {"fence", "fence"}, {"metrics", "metrics"}, {"alert", "alert"}, {"network", "network"}, {"group", "group"}};
     EXPECT_EQ(elements_of("cluster"), in_cluster);
     EXPECT_EQ(elements_of("node"), (Elements{{"link", "link"}}));
-    EXPECT_EQ(elements_of("resource"), (Elements{{"health", "health"}, {"param", "param"}, {"restart", "restart"}}));
+    EXPECT_EQ(elements_of("resource"), (Elements{{"health", "health"}, {"param", "param"}, {"real-server", "real-server"}, {"restart", "restart"}}));
 }
 
 TEST(Table, DefaultsAreThoseOfTheSpec) {

@@ -139,7 +139,7 @@ TEST_F(GateWithNat, TablesWithoutNatChainsAreUpgradedWithoutClosingAnAddress) {
     publish_container();
     serve();
     gate.reset();
-    for (std::string const chain : {"before_dnat", "after_dnat", "before_snat", "after_snat"})
+    for (std::string const chain : {"before_dnat", "after_dnat", "before_snat", "after_snat", "before_ipvs", "after_ipvs", "after_local_ipvs"})
         world->node("nft 'flush chain inet clusterd " + chain + "; delete chain inet clusterd " + chain + "'");
 
     gate = std::make_unique<Gate>(loop, GateOptions{});
