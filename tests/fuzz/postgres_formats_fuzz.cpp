@@ -7,6 +7,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     using namespace clusterd::postgres;
     std::string_view const text(reinterpret_cast<char const*>(data), size);
     lsn_in(text);
+    has_first_segment(text, {"000000010000000000000001"});
     parse_control_data(text);
     parse_switch_points(text);
     setting_in(text, "data_directory");

@@ -98,6 +98,16 @@ std::string password_file_line(std::string_view role, std::string_view password)
     return fmt::format("*:*:*:{}:{}\n", role, with_backslashes(password, ':'));
 }
 
+bool has_first_segment(std::string_view backup_label, std::vector<std::string> const& wal_files) {
+    constexpr std::string_view mark = "(file ";
+    constexpr std::size_t timeline_digits = 8;
+    constexpr std::size_t segment_digits = 16;
+    std::size_t const name = backup_label.find(mark);
+    if (name == std::string_view::npos || backup_label.size() < name + mark.size() + timeline_digits + segment_digits) return false;
+    std::string_view const segment = backup_label.substr(name + mark.size() + timeline_digits, segment_digits);
+    return std::ranges::any_of(wal_files, [&](std::string const& file) { return file.ends_with(segment); });
+}
+
 LockFile parse_lock_file(std::string_view text) {
     std::vector<std::string_view> lines = lines_in(text);
     lines.resize(8);

@@ -31,6 +31,9 @@ struct LockFile {
 };
 LockFile parse_lock_file(std::string_view text);
 
+// Whether the WAL segment at which a backup_label starts the recovery is among these files, on any timeline.
+bool has_first_segment(std::string_view backup_label, std::vector<std::string> const& wal_files);
+
 // The output of pg_controldata in the C locale, by label.
 using ControlData = std::map<std::string, std::string>;
 ControlData parse_control_data(std::string_view text);

@@ -169,6 +169,9 @@ Result<Done> Rebuild::rewind(Survey const& survey) {
                               longest_step);
     if (!rewound) return rewound.failure();
     if (!new_copy_.contains("backup_label")) return Error{"pg_rewind found nothing to rewind"};
+    // The recovery starts at the last common checkpoint, and would wait for a segment that the primary has removed.
+    if (!has_first_segment(new_copy_.read("backup_label"), new_copy_.list("pg_wal")))
+        return Error{"the primary no longer has the log of the last common checkpoint"};
     // The copy becomes consistent with a record after the end of the rewind, and an idle primary would not write one.
     auto const written =
         run_on_peer(installation_, "SELECT pg_logical_emit_message(true, 'clusterd', '')", boot_now() + peer_statement_timeout);

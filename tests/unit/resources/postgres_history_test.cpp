@@ -50,6 +50,14 @@ TEST(PostgresFormats, TextStaysText) {
     EXPECT_EQ(password_file_line("r", R"(a:b\)"), "*:*:*:r:a\\:b\\\\\n");
 }
 
+TEST(PostgresFormats, ARewindNeedsTheSegmentOfTheLastCommonCheckpoint) {
+    std::string const label = "START WAL LOCATION: 0/482C0F0 (file 000000670000000000000048)\nCHECKPOINT LOCATION: 0/4AD0000\n";
+    EXPECT_TRUE(has_first_segment(label, {"000000670000000000000048", "00000069000000000000004A"}));
+    EXPECT_TRUE(has_first_segment(label, {"000000680000000000000048"}));
+    EXPECT_FALSE(has_first_segment(label, {"00000068.history", "00000069000000000000004A"}));
+    EXPECT_FALSE(has_first_segment("(file 0000", {"000000670000000000000048"}));
+}
+
 TEST(PostgresFormats, TheLastValueOfASettingCounts) {
     EXPECT_EQ(setting_in("port = 1\n#port = 3\nPort 2 # why\n", "port"), "2");
     EXPECT_EQ(setting_in("data_directory='/it''s # here'\n", "data_directory"), "/it's # here");
