@@ -276,12 +276,12 @@ struct Gate::Impl {
     std::string ruleset(Part of) const {
         switch (of) {
         case Part::sets: return gate::sets_ruleset(ruleset_input(), egress);
-        case Part::main: return gate::main_ruleset(ruleset_input());
+        case Part::main: return gate::only_if_tables_exist(options.table) + gate::main_ruleset(ruleset_input());
         case Part::no_egress: return gate::removal(options.table, {"netdev"});
         case Part::egress:
         case Part::egress_anew: break;
         }
-        return gate::egress_ruleset(ruleset_input(), of == Part::egress_anew);
+        return gate::only_if_tables_exist(options.table) + gate::egress_ruleset(ruleset_input(), of == Part::egress_anew);
     }
 
     void start_run(Part next) {
@@ -306,6 +306,10 @@ struct Gate::Impl {
         retire(run_deadline);
         auto const result = run.finish();
         push();  // also where it failed: what stood before stands, and stops what isn't renewed
+        if (!result && part != Part::sets && control.rules(NFPROTO_INET, options.table) < 0) {  // They were removed again meanwhile.
+            state = State::active;
+            return restore();
+        }
         if (!result && (part == Part::egress || part == Part::egress_anew)) {
             if (part == Part::egress) return start_run(Part::egress_anew);
             tell("the kernel cannot filter address announcements (ARP and IPv6 neighbour advertisements): " + result.error());

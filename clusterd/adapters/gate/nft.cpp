@@ -144,6 +144,10 @@ std::string egress_ruleset(RulesetInput const& in, bool anew) {
     return out;
 }
 
+std::string only_if_tables_exist(std::string const& table) {
+    return fmt::format("add set inet {} cluster4 {{ type ipv4_addr; }}\n", table);
+}
+
 std::string removal(std::string const& table, std::initializer_list<char const*> families) {
     std::string out;
     for (char const* family : families) out += fmt::format("add table {0} {1}\ndelete table {0} {1}\n", family, table);

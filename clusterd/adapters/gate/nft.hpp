@@ -28,6 +28,9 @@ std::string egress_ruleset(RulesetInput const& input, bool anew);
 // Only the tables and their sets, which stop nothing yet. Run first where all was removed: once they hold the allowed elements, the
 // rules that follow close nothing that may be open.
 std::string sets_ruleset(RulesetInput const& input, bool egress);
+// In front of a ruleset, it makes the transaction fail if the tables were removed. The ruleset would otherwise create its rules
+// with empty sets, which blocks the allowed addresses.
+std::string only_if_tables_exist(std::string const& table);
 std::string removal(std::string const& table, std::initializer_list<char const*> families);
 inline constexpr int main_inet_rules = 29, main_arp_rules = 1, egress_rules_per_interface = 2;
 inline constexpr int mac_rules_per_interface = 2;  // in addition, if there are virtual MAC addresses

@@ -4,6 +4,8 @@
 #include "world.hpp"
 
 #include <cstdlib>
+#include <filesystem>
+#include <fstream>
 #include <gtest/gtest.h>
 #include <iostream>
 #include <sys/resource.h>
@@ -230,6 +232,24 @@ TEST_F(GateTest, PuttingItBackClosesNothingThatMayBeOpen) {
         EXPECT_FALSE(world->answers(World::other4)) << "closed again";
     }
     EXPECT_GT(asked, 5);
+}
+
+TEST_F(GateTest, ASecondFlushDuringTheRestorationClosesNothing) {
+    std::string directory = "/tmp/clusterd-test-XXXXXX";
+    ASSERT_NE(mkdtemp(directory.data()), nullptr);
+    options.nft = directory + "/nft";
+    std::ofstream(options.nft) << "#!/bin/sh\ncd " << directory << "\ncat >input\n"
+                               << "grep -q 'hook input' input && rm armed 2>/dev/null || exec nft -f input\n"
+                               << "nft flush ruleset\nnft -f input\nstatus=$?\nnft list ruleset >seen\nexit $status\n";
+    chmod(options.nft.c_str(), 0700);
+    auto gate = allowing(60s);
+    std::ofstream(directory + "/armed").close();
+    world->node("nft flush ruleset");
+    EXPECT_TRUE(granted_until(*gate, [&] { return gate->times_restored() == 2 && gate->state() == Gate::State::active; }, 60s));
+    EXPECT_EQ(std::filesystem::file_size(directory + "/seen"), 0U) << "rules were created with empty sets";
+    EXPECT_TRUE(world->comes_to_answer(World::address4));
+    EXPECT_FALSE(world->answers(World::other4));
+    std::filesystem::remove_all(directory);
 }
 
 TEST_F(GateTest, RulesChainsSetsAndElementsTakenAwayAloneArePutBackToo) {
