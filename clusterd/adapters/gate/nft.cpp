@@ -33,6 +33,7 @@ std::string sets(std::string const& family, RulesetInput const& in, bool with_v6
 std::string nat_rules(std::string const& table) {
     constexpr auto rules = R"(add chain inet {0} before_dnat {{ type filter hook prerouting priority -101; policy accept; }}
 add chain inet {0} after_dnat {{ type filter hook prerouting priority -99; policy accept; }}
+add rule inet {0} before_dnat ip daddr @allowed4 accept
 add rule inet {0} before_dnat iifname "lo" accept
 add rule inet {0} before_dnat ip daddr @cluster4 ip daddr != @allowed4 meta priority set {1}
 add rule inet {0} before_dnat ip6 daddr @cluster6 ip6 daddr != @allowed6 meta priority set {1}
@@ -43,11 +44,13 @@ add rule inet {0} after_dnat ip6 daddr @cluster6 ip6 daddr != @allowed6 accept
 add rule inet {0} after_dnat drop
 add chain inet {0} before_snat {{ type filter hook postrouting priority 99; policy accept; }}
 add chain inet {0} after_snat {{ type filter hook postrouting priority 101; policy accept; }}
+add rule inet {0} before_snat ip saddr @allowed4 accept
 add rule inet {0} before_snat oifname "lo" accept
 add rule inet {0} before_snat ip saddr @cluster4 ip saddr != @allowed4 meta priority set {1}
 add rule inet {0} before_snat ip6 saddr @cluster6 ip6 saddr != @allowed6 meta priority set {1}
-add rule inet {0} after_snat oifname "lo" accept
 add rule inet {0} after_snat meta priority {1} meta priority set none accept
+add rule inet {0} after_snat ip saddr @allowed4 accept
+add rule inet {0} after_snat oifname "lo" accept
 add rule inet {0} after_snat ip saddr @cluster4 ip saddr != @allowed4 drop
 add rule inet {0} after_snat ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
 )";
@@ -65,6 +68,7 @@ add rule inet {0} after_ipvs meta priority {1} meta priority set none accept
 add rule inet {0} after_ipvs ip saddr @cluster4 ip saddr != @allowed4 drop
 add rule inet {0} after_ipvs ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
 add chain inet {0} after_local_ipvs {{ type filter hook output priority -97; policy accept; }}
+add rule inet {0} after_local_ipvs ip saddr @allowed4 accept
 add rule inet {0} after_local_ipvs oifname "lo" accept
 add rule inet {0} after_local_ipvs ip saddr @cluster4 ip saddr != @allowed4 drop
 add rule inet {0} after_local_ipvs ip6 saddr != fe80::/10 ip6 saddr @cluster6 ip6 saddr != @allowed6 drop
@@ -106,12 +110,15 @@ std::string first_line_in(int fd) {
 
 }  // namespace
 
+// The rules that accept an allowed IPv4 address change no verdict. They only shorten the way of the clients' packets.
 std::string main_ruleset(RulesetInput const& in) {
     constexpr auto rules = R"(add chain inet {0} input {{ type filter hook input priority -300; policy accept; }}
 add chain inet {0} output {{ type filter hook output priority -300; policy accept; }}
+add rule inet {0} input ip daddr @allowed4 accept
 add rule inet {0} input iifname "lo" accept
 add rule inet {0} input ip daddr @cluster4 ip daddr != @allowed4 drop
 add rule inet {0} input ip6 daddr @cluster6 ip6 daddr != @allowed6 drop
+add rule inet {0} output ip saddr @allowed4 accept
 add rule inet {0} output oifname "lo" accept
 add rule inet {0} output ip saddr @cluster4 ip saddr != @allowed4 drop
 add rule inet {0} output ip6 saddr @cluster6 ip6 saddr != @allowed6 drop

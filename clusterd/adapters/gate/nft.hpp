@@ -32,7 +32,7 @@ std::string sets_ruleset(RulesetInput const& input, bool egress);
 // with empty sets, which blocks the allowed addresses.
 std::string only_if_tables_exist(std::string const& table);
 std::string removal(std::string const& table, std::initializer_list<char const*> families);
-inline constexpr int main_inet_rules = 29, main_arp_rules = 1, egress_rules_per_interface = 2;
+inline constexpr int main_inet_rules = 35, main_arp_rules = 1, egress_rules_per_interface = 2;
 inline constexpr int mac_rules_per_interface = 2;  // in addition, if there are virtual MAC addresses
 inline constexpr int link_local_inet_rules = 2;   // in addition, if there are link-local addresses
 inline constexpr int inet_rules_without_nat = 6;  // in the table that version 0.1.0 installs

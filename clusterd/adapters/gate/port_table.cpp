@@ -38,6 +38,7 @@ flush set inet {0} peer4
 flush set inet {0} peer6
 )";
     constexpr auto chain = R"(add chain inet {0} {1} {{ type filter hook {1} priority -300; policy accept; }}
+add rule inet {0} {1} tcp {3} @permitted tcp {3} @admitted accept
 add rule inet {0} {1} {2} "lo" accept
 add rule inet {0} {1} tcp {3} @armed tcp {3} != @permitted drop
 add rule inet {0} {1} ip {4} @peer4 accept

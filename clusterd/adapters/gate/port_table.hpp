@@ -28,7 +28,7 @@ public:
 
     // Input for nft that creates or corrects the table. It changes no element, so it neither opens nor closes a port.
     [[nodiscard]] std::string ruleset(std::set<Address> const& peer) const;
-    static constexpr int rule_count = 10;
+    static constexpr int rule_count = 12;
 
     // These two never wait for the kernel.
     void want_ports(ArmedPorts ports);
