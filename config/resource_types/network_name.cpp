@@ -20,6 +20,13 @@ void validate_dns_name(ResourceSpec const& resource, Validation& file) {
     if (name != zone && !name.ends_with("." + lower(zone))) file.error(resource, "the name " + name + " isn't in zone " + zone);
 }
 
+void validate_update_signature(ElementValidation const& element) {
+    if (element.given.written("key-file") == element.given.written("gss-keytab"))
+        element.error("set exactly one of the attributes 'key-file' (TSIG) and 'gss-keytab' (GSS-TSIG, for Active Directory)");
+    element.require_with("gss-keytab", "gss-principal");
+    element.require_with("gss-principal", "gss-keytab");
+}
+
 // The addresses, separated by spaces, of the ip-address resources that the name depends on.
 std::string addresses_below_name(GroupSpec const& group, ResourceSpec const& name) {
     std::string addresses;
@@ -81,9 +88,16 @@ TypeInfo network_name_type() {
         {.name = "key-file",
          .kind = AttributeKind::path,
          .description = "a file, as written by tsig-keygen, with the TSIG key that signs the updates; the file must exist on both "
-                        "nodes and be owned by root with mode 0600",
-         .required = true,
+                        "nodes and be owned by root with mode 0600. Set either this attribute or 'gss-keytab'",
          .secret_file = true},
+        {.name = "gss-keytab",
+         .kind = AttributeKind::path,
+         .description = "a Kerberos keytab with which the updates are signed (GSS-TSIG), as Active Directory requires; the file "
+                        "must exist on both nodes and be owned by root with mode 0600",
+         .secret_file = true},
+        {.name = "gss-principal",
+         .kind = AttributeKind::text,
+         .description = "the account in the keytab, such as dns-web@AD.EXAMPLE.COM; both nodes use the same account"},
         {.name = "remove",
          .kind = AttributeKind::yes_no,
          .description = "whether the name is removed from DNS when the resource stops; records that someone else has changed are "
@@ -106,6 +120,7 @@ TypeInfo network_name_type() {
                    R"(key-file="/etc/clusterd/dns.key" depends="web-ip"/>)",
         .traits = {.leads_clients_here = true},
         .server_units = {"named.service"},
+        .validate = validate_update_signature,
         .validate_file = validate_network_names,
     };
 }

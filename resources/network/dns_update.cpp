@@ -66,6 +66,24 @@ NsupdateAnswer read_nsupdate(bool succeeded, std::string_view output, DnsUpdate 
     return {What::refused, fmt::format("{} rejected the update: {}", server, last_words(output))};
 }
 
+NsupdateAnswer read_gss_nsupdate(bool succeeded, std::string_view output, DnsUpdate const& u, std::string const& principal) {
+    using What = NsupdateAnswer::What;
+    auto const says = [&](std::string_view what) { return output.find(what) != std::string_view::npos; };
+    if (succeeded) return {What::done, {}};
+    // Samba 4.17 applies the update, but signs its response wrongly. A start queries the name afterwards in any case.
+    if (says("tsig verify failure") && !says("update failed")) return {What::done, {}};
+    if (says("kinit: not found")) return {What::refused, "kinit isn't installed on this node; install the package krb5-user"};
+    if (says("no Kerberos ticket: "))
+        return {What::refused, fmt::format("{}; check the keytab, the principal {}, /etc/krb5.conf and the clock", last_words(output), principal)};
+    if (says("tkey query failed") || says("TKEY is unacceptable") || says("GSSAPI error"))
+        return {What::refused, fmt::format("DNS server {} port {} did not accept {} (GSS-TSIG): {}; check that the server is a domain controller of the realm",
+                                           u.server, u.port, principal, last_words(output))};
+    if (says("update failed: REFUSED"))
+        return {What::refused, fmt::format("DNS server {} port {} refused the update: {} may not change {} and {}. If another account created these records, delete them or give {} access",
+                                           u.server, u.port, principal, u.name, owner_name(u.name), principal)};
+    return read_nsupdate(succeeded, output, u, principal);
+}
+
 Result<std::string> tsig_key_name(std::string_view text) {
     Error const wrong{"is not in the format that tsig-keygen writes: key \"NAME\" { algorithm hmac-sha256; secret \"...\"; };"};
     std::string bare;  // without comments

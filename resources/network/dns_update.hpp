@@ -32,6 +32,8 @@ struct NsupdateAnswer {
     std::string message;  // refused, no_answer: for people
 };
 NsupdateAnswer read_nsupdate(bool succeeded, std::string_view output, DnsUpdate const& update, std::string const& key);
+// The same for an update with GSS-TSIG, whose output may also come from kinit.
+NsupdateAnswer read_gss_nsupdate(bool succeeded, std::string_view output, DnsUpdate const& update, std::string const& principal);
 
 // The key's name in what tsig-keygen writes: key "NAME" { algorithm ...; secret "..."; }; - errors never repeat what stands there.
 Result<std::string> tsig_key_name(std::string_view text);

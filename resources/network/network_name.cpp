@@ -15,12 +15,17 @@
 #include <sys/random.h>
 #include <algorithm>
 #include <chrono>
+#include <cstdio>
 
 namespace clusterd {
 namespace {
 
 constexpr Duration start_takes = std::chrono::seconds(15), stop_takes = std::chrono::seconds(5), question_takes = std::chrono::seconds(5);
 char const nsupdate[] = "printf %s \"$1\" | exec nsupdate -t 10 -u 2 -r 4 -k \"$2\"";  // nothing of a secret stands on a command line
+// The ticket lasts for one update. Its cache is private, so that no other program's credentials are used or replaced.
+char const nsupdate_with_gss[] = "export KRB5CCNAME=\"FILE:$4\"; trap 'rm -f \"$4\"' EXIT; "
+                                 "error=$(kinit -k -t \"FILE:$2\" -- \"$3\" 2>&1) || { printf 'no Kerberos ticket: %s\\n' \"$error\"; exit 1; }; "
+                                 "printf %s \"$1\" | nsupdate -t 10 -u 2 -r 4 -g";
 
 class NetworkName final : public Driver {
 public:
@@ -36,6 +41,8 @@ public:
             if (auto const address = parse_address(each)) update_.addresses.push_back(*address);
         server_ = endpoint(update_.server, update_.port);
         key_file_ = attributes.text("key-file");
+        keytab_ = attributes.text("gss-keytab");
+        principal_ = attributes.text("gss-principal");
         remove_ = attributes.yes("remove", true);
         every_ = attributes.duration("check-every", std::chrono::minutes(1));
     }
@@ -106,17 +113,27 @@ private:
     std::string say(std::string const& what) const { return fmt::format("network name {} ({}): {}", name_, update_.name, what); }
 
     Result<std::string> read_key() const {
+        if (!keytab_.empty()) {
+            auto const keytab = read_secret_file(keytab_);  // Only its owner and mode are of interest here.
+            return keytab ? Result<std::string>(principal_) : Error{"gss-keytab " + keytab.error()};
+        }
         auto const text = read_secret_file(key_file_);
         if (!text) return Error{"key-file " + text.error()};
         auto const key = tsig_key_name(*text);
         return key ? key : Error{"key-file " + key_file_ + " " + key.error()};
     }
 
+    std::string ticket_cache() const { return state_.path() + "+tickets"; }  // No resource's name contains a plus sign.
+
     NsupdateAnswer run(char const* kind, std::string const& script, std::string const& key, Instant deadline) {
         OneShot shot(context_.guard, context_.events);
-        OneShotResult const result = shot.run(name_, kind, {"/bin/sh", "-c", nsupdate, "nsupdate", script, key_file_}, {}, deadline);
+        std::vector<std::string> argv{"/bin/sh", "-c", nsupdate, "nsupdate", script, key_file_};
+        if (!keytab_.empty()) argv = {"/bin/sh", "-c", nsupdate_with_gss, "nsupdate", script, keytab_, principal_, ticket_cache()};
+        OneShotResult const result = shot.run(name_, kind, std::move(argv), {}, deadline);
+        if (!keytab_.empty()) std::remove(ticket_cache().c_str());  // A command that was killed has left it behind.
         if (result.end == OneShotResult::End::not_run) return {NsupdateAnswer::What::no_answer, "nsupdate can't be run: " + result.error};
-        if (result.end != OneShotResult::End::exited) return {NsupdateAnswer::What::no_answer, fmt::format("DNS server {} port {} did not respond in time", update_.server, update_.port)};
+        if (result.end != OneShotResult::End::exited) return {NsupdateAnswer::What::no_answer, fmt::format("DNS server {} port {}{} did not respond in time", update_.server, update_.port, keytab_.empty() ? "" : " or the Kerberos server")};
+        if (!keytab_.empty()) return read_gss_nsupdate(result.succeeded(), result.output, update_, key);
         return read_nsupdate(result.succeeded(), result.output, update_, key);
     }
 
@@ -161,7 +178,7 @@ private:
     StateFile const state_;  // the token of this node's last start
     DnsUpdate update_;
     Endpoint server_;
-    std::string key_file_;
+    std::string key_file_, keytab_, principal_;
     bool remove_ = true;
     Duration every_{};
     StatusWatch watch_;
