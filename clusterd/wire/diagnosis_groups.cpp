@@ -23,6 +23,7 @@ public:
 
     void examine() {
         examine_policy();
+        for (auto const& check : group_.checks) examine_check(check);
         // Without a permit or without the owner, nothing is known of the resources, and another finding explains why.
         bool const owner_lost = group_.owner == other(found_.status.self) && found_.status.role != Role::joined;
         bool const unknowable = owner_lost || !holds_permit(found_.status) || found_.has(Cause::starting);
@@ -92,6 +93,18 @@ private:
             add(Cause::recent_failovers, name + " failed over",
                 fmt::format(" {} recently (the limit is {}){}.",
                             counted(static_cast<std::size_t>(group_.failovers_in_window), "time"), group_.failover_limit, until));
+        }
+    }
+
+    void examine_check(GroupCheckStatus const& check) {
+        for (auto const node : {NodeIndex::a, NodeIndex::b}) {
+            auto const& result = check.nodes[at(node)];
+            if (!result || !group_.wanted_online || result->settling) continue;
+            if (result->state != CheckState::failing && result->state != CheckState::unknown) continue;
+            add(group_.owner == node ? Cause::group_check_failing : Cause::standby_check_failing,
+                fmt::format("check {} of {} {} on {}", check.label, group_.name,
+                            result->state == CheckState::failing ? "is failing" : "has no result", found_.status.nodes[at(node)].name),
+                fmt::format(" since {}: {}", found_.time(result->since_wall_ms), result->message));
         }
     }
 

@@ -17,6 +17,7 @@ constexpr std::size_t max_attributes = 1024;
 constexpr std::size_t max_checks = 64;
 constexpr std::size_t max_fields = 32;  // of an event
 constexpr std::size_t max_macs = 1024;
+constexpr std::size_t max_words = 4096;  // of a command
 
 void put(Writer& w, Duration d) {
     w.i64(d.count());
@@ -157,6 +158,13 @@ void body(Writer& w, Alert const& m) {
     w.count(m.fields.size());
     for (auto const& [name, value] : m.fields) w.string(name), w.string(std::string_view(value).substr(0, max_text));
 }
+void body(Writer& w, Hook const& m) {
+    w.u64(m.ticket), w.string(m.user), put(w, m.timeout);
+    for (auto const* list : {&m.argv, &m.environment}) {
+        w.count(list->size());
+        for (std::string const& word : *list) w.string(word);
+    }
+}
 void body(Writer& w, Alerted const& m) {
     w.u64(m.ticket), w.string(std::string_view(m.error).substr(0, max_text));
 }
@@ -291,6 +299,13 @@ void read(Reader& r, Alert& m) {
         std::string name = r.string(max_name);
         m.fields.emplace_back(std::move(name), r.string(max_text));
     }
+}
+void read(Reader& r, Hook& m) {
+    m.ticket = r.u64();
+    m.user = r.string(max_text);
+    m.timeout = duration(r);
+    for (auto* list : {&m.argv, &m.environment})
+        for (std::size_t n = r.count(max_words, 4); n > 0 && r.ok(); --n) list->push_back(r.string(max_frame));
 }
 void read(Reader& r, Alerted& m) {
     m.ticket = r.u64();

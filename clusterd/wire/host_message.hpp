@@ -135,8 +135,15 @@ struct CopyViewed {  // worker to host
     CopyView view;
 };
 
+struct Hook {  // worker to host: run a group's hook; answered by Alerted
+    std::uint64_t ticket = 0;
+    std::vector<std::string> argv, environment;
+    std::string user;
+    Duration timeout{};
+};
+
 using Message = std::variant<Hello, Configure, Forget, Action, Checks, Permit, Ping, Welcome, Busy, ActionDone, Changed, HealthSeen,
-                             Pong, Announce, Look, Looked, Alert, Alerted, PeerMacs, Stray, CopySeen, CopyViewed>;
+                             Pong, Announce, Look, Looked, Alert, Alerted, PeerMacs, Stray, CopySeen, CopyViewed, Hook>;
 
 // An error where the frame would be too long; names the resource.
 Result<std::string> encode(Message const& message);

@@ -15,6 +15,7 @@ constexpr std::uint8_t version = 1;
 // A blocked resource is listed among the failed groups under this key. No group can have that name, so a peer that does not know
 // the flag ignores the entry.
 constexpr std::string_view blocked_key = "!blocked";
+constexpr std::size_t most_group_checks = 64, all_check_messages = 1u << 20;
 constexpr std::size_t all_messages = 4u << 20;  // bytes of them together: a report must fit into one frame, also when thousands have failed
 
 void write_resource(wire::Writer& w, ResourceReport const& r, std::size_t longest_message) {
@@ -40,13 +41,44 @@ ResourceReport read_resource(wire::Reader& r) {
     return report;
 }
 
+void write_group_checks(wire::Writer& w, std::map<std::string, std::vector<GroupCheckReport>> const& groups) {
+    std::size_t count = 1;
+    for (auto const& [group, results] : groups) count += results.size();
+    std::size_t const longest = std::min<std::size_t>(500, all_check_messages / count);
+    w.count(groups.size());
+    for (auto const& [group, results] : groups) {
+        w.string(group);
+        w.count(results.size());
+        for (auto const& [state, settling, since_wall_ms, message] : results) {
+            w.enumeration(state);
+            w.boolean(settling);
+            w.i64(since_wall_ms);
+            w.string(wire::clip(message, longest));
+        }
+    }
+}
+
+void read_group_checks(wire::Reader& r, std::map<std::string, std::vector<GroupCheckReport>>& groups) {
+    for (std::size_t n = r.count(wire::max_groups, 8); n > 0 && r.ok(); --n) {
+        std::vector<GroupCheckReport>& results = groups[r.string(wire::max_name)];
+        results.assign(r.count(most_group_checks, 14), {});
+        for (GroupCheckReport& result : results) {
+            result.state = r.enumeration(CheckState::unknown);
+            result.settling = r.boolean();
+            result.since_wall_ms = r.i64();
+            result.message = r.string(wire::max_message);
+        }
+    }
+    if (groups.empty()) r.fail("the list of group checks is present but empty");
+}
+
 }  // namespace
 
 std::string encode_report(Report const& report) {
     wire::Writer w;
     w.raw(magic);
     w.u8(version);
-    auto const& [node, incarnation, sequence, under, leaving, giving_up, resources, failed_groups, copies] = report;
+    auto const& [node, incarnation, sequence, under, leaving, giving_up, resources, failed_groups, copies, group_checks] = report;
     w.enumeration(node);
     w.u64(incarnation);
     w.u64(sequence);
@@ -62,9 +94,10 @@ std::string encode_report(Report const& report) {
     w.count(failed_groups.size() + blocked.size());
     for (auto const& [group, resource] : failed_groups) w.string(group), w.string(resource);
     for (std::string const* name : blocked) w.string(blocked_key), w.string(*name);
-    if (copies.empty()) return w.take();  // Without replicated resources, a peer of the first release can read the report.
+    if (copies.empty() && group_checks.empty()) return w.take();  // Without these, a peer of the first release can read the report.
     w.count(copies.size());
     for (auto const& [name, copy] : copies) w.string(name), wire::write_copy(w, copy);
+    if (!group_checks.empty()) write_group_checks(w, group_checks);
     return w.take();
 }
 
@@ -93,7 +126,8 @@ Result<Report> decode_report(std::string_view bytes) {
     }
     if (r.left() != 0) {
         for (std::size_t n = r.count(wire::max_groups, 40); n > 0 && r.ok(); --n) wire::read_copy(r, report.copies[r.string(wire::max_name)]);
-        if (report.copies.empty()) r.fail("the list of copies is present but empty");
+        if (r.left() != 0) read_group_checks(r, report.group_checks);
+        else if (report.copies.empty()) r.fail("the list of copies is present but empty");
     }
     if (auto const end = r.finish("a report"); !end) return Error{end.error()};
     return report;

@@ -32,6 +32,8 @@ constexpr Duration worth_another_host = std::chrono::seconds(2);
 constexpr Duration least_permit_for_lifetimes = std::chrono::milliseconds(1500);
 
 constexpr char const* alerts_host = "alerts";
+constexpr char const* hooks_host = "hooks";
+constexpr char const* group_checks_host = "group-checks";
 
 std::string drivers_host(ResourceSpec const& r) {
     return r.isolate ? "r-" + r.name : "drivers";
@@ -117,6 +119,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             r.attributes["node"] = node;
             r.attributes["peer"] = peer;
         }
+        if (r.type == "api-address") r.attributes["node"] = node;
         if (r.type == "ip-address" && lifetimes()) {
             r.attributes["permit"] = format_duration(permit_length);
             if (!gate) r.attributes["gate"] = "no";
@@ -168,6 +171,9 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     void connected(Connection& c) {
         if (c.name() == alerts_host)
             for (auto const& [ticket, alert] : alerts) c.send(alert);
+        if (c.name() == hooks_host) send_hooks(c);
+        if (c.name() == group_checks_host)
+            for (auto const& [group, holder] : group_checks) start_group_checks(c, holder);
         for (auto& [name, r] : resources) {
             bool const drives = drivers_host(*r.spec) == c.name(),
                        checks = checks_host(*r.spec) == c.name() && !r.spec->health.empty();
@@ -178,6 +184,38 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         }
         c.send(host::Permit{permit_end});
         if (!peer_macs.macs.empty()) c.send(peer_macs);
+    }
+
+    std::map<std::string, ResourceSpec> group_checks;  // by group
+    void start_group_checks(Connection& c, ResourceSpec const& holder) {
+        c.send(told(holder));
+        c.send(host::Checks{holder.name, true});
+    }
+    void configure_group_checks(Spec const& spec) {
+        auto before = std::exchange(group_checks, {});
+        for (GroupSpec const& g : spec.groups) {
+            if (!g.hooks.empty()) needed.insert(hooks_host);
+            if (g.checks.empty()) continue;
+            ResourceSpec& holder = group_checks[g.name];
+            holder.name = g.name;
+            holder.type = "group";
+            for (GroupCheckSpec const& check : g.checks) holder.health.push_back(check.health);
+            needed.insert(group_checks_host);
+            if (auto const old = before.extract(g.name); !old || old.mapped() != holder) start_group_checks(connection(group_checks_host), holder);
+        }
+        for (auto const& [group, holder] : before) forget(group, group_checks_host);
+    }
+
+    std::map<std::uint64_t, host::Hook> unsent_hooks;
+    std::set<std::uint64_t> running_hooks;
+    std::function<void(HookResult const&)> hook_ended;
+    // To a host that has just started. What ran in the host before it has ended without an answer.
+    void send_hooks(Connection& c) {
+        for (std::uint64_t const ticket : std::exchange(running_hooks, {}))
+            loop.post([self = weak_from_this(), ticket] {
+                if (auto const impl = self.lock()) impl->hook_ended({ticket, "the hook was interrupted, because its cluster-agent process was killed", true});
+            });
+        for (auto const& [ticket, hook] : std::exchange(unsent_hooks, {})) running_hooks.insert(ticket), c.send(hook);
     }
 
     // A new host watches nothing until it has probed. What is unknown the core finds out itself.
@@ -205,10 +243,14 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         } else if (auto* copy = std::get_if<host::CopySeen>(&message)) {
             deliver(event::CopyObserved{copy->resource, copy->sampled, std::move(copy->state)});
         } else if (auto* told = std::get_if<host::Alerted>(&message)) {
-            if (alerts.erase(told->ticket) > 0 && alerted) alerted(told->ticket, told->error);
+            if (c.name() == hooks_host) {
+                if (running_hooks.erase(told->ticket) > 0) hook_ended({told->ticket, told->error, false});
+            } else if (alerts.erase(told->ticket) > 0 && alerted) alerted(told->ticket, told->error);
         } else if (auto* health = std::get_if<host::HealthSeen>(&message)) {
             auto const it = resources.find(health->resource);
-            if (it == resources.end() || !it->second.checked || health->check >= it->second.spec->health.size()) return;
+            if (c.name() == group_checks_host) {
+                if (!group_checks.contains(health->resource)) return c.send(host::Forget{health->resource});  // of a worker before this one
+            } else if (it == resources.end() || !it->second.checked || health->check >= it->second.spec->health.size()) return;
             deliver(event::HealthResult{health->resource, static_cast<int>(health->check), health->result, health->latency,
                                         std::move(health->message)});
         }
@@ -316,6 +358,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
                 if (!r.health.empty()) needed.insert(checks_host(r));
             }
         }
+        configure_group_checks(spec);
         for (FenceSpec const& f : spec.fences) {
             wanted[f.device.name] = &f.device;
             needed.insert(drivers_host(f.device));
@@ -493,6 +536,19 @@ void Hosts::alert_hangs(std::uint64_t ticket) {
 }
 void Hosts::on_alerted(std::function<void(std::uint64_t, std::string const&)> alerted) {
     impl_->alerted = std::move(alerted);
+}
+std::uint64_t Hosts::run_hook(host::Hook hook) {
+    Connection& c = impl_->connection(hooks_host);
+    std::uint64_t const ticket = hook.ticket = ++impl_->last_ticket;
+    if (c.connected()) impl_->running_hooks.insert(ticket), c.send(hook);
+    else impl_->unsent_hooks.emplace(ticket, std::move(hook)), c.open();
+    return ticket;
+}
+bool Hosts::cancel_hook(std::uint64_t ticket) {
+    return impl_->unsent_hooks.erase(ticket) > 0;
+}
+void Hosts::on_hook_ended(std::function<void(HookResult const&)> ended) {
+    impl_->hook_ended = std::move(ended);
 }
 void Hosts::no_gate() {
     impl_->gate = false;

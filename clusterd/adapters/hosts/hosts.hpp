@@ -3,6 +3,7 @@
 //
 // Called by the shell on the loop's thread; never blocks (starting and killing hosts waits for the guard on a thread of its own).
 //   * Resource drivers run in host "drivers", checks in "checks", both of an isolated resource in "r-NAME".
+//   * A group's own checks always run, in the host "group-checks". That host knows them as the checks of a resource with the group's name.
 //   * Every ResourceAction but `prepare` is answered by exactly one ResourceChanged (or CopyCallEnded) of its number: also where its host dies, or is
 //     killed because the action didn't return within its timeout + 1 s (state unknown: it is found out again by a probe).
 //   * A host that ended is started again at once. What its drivers watched is probed again; a difference is told, unasked
@@ -59,6 +60,15 @@ public:
     void alert(host::Alert alert);
     void alert_hangs(std::uint64_t ticket);  // it is given up, and its host killed
     void on_alerted(std::function<void(std::uint64_t ticket, std::string const& error)> alerted);
+    // Runs a hook in the host "hooks", and returns the ticket with which its end is reported. A hook is never sent twice.
+    std::uint64_t run_hook(host::Hook hook);
+    bool cancel_hook(std::uint64_t ticket);  // True if the hook had not been sent yet. Then it never runs, and its end is not reported.
+    struct HookResult {
+        std::uint64_t ticket = 0;
+        std::string error;         // It is empty after a success.
+        bool interrupted = false;  // Its host exited while the hook ran.
+    };
+    void on_hook_ended(std::function<void(HookResult const&)> ended);
     // Nothing but their lifetimes silences addresses here. Before anything is started.
     void no_gate();
 

@@ -48,6 +48,7 @@ enum class Cause : std::uint8_t {
     group_offline,
     resource_unknown,
     resource_unhealthy,
+    group_check_failing,
     address_conflict,
     // An operator ordered it.
     quorum_forced,
@@ -66,6 +67,7 @@ enum class Cause : std::uint8_t {
     watchdog,
     address_gate,
     standby_not_ready,
+    standby_check_failing,
     quorum_slow,
     quorum_setup,
     cpu_starved,
@@ -82,6 +84,7 @@ enum class Cause : std::uint8_t {
     restart_needed,
     metrics_port,
     alerts_failing,
+    hook_failing,
     start_warning,
     other,
     // Information only.

@@ -12,6 +12,7 @@ bool take(Report& report, ReportChange const& change) {
     report.giving_up = n.giving_up;
     report.failed_groups = n.failed_groups;
     report.copies = n.copies;
+    report.group_checks = n.group_checks;
     for (auto const& [name, resource] : n.resources) report.resources[name] = resource;
     return true;
 }

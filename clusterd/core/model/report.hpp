@@ -6,6 +6,7 @@
 
 #include <map>
 #include <string>
+#include <vector>
 
 namespace clusterd {
 
@@ -31,6 +32,17 @@ struct ResourceReport {
     bool operator==(ResourceReport const&) const = default;
 };
 
+// The verdict on one check of a group. `pending`: there are not enough results yet. `unknown`: the check cannot be run.
+enum class CheckState : std::uint8_t { pending, passing, failing, unknown };
+
+struct GroupCheckReport {
+    CheckState state = CheckState::pending;
+    bool settling = false;  // The group has just arrived on this node, so a failure does not count yet.
+    std::int64_t since_wall_ms = 0;
+    std::string message = {};  // From the result that changed the state. It is empty while the check is passing.
+    bool operator==(GroupCheckReport const&) const = default;
+};
+
 struct Report {
     NodeIndex node = NodeIndex::a;
     Incarnation incarnation = 0;
@@ -41,6 +53,7 @@ struct Report {
     std::map<std::string, ResourceReport> resources;
     std::map<std::string, std::string> failed_groups;  // group -> resource that used up its restarts here, or is blocked only here
     std::map<std::string, CopyReport> copies = {};     // by a replicated resource's name
+    std::map<std::string, std::vector<GroupCheckReport>> group_checks = {};  // by group, in the order of GroupSpec::checks
     bool operator==(Report const&) const = default;
 };
 

@@ -3,6 +3,7 @@
 #include "clusterd/core/placement/planner.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -102,7 +103,7 @@ private:
         case Verb::offline: return offline(g, r, d);
         case Verb::move:
             if (r) return refuse(reasons::move_needs_group(r->name, g.name));
-            return move(g, d);
+            return move_with_companions(g, d);
         case Verb::fail:
             if (!r) return refuse(reasons::fail_needs_resource(g.name));
             return fail(g, *r, d);
@@ -147,11 +148,28 @@ private:
         return d == before ? nothing({}) : changed();  // ordered already; it may still be on its way
     }
 
-    CommandVerdict move(GroupSpec const& g, GroupDecision& d) {
+    CommandVerdict move_with_companions(GroupSpec const& g, GroupDecision& d) {
+        if (!g.companions.places) return move(g, d, c_.to);
+        std::string const to = c_.to.empty() ? name(other(d.owner)) : c_.to;
+        auto groups = d_.groups;  // A refusal changes nothing.
+        CommandVerdict const verdict = move(g, groups.at(g.name), to);
+        if (!verdict.changed) return verdict;
+        for (GroupSpec const* companion : companions_of(view_.spec, g)) {
+            auto const it = groups.find(companion->name);
+            if (companion == &g || it == groups.end()) continue;
+            bool const maintained = it->second.maintenance_until != 0 && name(it->second.owner) != to;
+            CommandVerdict const follows = maintained ? refuse_in_maintenance(companion->name) : move(*companion, it->second, to);
+            if (!follows.accepted) return refuse(reasons::companion_cannot_move(g.name, companion->name, follows.message));
+        }
+        d_.groups = std::move(groups);
+        return verdict;
+    }
+
+    CommandVerdict move(GroupSpec const& g, GroupDecision& d, std::string const& target) {
         NodeIndex to = other(d.owner);
-        if (!c_.to.empty()) {
-            auto const named = find_node(view_.spec, c_.to);
-            if (!named) return refuse_unknown_node(c_.to);
+        if (!target.empty()) {
+            auto const named = find_node(view_.spec, target);
+            if (!named) return refuse_unknown_node(target);
             to = *named;
         }
         if (to == d.owner) {
@@ -191,7 +209,8 @@ private:
 
     CommandVerdict reset(GroupSpec const& g, ResourceSpec const* r, GroupDecision& d) {
         order_reset(g, r, d);
-        d.failovers.clear();
+        for (GroupSpec const* companion : companions_of(view_.spec, g))
+            if (auto const it = d_.groups.find(companion->name); it != d_.groups.end()) it->second.failovers.clear();
         return changed();
     }
 

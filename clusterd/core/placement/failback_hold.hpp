@@ -1,4 +1,5 @@
 // Delays the failback of a group that keeps leaving a node because of an obstacle, as with a flapping switch port.
+// The same delay applies to moves that a group's checks cause.
 //
 // Such moves are not in the decision's ledger, so the leader remembers them itself. A new leader starts without a delay.
 #pragma once
@@ -19,6 +20,8 @@ public:
         auto const [it, first] = holds_.try_emplace(group, Hold{now, Duration{0}});
         if (!first) it->second = {now, std::clamp(2 * it->second.delay, shortest, longest)};
     }
+
+    void forget(std::string const& group) { holds_.erase(group); }
 
     Duration remaining(std::string const& group, Instant now) const {
         auto const it = holds_.find(group);

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/obstacles.hpp"
+#include "clusterd/core/placement/check_rules.hpp"
 
 #include <algorithm>
 
@@ -56,6 +57,7 @@ bool may_fail_over(GroupSpec const& group, GroupDecision const& decision, Report
 }
 
 std::string placement_note(PlanView const& view, Decision const& decision, GroupSpec const& group) {
+    if (Reason const note = check_note(view, decision, group)) return text_of(note);
     auto const found = decision.groups.find(group.name);
     if (found == decision.groups.end() || !view.joined) return {};
     GroupDecision const& d = found->second;

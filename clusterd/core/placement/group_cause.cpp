@@ -41,6 +41,8 @@ constexpr StoredCauseForm stored_cause_forms[] = {
     {GroupCause::Kind::node_resumed, "%n is resumed: the group goes back"},
     {GroupCause::Kind::follows_replica, "follows the replica of %r to %n"},
     {GroupCause::Kind::follows_primary, "follows the primary of %r to %n"},
+    {GroupCause::Kind::checks_fail, "check %r is failing on %n"},
+    {GroupCause::Kind::stays_with, "stays with %r"},
     {GroupCause::Kind::unknown, "%d"},
 };
 
@@ -142,6 +144,10 @@ Reason reason_for(GroupCause const& cause) {
             return reasons::cause_resource_failed(cause.subject, cause.node);
         case Kind::resource_failed_counted:
             return reasons::cause_resource_failed_counted(cause.subject, cause.node, cause.failovers, cause.failover_limit);
+        case Kind::checks_fail:
+            return reasons::cause_checks_fail(cause.subject, cause.node);
+        case Kind::stays_with:
+            return reasons::cause_stays_with(cause.subject);
         case Kind::moved:
             return reasons::cause_moved();
         case Kind::moved_by_user:

@@ -36,6 +36,8 @@ struct GroupCause {
         node_resumed,     // node
         follows_replica,  // node; subject: the replicated resource
         follows_primary,  // node; subject: the replicated resource
+        checks_fail,      // node; subject: the labels of the checks
+        stays_with,       // subject: the group that it moved with
     };
 
     Kind kind = Kind::unknown;

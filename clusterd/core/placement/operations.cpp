@@ -3,8 +3,10 @@
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/penalty.hpp"
 
 #include <algorithm>
 
@@ -187,6 +189,13 @@ Operations::Verdict Operations::judge_move(View const& view, Open& o) const {
     bool const online = group_online(l, &stuck);
     if (!online && !o.away) o.away = view.now.mono;
     if (l.decision->owner == to && !l.decision->draining_to) {
+        auto const still_moves = [&](GroupSpec const& g) {
+            Looked const companion = look(view, Found{&g, nullptr});
+            return companion.decision && companion.decision->draining_to == to;
+        };
+        if (any_companion(view.spec, *l.group, still_moves)) return {};
+        if (std::string const failing = failing_checks(view.spec, *l.group, l.report); online && !failing.empty())
+            return {Outcome::done, reasons::move_done_with_failing_checks(o.command.target, o.command.to, failing)};
         if (!l.decision->wanted_online) return {Outcome::done, reasons::move_done_offline(o.command.target, o.command.to)};
         if (online && !o.away) return {Outcome::done, reasons::move_done_without_downtime(o.command.target, o.command.to)};
         if (online) return {Outcome::done, reasons::move_done(o.command.target, o.command.to, to_ms(view.now.mono - *o.away))};

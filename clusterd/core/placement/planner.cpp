@@ -1,12 +1,15 @@
 #include "clusterd/core/placement/planner.hpp"
 
+#include "clusterd/core/placement/check_rules.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/membership/fencing.hpp"
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/penalty.hpp"
 #include "clusterd/core/model/warm.hpp"
 
 #include <algorithm>
@@ -32,6 +35,13 @@ bool failback_open(FailbackSpec const& f, int minute) {
 
 namespace {
 bool among(std::set<std::string> const* groups, GroupSpec const& g) { return groups && groups->contains(g.name); }
+
+std::uint64_t hash_of_check_states(Report const& report) {
+    std::uint64_t hash = 0;
+    for (auto const& [group, results] : report.group_checks)
+        for (GroupCheckReport const& result : results) hash = hash * 31 + 2 * static_cast<std::uint64_t>(result.state) + (result.settling ? 2 : 1);
+    return hash;
+}
 }  // namespace
 
 bool permits_are_over(PlanView const& view, GroupSpec const& g) { return view.may_take_over && (!waits_for_fence(g) || view.peer_stopped); }
@@ -55,6 +65,7 @@ public:
         for (auto const& g : view_.spec.groups) {
             auto const found = decision().groups.find(g.name);
             GroupDecision const* d = found != decision().groups.end() ? &found->second : nullptr;
+            if (GroupSpec const& anchor = anchor_of(view_.spec, g); !d && &anchor != &g && !decided(anchor)) place(anchor, edit(anchor));
             if (!d) d = &place(g, edit(g));
             if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
             if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
@@ -122,14 +133,15 @@ private:
     // A group that is to be kept apart from `g` has its home on `n`: it lives there, moves there, or is to be placed there.
     bool crowded(GroupSpec const& g, NodeIndex n) const {
         return any_apart() && std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), [&](GroupSpec const& h) {
-            if (h.name == g.name || (h.apart != g.name && g.apart != h.name)) return false;
+            if (!any_companion(view_.spec, g, [&](GroupSpec const& c) { return h.name != c.name && (h.apart == c.name || c.apart == h.name); })) return false;
             auto const d = decision().groups.find(h.name);
             return d == decision().groups.end() ? h.preferred == n : d->second.draining_to.value_or(d->second.owner) == n;
         });
     }
     bool kept_apart(GroupSpec const& g) const {
-        auto const names_it = [&](GroupSpec const& h) { return h.apart == g.name; };
-        return any_apart() && (!g.apart.empty() || std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), names_it));
+        return any_apart() && any_companion(view_.spec, g, [this](GroupSpec const& c) {
+            return !c.apart.empty() || std::ranges::count(view_.spec.groups, c.name, &GroupSpec::apart) > 0;
+        });
     }
     bool any_apart() const {  // hardly ever: then no group is compared with all others
         if (!any_apart_) any_apart_ = std::any_of(view_.spec.groups.begin(), view_.spec.groups.end(), [](GroupSpec const& g) { return !g.apart.empty(); });
@@ -138,11 +150,63 @@ private:
     // Is `n` where it belongs: the preferred node, or, of one without, any that those it is kept apart from leave to it.
     bool home(GroupSpec const& g, NodeIndex n) const { return g.preferred ? *g.preferred == n : kept_apart(g); }
 
+    GroupDecision const* decided(GroupSpec const& g) const {
+        auto const found = decision().groups.find(g.name);
+        return found == decision().groups.end() ? nullptr : &found->second;
+    }
+
+    // Where the first of the other companions is, or is going. That is the anchor, unless `g` is the anchor.
+    std::optional<NodeIndex> node_of_companions(GroupSpec const& g) const {
+        for (GroupSpec const* c : companions_of(view_.spec, g))
+            if (GroupDecision const* const d = c == &g ? nullptr : decided(*c)) return d->draining_to.value_or(d->owner);
+        return std::nullopt;
+    }
+
+    // A group leaves its node voluntarily only if all its companions can go along.
+    bool companions_can_move(GroupSpec const& g, NodeIndex to) const {
+        return !any_companion(view_.spec, g, [&](GroupSpec const& c) {
+            GroupDecision const* const d = &c == &g ? nullptr : decided(c);
+            if (!d || d->draining_to.value_or(d->owner) == to) return false;
+            return d->draining_to || d->maintenance_until != 0 || !able(c, to) || !can_run(c, *d, to);
+        });
+    }
+
+    void take_companions(GroupSpec const& g, NodeIndex to) {
+        for (GroupSpec const* c : companions_of(view_.spec, g)) {
+            GroupDecision const* const seen = decided(*c);
+            if (!seen || seen->owner == to || seen->draining_to) continue;
+            GroupDecision& d = edit(*c);
+            d.away_by_failure = d.away_by_failure || home(*c, d.owner);
+            drain(*c, d, to, Severity::info, {.kind = Why::stays_with, .subject = g.name}, EventKind::stays_together);
+        }
+    }
+
+    // After a new configuration, or a move that was cancelled for only some of them, a group may be without its anchor.
+    bool is_separated(GroupSpec const& g, GroupDecision const& d) const {
+        GroupDecision const* const anchor = g.with.empty() ? nullptr : decided(anchor_of(view_.spec, g));
+        return anchor && !anchor->draining_to && anchor->owner != d.owner;
+    }
+
+    // The owner's report must be of this decision: only then does it say which checks are still settling after a move.
+    bool leaves_for_checks(GroupSpec const& g, GroupDecision const& d, NodeIndex to) const {
+        return g.with.empty() && is_healthier(view_, g, to) && peer_ready(g, d.owner) && peer_ready(g, to) && can_run(g, d, to) &&
+               !failed_there(g, to) && longest_hold(view_, g) == Duration{0};
+    }
+
+    void leave_for_checks(GroupSpec const& g, GroupDecision& d, NodeIndex to) {
+        d.away_by_failure = d.away_by_failure || home(g, d.owner);
+        GroupCause const cause{Why::checks_fail, name(d.owner), failing_checks(view_.spec, g, view_.reports[at(d.owner)])};
+        drain(g, d, to, Severity::warning, cause, EventKind::healthier_node, check_evidence(view_, g, d.owner));
+        plan_.reasons.back().for_obstacle = true;
+    }
+
     // First owner: the preferred, else the first possible node of the file that is up; with `apart`, one without the other group if there is one.
     GroupDecision& place(GroupSpec const& g, GroupDecision& d) {
         NodeIndex owner = g.preferred.value_or(NodeIndex::a);
         auto const suits = [&](NodeIndex n) { return able(g, n) && !crowded(g, n); };
-        if (!suits(owner)) {
+        if (auto const beside = node_of_companions(g); beside && able(g, *beside)) {
+            owner = *beside;
+        } else if (!suits(owner)) {
             if (suits(other(owner)) || (!able(g, owner) && able(g, other(owner)))) owner = other(owner);
         }
         d.owner = owner;
@@ -301,16 +365,29 @@ private:
             drain(g, edit(g), to, Severity::warning, {Why::replica_outdated, name(owner), *mirror});
         } else if (!g.possible[at(owner)]) {
             drain(g, edit(g), to, Severity::info, {Why::not_possible, name(owner)});
-        } else if (fails_here(g, seen)) {
+        } else if (is_separated(g, seen)) {
+            GroupCause const cause{.kind = Why::stays_with, .subject = g.with};
+            if (peer_ready(g, to) && can_run(g, seen, to)) drain(g, edit(g), to, Severity::info, cause, EventKind::stays_together);
+        } else if (companions_can_move(g, to)) {
+            move_by_policy(g, seen, to);
+            if (g.companions.places && decided(g)->draining_to) take_companions(g, to);
+        }
+    }
+
+    void move_by_policy(GroupSpec const& g, GroupDecision const& seen, NodeIndex to) {
+        NodeIndex const owner = seen.owner;
+        if (fails_here(g, seen)) {
             Report const& report = *view_.reports[at(owner)];
             if (!may_fail_over(g, seen, report, view_.now.wall_ms) || !can_run(g, seen, to)) return;  // it stays; the owner retries
             if (leaves_for_obstacle(report, g)) leave_obstacle(g, seen, to);
             else fail_over(g, edit(g), to);
+        } else if (leaves_for_checks(g, seen, to)) {
+            leave_for_checks(g, edit(g), to);
         } else if (!g.follows_replica.empty()) {
             auto const cause = cause_to_follow(g, to);
-            if (cause && peer_ready(g, to) && can_run(g, seen, to) && !failed_there(seen, to)) drain(g, edit(g), to, Severity::info, *cause);
+            if (cause && peer_ready(g, to) && can_run(g, seen, to) && !failed_there(g, to)) drain(g, edit(g), to, Severity::info, *cause);
         } else if (seen.away_by_failure && belongs(g, owner, to) && failback_open(g.failback, view_.now.local_minute) && peer_ready(g, to) && can_run(g, seen, to) &&
-                   view_.failback_hold(g) == Duration{0} && !failed_there(seen, to) && !flaps(decision(), to, view_.now.wall_ms)) {
+                   view_.failback_hold(g) == Duration{0} && checks_allow_failback(g, to) && !failed_there(g, to) && !flaps(decision(), to, view_.now.wall_ms)) {
             GroupCause const cause{g.preferred ? Why::failback_to_preferred : Why::failback_to_keep_apart, name(to)};
             drain(g, edit(g), to, Severity::info, cause, EventKind::failback);
         }
@@ -328,8 +405,10 @@ private:
     }
 
     // Where it failed within the failover period it isn't sent home to: it would only fail again.
-    static bool failed_there(GroupDecision const& d, NodeIndex n) {
-        return std::any_of(d.failovers.begin(), d.failovers.end(), [n](LedgerEntry const& e) { return e.from == n; });
+    bool failed_there(GroupSpec const& g, NodeIndex n) const { return failed_recently_on(view_.spec, decision(), g, n); }
+
+    bool checks_allow_failback(GroupSpec const& g, NodeIndex to) const {
+        return !may_be_less_healthy(view_, g, to) && longest_hold(view_, g) == Duration{0};
     }
 
     bool can_run(GroupSpec const& g, GroupDecision const& d, NodeIndex n) const {
@@ -399,7 +478,7 @@ Plan plan(PlanView const& view, Decision const& current) { return Planning(view,
 Settled::Seen Settled::seen(PlanView const& view) {
     Seen s{view.joined, view.may_take_over, view.peer_stopped, view.now.wall_ms / 1000, view.networks, {}};
     for (std::size_t n = 0; n < s.said.size(); ++n)
-        if (Report const* r = view.reports[n]) s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups};
+        if (Report const* r = view.reports[n]) s.said[n] = {true, r->leaving, r->giving_up, r->under, r->failed_groups, hash_of_check_states(*r)};
     return s;
 }
 

@@ -61,6 +61,7 @@ private:
         bool any = false, leaving = false, giving_up = false;
         DecisionId under;
         std::map<std::string, std::string> failed_groups;
+        std::uint64_t check_states = 0;  // A hash.
         bool operator==(Said const&) const = default;
     };
     struct Seen {

@@ -41,11 +41,14 @@ bool outlives_kills(GroupSpec const& g, Report const& report) {
 void Reconciler::order_groups(Now now, Rights const& rights, Decision const* decision) {
     GroupSpec const* foremost = nullptr;  // of those that start and wait for none
     for (std::size_t i = 0; i < groups_.size(); ++i) {
-        Group const& g = groups_[i];
+        Group& g = groups_[i];
         bool const goes = glances_[i].goes;  // not in maintenance
         GroupSpec const* const first = decision && goes && !glances_[i].begun ? waited_for(g, rights, *decision) : nullptr;
-        let_wait(i, first ? reasons::group_waits_for_group(first->name) : Reason{});
-        if (goes && !first && (!foremost || g.spec->priority > foremost->priority)) foremost = g.spec;
+        Reason why = first ? reasons::group_waits_for_group(first->name) : Reason{};
+        if (awaits_checks(now, g, rights, decision) && goes && !glances_[i].begun) why = reasons::group_waits_for_checks();
+        if (decision && goes && !glances_[i].begun && lacks_companion(g, *decision)) why = reasons::group_waits_for_companion(g.spec->with);
+        let_wait(i, why);
+        if (goes && !why && (!foremost || g.spec->priority > foremost->priority)) foremost = g.spec;
     }
     for (std::size_t i = 0; i < groups_.size(); ++i) {
         Group& g = groups_[i];
@@ -96,6 +99,8 @@ bool Reconciler::comes_online(std::size_t place, Rights const& rights, Decision 
     if (found == decision.groups.end()) return true;  // it is about to be placed
     GroupDecision const& d = found->second;
     if (!d.wanted_online || d.maintenance_until != 0) return false;
+    if (auto const with = groups_[place].with; with && !rights.joined && !glances_[place].begun && lacks_companion(groups_[place], decision))
+        if (!comes_online(*with, rights, decision)) return false;  // It waits for a group that cannot be taken over.
     if (d.owner == self_ && glances_[place].sum.unstoppable != 0) return false;
     if (d.owner == self_ && !d.draining_to) return glances_[place].goes;
     if (d.owner == self_ && !rights.joined) return !waits_for_fence(first) || !(decision.paused[at(self_)] || rights.fenced_in_vain);  // until the move is called off

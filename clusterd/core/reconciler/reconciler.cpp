@@ -42,6 +42,8 @@ bool Reconciler::group_is_mine(GroupSpec const& g, Rights const& rights, Decisio
 void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way) {
     bool const mine = group_is_mine(*g.spec, rights, decision, d), stays = stays_yet(now, g, rights, d);
     bool const soon = comes(*g.spec, rights, decision, d), clones = clones_run_here(rights, d);
+    g.is_mine = mine;
+    g.moves_here = d && d->draining_to == self_;
     bool any_clone = false;
     for (Local* l : g.members) {
         bool const serves = l->state == ResourceState::online || l->state == ResourceState::unknown;

@@ -10,6 +10,7 @@
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/reconciler/attempts.hpp"
 #include "clusterd/core/reconciler/group_agenda.hpp"
+#include "clusterd/core/reconciler/group_checks.hpp"
 #include "clusterd/core/reconciler/health_counter.hpp"
 #include "clusterd/core/reconciler/operator_orders.hpp"
 #include "clusterd/core/reconciler/recovery.hpp"
@@ -85,6 +86,7 @@ public:
     bool anything_unstoppable() const { return sum_.unstoppable != 0; }
     // For a forecast: so many restarts of it are used.
     void assume_restarts(Now now, std::string const& resource, int used);
+    void assume_checks(Report const& report);  // Likewise: the groups' checks have these results, and keep them.
     bool refresh_report(Now now, DecisionId under, bool leaving, bool giving_up);  // true: it changed
     using News = ReportNews;
     News const& news() const { return report_.news(); }              // what refresh_report() has changed
@@ -154,6 +156,14 @@ private:
         Instant stays_until = forever;   // though it is to go: stays_yet(); long_ago: no more; forever: it isn't to go
         Instant leave_at = forever;         // The end of the ride-out, while the peer is the better node.
         Local const* leaves_for = nullptr;  // The blocked resource for which a move is requested.
+        std::optional<std::size_t> with = {};   // its place in groups_
+        GroupChecks* checks = nullptr;          // Null if the group has no checks of its own.
+        Instant awaits_checks_until = forever;  // See awaits_checks(). forever: the wait has not begun; long_ago: it is over.
+        bool is_mine = false, moves_here = false;
+    };
+    struct CheckedGroup {
+        std::size_t place = 0;  // in groups_
+        GroupChecks checks;
     };
     // Of a group, as it was when something of it last changed: reconciler_report.cpp.
     struct Glance {
@@ -183,6 +193,13 @@ private:
     bool comes_online(std::size_t place, Rights const& rights, Decision const& decision) const;
     static bool on_its_way(Group const& g);
     static bool begun(Group const& g);
+
+    // reconciler_group_checks.cpp
+    void configure_group_checks();
+    void take_group_check(Now now, event::HealthResult const& result, Effects& out);
+    static GroupChecks::Presence presence_of(Group const& group);
+    bool awaits_checks(Now now, Group& group, Rights const& rights, Decision const* decision);
+    bool lacks_companion(Group const& group, Decision const& decision) const;
 
     // reconciler_warm.cpp
     bool stays_yet(Now now, Group& g, Rights const& rights, GroupDecision const* d);
@@ -254,6 +271,7 @@ private:
     std::shared_ptr<Spec const> spec_;  // Local and Group point into it
     std::vector<Group> groups_;     // as in spec_
     std::vector<Glance> glances_;   // as groups_
+    std::map<std::string, CheckedGroup> group_checks_;
     Glance::Sum sum_;               // of them all
     bool ordered_ = false;          // some group waits for another, or has priority
     GroupAgenda agenda_;            // by places in groups_

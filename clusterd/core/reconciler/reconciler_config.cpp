@@ -32,9 +32,11 @@ void Reconciler::configure(std::shared_ptr<Spec const> spec, Now now) {
     for (Group& g : groups_) {
         if (g.members.empty()) gather(now, g, loose);
         if (auto const after = places.find(g.spec->after); after != places.end()) g.after = after->second;
+        if (auto const with = places.find(g.spec->with); g.spec->companions.places && with != places.end()) g.with = with->second;
     }
     for (auto const& [dropped, l] : loose) report_.remove_resource(dropped);
     report_.remove_failed_groups_unless([&](std::string const& group) { return places.contains(group); });
+    configure_group_checks();
     take_places(now);
 }
 
@@ -70,7 +72,7 @@ Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec
 
 // All that points into the configuration, or is kept by a group's place.
 void Reconciler::take_places(Now now) {
-    ordered_ = std::any_of(groups_.begin(), groups_.end(), [this](Group const& g) { return g.after || g.spec->priority != groups_.front().spec->priority; });
+    ordered_ = std::any_of(groups_.begin(), groups_.end(), [this](Group const& g) { return g.after || g.with || g.checks || g.spec->priority != groups_.front().spec->priority; });
     glances_.assign(groups_.size(), {});
     sum_ = {};
     agenda_.reset(groups_.size());

@@ -90,6 +90,7 @@ void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e,
 }
 
 void Reconciler::on_health(Now now, event::HealthResult const& e, Effects& out) {
+    take_group_check(now, e, out);
     auto const it = locals_.find(e.resource);
     if (it == locals_.end() || e.check < 0 || static_cast<std::size_t>(e.check) >= it->second.health.checks().size()) return;
     take_health(now, it->second, e, out);

@@ -30,6 +30,7 @@ void Reconciler::look_over(Now now, std::size_t place) {
     sum_.add(glance.sum);
     glance.goes = on_its_way(g);
     glance.begun = begun(g);
+    if (g.checks) g.checks->observe(now.mono, presence_of(g));
     Instant expiry = forever;  // what no effect follows from, but is counted and told
     for (Local const* l : g.members)
         expiry = std::min(expiry, l->restarts.next_expiry(now.mono, l->spec->restart, l->state == ResourceState::online));
@@ -39,6 +40,7 @@ void Reconciler::look_over(Now now, std::size_t place) {
 Instant Reconciler::wakeup(Now now, Group const& g) {
     Instant at = g.stays_until > now.mono ? g.stays_until : forever;
     if (g.leave_at > now.mono) at = std::min(at, g.leave_at);
+    if (g.checks && g.checks->next_wakeup() > now.mono) at = std::min(at, g.checks->next_wakeup());
     for (Local const* l : g.members) {
         if (Instant const recheck = next_recheck(*l); recheck > now.mono) at = std::min(at, recheck);
         if (l->repair.pending() && l->action == 0 && l->repair.due > now.mono) at = std::min(at, l->repair.due);
@@ -55,7 +57,8 @@ Instant Reconciler::next_wakeup(Now now) const {
     Instant at = forever;
     if (ordered_)
         for (Group const& g : groups_)
-            if (g.yields_until > now.mono) at = std::min(at, g.yields_until);
+            for (Instant const until : {g.yields_until, g.awaits_checks_until})
+                if (until > now.mono) at = std::min(at, until);
     for (auto const& [place, wakes] : agenda_.wakeups()) at = std::min(at, wakes > now.mono ? wakes : wakeup(now, groups_[place]));  // past: in an emergency nothing is looked at
     return at;
 }
@@ -104,6 +107,7 @@ bool Reconciler::refresh_report(Now now, DecisionId under, bool leaving, bool gi
         }
         if (g.leaves_for && g.leaves_for->told.value().blocked) gave_up = &g.leaves_for->spec->name;
         report_.set_failed_group(g.spec->name, gave_up);
+        if (g.checks) report_.set_group_checks(g.spec->name, g.checks->results());
     }
     return report_.finish_update(now.mono);
 }

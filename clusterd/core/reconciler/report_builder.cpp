@@ -25,6 +25,11 @@ bool ReportBuilder::set_copy(std::string const& name, CopyReport value) {
     return true;
 }
 
+void ReportBuilder::clear_group_checks() {
+    if (!report_.group_checks.empty()) reshaped_ = true;
+    report_.group_checks.clear();
+}
+
 void ReportBuilder::begin_update(DecisionId under, bool leaving, bool giving_up) {
     changed_ = std::exchange(reshaped_, false);
     news_ = {.whole = changed_, .after = report_.sequence, .resources = {}};
@@ -67,7 +72,8 @@ SyncMessage ReportBuilder::message_for_peer() const {
                                  .giving_up = report_.giving_up,
                                  .resources = {},
                                  .failed_groups = report_.failed_groups,
-                                 .copies = report_.copies}};
+                                 .copies = report_.copies,
+                                 .group_checks = report_.group_checks}};
     for (std::string const* name : news_.resources) change.news.resources.emplace(*name, report_.resources.at(*name));
     return change;
 }

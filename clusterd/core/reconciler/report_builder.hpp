@@ -45,11 +45,17 @@ public:
     // This takes effect with the next update. It returns whether the entry has changed.
     bool set_copy(std::string const& name, CopyReport value);
 
+    // For a new configuration. The next update sets the results again.
+    void clear_group_checks();
+
     void begin_update(DecisionId under, bool leaving, bool giving_up);
     // news() keeps a pointer to `name`.
     void set_resource(Entry entry, std::string const& name, ResourceReport value);
     // `resource` is why the group should move. It is null if the group may stay.
     void set_failed_group(std::string const& group, std::string const* resource);
+    void set_group_checks(std::string const& group, std::vector<GroupCheckReport> const& results) {
+        assign(report_.group_checks[group], results);
+    }
     // Returns whether the report has changed.
     [[nodiscard]] bool finish_update(Instant now);
 

@@ -3,6 +3,7 @@
 
 #include "clusterd/programs/agent/single_line.hpp"
 #include "clusterd/programs/agent/alert.hpp"
+#include "clusterd/programs/agent/hook.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>
@@ -229,6 +230,12 @@ void AgentHost::on(host::Alert const& m) {
             error = e.what();
         }
         post([this, ticket = m.ticket, error] { outbox_.send(worker_fd_, host::Alerted{ticket, error}); });
+    });
+}
+
+void AgentHost::on(host::Hook const& m) {
+    pool_->post([this, m] {
+        post([this, ticket = m.ticket, error = run_hook(m)] { outbox_.send(worker_fd_, host::Alerted{ticket, error}); });
     });
 }
 

@@ -87,6 +87,7 @@ private:
     void on(host::Announce const& m);
     void on(host::Look const& m);
     void on(host::Alert const& m);
+    void on(host::Hook const& m);
     void on(host::PeerMacs const& m);
     void on(host::CopyViewed const& m);
     template <class T>

@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/event_meaning.hpp"
 #include "clusterd/programs/clusterctl/legacy_wording.hpp"
 #include "clusterd/wire/causes.hpp"
+#include "clusterd/wire/check_state.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/status.hpp"
 
@@ -26,7 +27,7 @@ bool is(EventRecord const& e, Kind... kinds) {
 // A decision about who has a group.
 bool settles_owner(EventRecord const& e) {
     using enum EventKind;
-    return is(e, first_start, takeover, failover, failback, moves_away) || is_move_command(e);
+    return is(e, first_start, takeover, failover, failback, moves_away, healthier_node, stays_together) || is_move_command(e);
 }
 
 bool about_pair(EventRecord const& e) {
@@ -64,6 +65,11 @@ std::string group_now(Status const& s, GroupStatus const& g, std::int64_t now_ms
     else if (g.state == GroupState::offline) text += ", but it should be online";
     if (g.maintenance_until != 0) text += ", in maintenance";
     if (!g.cause.empty()) text += fmt::format(" ({})", g.cause);
+    if (!g.with.empty()) text += ". It runs on the same node as group " + g.with;
+    for (auto const& check : g.checks) {
+        auto const state = [&](std::size_t node) { return check.nodes[node] ? spell(check.nodes[node]->state) : "not reported"; };
+        text += fmt::format(". Check {} is {} on {} and {} on {}", check.label, state(0), s.nodes[0].name, state(1), s.nodes[1].name);
+    }
     for (auto const& r : g.resources)
         if (s.replicated.contains(r.name)) text += fmt::format(". {}: {}", r.name, both_nodes_text(s, g, r, now_ms));
     return text;
@@ -101,6 +107,7 @@ void tell_group(Known const& known, GroupStatus const& g, Why& why) {
         if (known.events[i].group == g.name && settles_owner(known.events[i])) last = i;
     std::int64_t const decided_at = last ? known.events[*last].time_ms : 0;
     bool const by_failure = last && is(known.events[*last], EventKind::failover);
+    bool const by_checks = last && is(known.events[*last], EventKind::healthier_node, EventKind::failback);
     bool const by_pair = last && is(known.events[*last], EventKind::takeover, EventKind::moves_away);
     std::int64_t trouble_from = decided_at - before_ms;  // Trouble from before the nodes last joined did not lead to it.
     for (auto const& e : known.events)
@@ -109,6 +116,7 @@ void tell_group(Known const& known, GroupStatus const& g, Why& why) {
         EventRecord const& e = known.events[i];
         bool const before = last && e.time_ms <= decided_at;
         bool const led = before && ((by_pair && about_pair(e) && e.time_ms >= trouble_from) ||
+                                    (by_checks && e.group == g.name && is(e, EventKind::group_check) && e.time_ms >= decided_at - before_ms) ||
                                     (by_failure && concerns_group(e, g) && about_failure(e) && e.time_ms >= decided_at - failures_before_ms));
         if (last && i == *last) {
             why.decided = why.chain.size();

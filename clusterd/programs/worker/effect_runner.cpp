@@ -58,8 +58,10 @@ void EffectRunner::perform(effect::RecordFailover const& failover) {
 }
 
 void EffectRunner::perform(effect::Left const&) {
-    uses_.guard.left();
-    uses_.loop.stop();
+    uses_.hooks.shut_down([this] {
+        uses_.guard.left();
+        uses_.loop.stop();
+    });
 }
 
 }  // namespace clusterd

@@ -9,6 +9,7 @@
 #include "clusterd/programs/worker/enforcement.hpp"
 #include "clusterd/programs/worker/fences.hpp"
 #include "clusterd/programs/worker/floating_addresses.hpp"
+#include "clusterd/programs/worker/group_hooks.hpp"
 #include "clusterd/programs/worker/guard_state.hpp"
 #include "clusterd/programs/worker/network_watch.hpp"
 #include "clusterd/programs/worker/quorum_access.hpp"
@@ -37,6 +38,7 @@ public:
         NetworkWatch const& networks;
         QuorumAccess& quorum;
         ApiServer& api;
+        GroupHooks& hooks;
     };
     explicit EffectRunner(Uses const& uses) : uses_(uses) {}
 
