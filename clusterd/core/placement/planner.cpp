@@ -176,6 +176,7 @@ private:
             GroupDecision const* const seen = decided(*c);
             if (!seen || seen->owner == to || seen->draining_to) continue;
             GroupDecision& d = edit(*c);
+            taken_along_.insert(c);
             d.away_by_failure = d.away_by_failure || home(*c, d.owner);
             drain(*c, d, to, Severity::info, {.kind = Why::stays_with, .subject = g.name}, EventKind::stays_together);
         }
@@ -262,6 +263,8 @@ private:
     }
 
     void consider(GroupSpec const& g, GroupDecision const& d) {
+        // Its drain begins with this very plan, so no report can confirm yet that it has stopped: its owner may be starting it.
+        if (taken_along_.contains(&g)) return;
         if (!view_.member(d.owner)) {
             take_over_if_allowed(g);
         } else if (d.draining_to) {
@@ -462,6 +465,7 @@ private:
     PlanView const& view_;
     Decision const& current_;
     Plan plan_;
+    std::set<GroupSpec const*> taken_along_;  // by take_companions()
     mutable std::optional<bool> any_apart_;
 };
 

@@ -18,7 +18,8 @@ class DomainName(DomainControllers):
         keytab, settings = f"{self.run.lab.base}/dns.keytab", f"{self.run.lab.base}/krb5.conf"
         write_file(settings, kerberos_settings(own_address(alpha)))
         for node in self.nodes:
-            node.run(["sh", "-ec", "mkdir /run/krb5; cp $0 /run/krb5; mount -t overlay -o lowerdir=/run/krb5:/etc overlay /etc", settings])
+            node.run(["install", "-D", "-m", "644", settings, "/run/krb5/krb5.conf"])
+            node.run(["mount", "-t", "overlay", "-o", "lowerdir=/run/krb5:/etc", "overlay", "/etc"])
         self.prepare_boot(alpha)
         alpha.run(["samba-tool", "domain", "provision", "--server-role=dc", f"--realm={REALM}", "--domain=AD",
                    f"--adminpass={ADMIN_PASSWORD}", f"--host-ip={own_address(alpha)}", *self.options(alpha)], timeout=600)

@@ -76,7 +76,8 @@ class Proxies(Recipe):
 
 @scenario(daemons=False, fresh=True)
 def pidof_haproxy_fails_over(run):
-    """The address follows HAProxy, stays up when HAProxy is dead on both nodes, and fails back. The notify script is told each state."""
+    """The address follows HAProxy, stays up when HAProxy is dead on both nodes, and fails back.
+    The notify script is told each state."""
     pair, alpha, beta = Proxies(run), run.alpha, run.beta
     pair.prepare()
     for node in pair.nodes:
@@ -113,8 +114,8 @@ def pidof_haproxy_fails_over(run):
 
 @scenario(daemons=False, fresh=True)
 def hooks_start_haproxy(run):
-    """The check passes only where a hook has started HAProxy. A hook that hangs holds up no move, a reload repeats no hook, and the stop
-    hook runs after an emergency stop."""
+    """The check passes only where a hook has started HAProxy. A hook that hangs holds up no move, a reload repeats no
+    hook, and the stop hook runs after an emergency stop."""
     pair, alpha, beta = Proxies(run), run.alpha, run.beta
     pair.prepare(('label="haproxy"', 'label="haproxy" weight="10"'), ('failback="immediate"', ""), ("<hook ", """
         <hook on="start" command="/usr/sbin/haproxy -D -f /run/lab/haproxy.cfg"/>

@@ -24,6 +24,8 @@ mutant("starts-before-the-first-results", "A group starts before it is known whi
        ("reconciler_group_checks.cpp", "peer_could_run && «may_leave» &&", "false"))
 mutant("companions-stay-behind", "A group fails over without its companions.",
        (PLANNER, "if («g.companions.places && decided(g)->draining_to») take_companions", "false"))
+mutant("companion-handed-over-at-once", "A report from before a companion was drained is accepted as proof that it has stopped.",
+       (PLANNER, "if («taken_along_.contains(&g)») return;", "false"))
 mutant("moves-although-a-companion-cannot", "A group fails over although a companion cannot move.",
        (PLANNER, "else if («companions_can_move(g, to)») {", "true"))
 mutant("companions-stay-separated", "A group that is not on the node of its anchor stays there.",

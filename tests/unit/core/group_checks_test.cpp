@@ -42,6 +42,7 @@ TEST(GroupChecks, TheGroupMovesToTheLowerPenaltyAndSaysWhy) {
     EXPECT_EQ(decode_cause(table.web().cause), (GroupCause{GroupCause::Kind::checks_fail, "alpha", "proxy"}));
     EXPECT_EQ(table.reasons.at(0).kind, EventKind::healthier_node);
     EXPECT_TRUE(table.reasons.at(0).evidence.ends_with(text_of(reasons::penalties(100, "alpha", 10, "beta"))));
+    table.say(a, ResourceState::offline);
     EXPECT_EQ(table.go_on().owner, b);
     EXPECT_TRUE(table.web().failovers.empty());
 }
@@ -206,6 +207,7 @@ TEST(GroupRoles, FollowTheGroupButNotARestart) {
     EXPECT_EQ(next(), GroupRole::active);
     bench.slow.clear();
     EXPECT_EQ(next(), GroupRole::standby);
+    bench.check("web", Health::ok, 1);
     bench.check("web", Health::failed);
     bench.check("web", Health::failed);
     EXPECT_EQ(next(), GroupRole::fault);
@@ -260,6 +262,15 @@ TEST(Companions, AFailureOfEitherMovesBothInOneDecision) {
         table.decision.groups.at(failed).failovers.clear();
         EXPECT_EQ(table.go().draining_to, a);
     }
+}
+
+TEST(Companions, AStoppedCompanionIsNotHandedOverInTheDecisionThatDrainsIt) {
+    CompanionTable table;
+    table.say(a, ResourceState::offline);
+    table.fails_on(a);
+    table.go();
+    EXPECT_EQ(table.db().owner, a);
+    EXPECT_EQ(table.db().draining_to, b);
 }
 
 TEST(Companions, ShareTheirChecks) {
