@@ -60,6 +60,14 @@ std::vector<Problem> advice_on(Spec const& spec) {
         for (std::string const& warning : fence_warnings(fence, spec)) advice.push_back(advice_for(fence.device, warning));
     for (GroupSpec const& group : spec.groups) {
         advise_on_unused_storage(group, advice);
+        for (GroupCheckSpec const& check : group.checks) {
+            auto const advise = descriptor_of(check.health).advise_on_check;
+            ResourceSpec place;
+            place.type = "group";
+            place.name = group.name;
+            place.line = group.line;
+            if (auto const warning = advise ? advise(check.health) : std::nullopt) advice.push_back(advice_for(place, *warning));
+        }
         for (ResourceSpec const& resource : group.resources) advise_on_resource(group, resource, advice);
     }
     return advice;

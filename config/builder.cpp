@@ -64,6 +64,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_warm();
     check_both_nodes();
     check_possible();
+    check_companions();
     check_room();
     check_addresses();
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
@@ -255,17 +256,19 @@ void SpecBuilder::group(Element const& e) {
     made.priority = static_cast<int>(given.integer("priority"));
     made.apart = given.text("apart");
     made.after = given.text("after");
+    made.with = given.text("with");
     made.follows_replica = given.text("follows-replica");
     std::size_t const index = spec_.groups.size();
     if (given.given("follows-replica"))
         replica_references_.push_back({given.what(), "follows-replica", made.follows_replica, given.line("follows-replica"), index, {}});
     if (given.given("preferred"))
         node_references_.push_back({given.what(), "preferred", given.text("preferred"), given.line("preferred"), index, {}});
-    for (char const* attribute : {"apart", "after"})
+    for (char const* attribute : {"apart", "after", "with"})
         if (given.given(attribute)) group_references_.push_back({given.what(), attribute, given.text(attribute), given.line(attribute), index, {}});
     if (index == config_max_groups)
         problems_.error(e.GetLineNum(), given.what() + ": too many groups; the limit is " + std::to_string(config_max_groups));
-    children(e, {}, [&](Element const& r) { resource(r, made); });
+    children(e, {{"health", [&](Element const& h) { group_check(h, made); }}, {"hook", [&](Element const& h) { hook(h, made); }}},
+             [&](Element const& r) { resource(r, made); });
     if (given.text("order") == "listed") order_as_listed(made);
     if (e.FirstChildElement() == nullptr)
         problems_.warning(e.GetLineNum(), given.what() + ": a group without resources does nothing");
@@ -353,7 +356,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     of.resources.push_back(std::move(made));
 }
 
-void SpecBuilder::health(Element const& e, ResourceSpec& of) {
+void SpecBuilder::health(Element const& e, ResourceSpec& of, std::string const& owner) {
     char const* const type = e.Attribute("type");
     TypeInfo const* const agent = type != nullptr ? find_agent(type) : nullptr;
     if (agent == nullptr) {
@@ -361,7 +364,7 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
         std::vector<std::string_view> const& names = element("health").attributes.front().choices;
         std::string known;
         for (std::string_view name : names) known += (known.empty() ? "" : ", ") + std::string(name);
-        std::string const what = "<health> of resource " + quoted(of.name) + ": attribute 'type'";
+        std::string const what = "<health> of " + owner + " " + quoted(of.name) + ": attribute 'type'";
         problems_.error(e.GetLineNum(), type == nullptr ? what + " is missing; use one of " + known
                                                         : what + ": " + quoted(type) + " isn't a health check type" +
                                                               did_you_mean(type, names) + (nearest(type, names).empty() ? ";" : "") + " valid types: " + known);
@@ -369,7 +372,8 @@ void SpecBuilder::health(Element const& e, ResourceSpec& of) {
     }
     ElementAttributes const given(e, {&element("health").attributes, &agent->attributes}, problems_);
     children(e, {});
-    std::string const what = given.what() + " of resource " + quoted(of.name);
+    std::string const what = given.what() + " of " + owner + " " + quoted(of.name);
+    if (!of.type.empty()) refuse_group_check_attributes(given, what);
     HealthSpec made;
     made.type = agent->name;
     made.attributes = given.of(agent->attributes);

@@ -42,7 +42,13 @@ private:
     void group(Element const& element);
     void order_as_listed(GroupSpec& group);  // in builder_order.cpp
     void resource(Element const& element, GroupSpec& group);
-    void health(Element const& element, ResourceSpec& resource);
+    void health(Element const& element, ResourceSpec& resource, std::string const& owner = "resource");
+    void group_check(Element const& source, GroupSpec& group);  // this and the next five: builder_group_checks.cpp
+    void hook(Element const& source, GroupSpec& group);
+    void refuse_group_check_attributes(ElementAttributes const& given, std::string const& what);
+    void check_companions();
+    void check_companion(GroupSpec const& group, std::vector<GroupSpec const*> const& members);
+    void share_possible_nodes(GroupSpec const& anchor);
     void restart(Element const& element, ResourceSpec& resource);
     void param(Element const& e, ResourceSpec& of);
     void real_server(Element const& source, ResourceSpec& of);  // in builder_real_servers.cpp

@@ -219,7 +219,7 @@ void SpecBuilder::check_group_references() {
         } else if (r.attribute == "after") {
             after[spec_.groups[r.group].name].push_back(r.name);
             lines[spec_.groups[r.group].name] = r.line;
-        } else {
+        } else if (r.attribute == "apart") {
             GroupSpec const& g = spec_.groups[r.group];
             auto const to = std::find_if(spec_.groups.begin(), spec_.groups.end(), [&](GroupSpec const& h) { return h.name == r.name; });
             if (g.preferred && to->preferred == g.preferred)

@@ -72,7 +72,7 @@ public:
     }
 
     void fill(ShownElement& shown, std::string_view parent) {
-        if (parent == "group") {
+        if (parent == "group" && find_type(shown.name) != nullptr) {
             fill_resource(shown);
         } else {
             for (ElementInfo const& info : elements())

@@ -291,6 +291,7 @@ struct Cluster {
     void resource_breaks(NodeIndex n, std::string const& resource);  // dies, and can't be started there any more
     void upgrade(NodeIndex n, Ns takes);             // the worker ends cleanly, and a new one goes on
     void step_wall_clock(NodeIndex n, Ns by);
+    void check_result(NodeIndex n, event::HealthResult result) { if (machine(n).up()) deliver(machine(n), std::move(result)); }  // of a group's check
     void resource_dies_unseen(NodeIndex n, std::string const& resource);
     void command(NodeIndex n, Command const& command);
     void leave(NodeIndex n);

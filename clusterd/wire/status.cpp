@@ -2,6 +2,7 @@
 #include "clusterd/wire/status.hpp"
 
 #include "clusterd/wire/diagnosis_json.hpp"
+#include "clusterd/wire/group_checks_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
 #include "clusterd/wire/replication_json.hpp"
 
@@ -215,6 +216,8 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     out.time_or_null(",\"maintenance_until\":", g.maintenance_until, g.maintenance_until != 0 && g.maintenance_until != maintenance_without_end);
     out.field(",\"protection\":", spelt(protections, g.protection));
     out.field(",\"shared_disk\":", g.shared_disk);
+    if (!g.with.empty()) out.field(",\"with\":", g.with);
+    if (!g.checks.empty()) out.raw(",\"checks\":"), out.raw(group_checks_json(s, g));
     out.raw(",\"resources\":[");
     for (auto const& r : g.resources) {
         if (&r != &g.resources.front()) out.raw(",");
@@ -334,6 +337,8 @@ GroupStatus read_group(Status& s, Fields const& in) {
     g.wanted_online = wanted == "online";
     g.cause = in.text_or_null("cause");
     g.note = in.text_or_null("note");
+    g.with = in.text_or_null("with");
+    if (in.has("checks")) in.each("checks", [&](Fields const& check) { g.checks.push_back(read_group_check(s, check)); });
     if (in.has("failovers_in_window")) g.failovers_in_window = in.small("failovers_in_window");
     g.failovers_until = times_of(in, "failovers_count_until");
     if (in.has("failover_limit")) g.failover_limit = in.small("failover_limit");

@@ -22,6 +22,7 @@ void check_route_readiness(ReadinessCheck& check) {
 
 void check_network_name_readiness(ReadinessCheck& check) {
     check.require_program("nsupdate", "bind9-dnsutils");
+    if (check.resource.attributes.contains("gss-keytab")) check.require_program("kinit", "krb5-user");
 }
 
 }  // namespace clusterd

@@ -8,6 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     std::string const in(reinterpret_cast<char const*>(data), size);
     clusterd::DnsUpdate update{.server = "10.0.0.53", .name = "web.shop.test", .addresses = {*clusterd::parse_address("10.0.0.100")}, .token = "abc"};
     for (bool const succeeded : {false, true}) {
+        clusterd::read_gss_nsupdate(succeeded, in, update, "account@EXAMPLE.COM");
         auto const answer = clusterd::read_nsupdate(succeeded, in, update, "key");
         if (answer.message.size() > 700) std::abort();
         if (!succeeded && answer.what == clusterd::NsupdateAnswer::What::done) std::abort();

@@ -46,7 +46,7 @@ endif()
 file(GLOB scenario_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.py)
 foreach(path ${scenario_files})
   cmake_path(GET path STEM file)
-  if(file MATCHES "^(__init__|domain_controller|search)$")   # The two recipes take minutes: run them with lab.py.
+  if(file MATCHES "^(__init__|active_directory_name|domain_controller|search)$")   # The two recipes take minutes: run them with lab.py.
     continue()
   endif()
   if(file STREQUAL "ipvs")   # It needs Debian's kernel: tests/vm/ipvs runs it.
@@ -63,6 +63,7 @@ set_tests_properties(lab/links lab/hostile lab/isolation lab/reservations lab/ad
 set_tests_properties(lab/copies lab/mariadb lab/ocf_promotable lab/postgres lab/postgres_faults lab/redis_faults lab/redis_pair
                      lab/redis_recipes lab/sentinel PROPERTIES LABELS servers TIMEOUT 1500)
 set_tests_properties(lab/mariadb lab/postgres PROPERTIES COST 100)
+set_tests_properties(lab/group_checks lab/api_address PROPERTIES LABELS servers)
 set_tests_properties(lab/load PROPERTIES RUN_SERIAL TRUE)   # takes all of both cores
 
 # What the README's first command shows, without its building.

@@ -5,6 +5,7 @@
 #include "clusterd/wire/diagnosis.hpp"
 #include "clusterd/wire/event_kinds.hpp"
 #include "clusterd/wire/replication_status.hpp"
+#include "clusterd/wire/check_state.hpp"
 #include "clusterd/wire/status.hpp"
 
 #include <prometheus/metric_family.h>
@@ -140,6 +141,21 @@ void write_groups(std::ostream& out, Snapshot const& s) {
         took.add(group, known(s.counts.failovers));
         gaps.add(group, known(s.counts.client_gaps));
     }
+    Samples checks("clusterd_group_check_state", pair), penalties("clusterd_group_penalty", pair);
+    for (GroupStatus const& g : s.status.groups)
+        for (auto n : {NodeIndex::a, NodeIndex::b}) {
+            std::string const& node = s.status.nodes[at(n)].name;
+            std::optional<int> penalty;
+            for (GroupCheckStatus const& check : g.checks) {
+                auto const& result = check.nodes[at(n)];
+                if (!result) continue;
+                checks.state({{"group", g.name}, {"check", check.label}, {"node", node}}, "state", result->state, {CheckState::pending, CheckState::passing, CheckState::failing, CheckState::unknown});
+                penalty = penalty.value_or(0) + (result->state == CheckState::failing ? check.weight : 0);
+            }
+            if (penalty) penalties.add({{"group", g.name}, {"node", node}}, *penalty);
+        }
+    checks.write(out);
+    penalties.write(out);
     for (auto const& [of, histogram] : s.counts.failover_phases) phases.add({{"group", of.first}, {"phase", of.second}}, histogram);
     for (auto const* each : {&state, &owner, &wanted, &maintenance, &failovers, &limit, &took, &phases, &gaps}) each->write(out);
 }
@@ -245,6 +261,8 @@ std::vector<Family> const& families() {
         {"clusterd_group_state", Kind::gauge, "group, state", "1 for the group's current state, and 0 for the other states."},
         {"clusterd_group_owner", Kind::gauge, "group, node", "1 if the node owns the group."},
         {"clusterd_group_wanted_online", Kind::gauge, "group", "0 if an operator took the group offline, otherwise 1."},
+        {"clusterd_group_check_state", Kind::gauge, "group, check, node, state", "1 for the state of a group's check on a node: pending, passing, failing or unknown."},
+        {"clusterd_group_penalty", Kind::gauge, "group, node", "The sum of the weights of the group's checks that fail on a node."},
         {"clusterd_group_maintenance", Kind::gauge, "group", "1 while the group is in maintenance."},
         {"clusterd_group_failovers_in_window", Kind::gauge, "group", "The number of recent failovers that count against the group's failover limit. Only failovers caused by a failure count."},
         {"clusterd_group_failover_limit", Kind::gauge, "group", "The number of failovers that a group may have within the group's time window. Further failovers are delayed, or forbidden if the attribute 'failover-limit' is set."},

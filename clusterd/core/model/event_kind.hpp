@@ -55,6 +55,10 @@ enum class EventKind : std::uint8_t {
     repaired = 48,
     stray = 49,
     replica_problem = 50,
+    group_check = 55,
+    hook = 56,
+    healthier_node = 57,
+    stays_together = 58,
     // what a node stands on
     network_down = 60,
     network_up = 61,

@@ -177,6 +177,37 @@ struct FailbackSpec {
     bool operator==(FailbackSpec const&) const = default;
 };
 
+// A check of a group. It runs on both nodes, and its results decide which node is healthier (penalty.hpp).
+struct GroupCheckSpec {
+    HealthSpec health;
+    std::string label;     // It is unique within the group.
+    int rise = 1;          // A failing check passes again after this many passes in a row.
+    int weight = 100;
+    bool is_fault = true;  // The file sets no weight, so a standby on which the check fails runs the `fail` hooks.
+    bool operator==(GroupCheckSpec const&) const = default;
+};
+
+enum class HookEvent : std::uint8_t { start, stop, fail, shutdown };
+
+// A command that a node runs when its role for a group changes (placement/group_role.hpp).
+struct HookSpec {
+    enum class Arguments : std::uint8_t { none, keepalived, keepalived_group };
+    std::array<bool, 4> events{true, true, true, false};  // Indexed by HookEvent.
+    std::string command, user;
+    Duration timeout = std::chrono::seconds(10);
+    Arguments arguments = Arguments::none;
+    std::string instance;  // This and `priority` are values for those arguments.
+    int priority = 100;
+    bool runs_on(HookEvent event) const { return events[static_cast<std::size_t>(event)]; }
+    bool operator==(HookSpec const&) const = default;
+};
+
+// The groups that stay together, as places in Spec::groups (companions.hpp). They follow from `with`, so they are no difference.
+struct Companions {
+    std::shared_ptr<std::vector<std::size_t> const> places;  // It is null for a group that is on its own.
+    friend bool operator==(Companions const&, Companions const&) { return true; }
+};
+
 struct GroupSpec {
     enum class Start : std::uint8_t { automatic, manual, as_was };
     std::string name;
@@ -192,6 +223,10 @@ struct GroupSpec {
     Start start = Start::automatic;
     int priority = 0;          // higher first
     std::string apart, after;  // names of groups, or empty
+    std::string with = {};     // The group on whose node this group stays, or empty.
+    Companions companions = {};
+    std::vector<GroupCheckSpec> checks = {};
+    std::vector<HookSpec> hooks = {};
     std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
     bool operator==(GroupSpec const&) const = default;
 };

@@ -51,6 +51,11 @@ struct ResourceStatus {
     std::optional<ResourceReport> on_standby;  // Of a resource that runs on both nodes, if the other node reports.
     std::vector<std::int64_t> restarts_until;  // wall clock, ms: until when each restart in the window counts, the oldest first
 };
+struct GroupCheckStatus {
+    std::string label, type;
+    int weight = 0;
+    std::array<std::optional<GroupCheckReport>, 2> nodes;  // It is absent for a node that does not report.
+};
 struct GroupStatus {
     std::string name;
     GroupState state = GroupState::unknown;
@@ -66,6 +71,8 @@ struct GroupStatus {
     std::vector<ResourceStatus> resources;
     std::string note = {};  // Full sentences on why the group does not fail over or fail back now, and when it will. Often empty.
     bool failover_backoff = false;  // Failovers beyond failover_limit are delayed, not forbidden.
+    std::string with = {};
+    std::vector<GroupCheckStatus> checks = {};
 };
 struct QuorumStatus {
     std::string disk;

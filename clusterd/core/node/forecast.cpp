@@ -1,6 +1,7 @@
 #include "clusterd/core/node/forecast.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/placement/check_rules.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 
@@ -22,6 +23,7 @@ public:
             if (!from.reports[at(n)]) continue;
             Reconciler& r = nodes_[at(n)].emplace(n, Incarnation{1});
             r.configure(from.spec, now_);
+            r.assume_checks(*from.reports[at(n)]);
             for (auto const& [name, report] : from.reports[at(n)]->resources) r.assume_restarts(now_, name, report.restarts_in_window);
         }
         settle(false);  // what is under way now is over, as it was meant
@@ -60,6 +62,7 @@ public:
 
     void run() {
         settle(true);
+        for (std::string& remark : check_remarks(from_.spec, decision_, view().reports)) result.remarks.push_back(std::move(remark));
         for (auto& g : result.groups) {
             GroupSpec const* const spec = find_group(from_.spec, g.name);
             g.to = name(decision_.groups.at(g.name).owner);

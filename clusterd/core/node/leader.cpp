@@ -1,6 +1,7 @@
 #include "clusterd/core/node/leader.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/operator_events.hpp"
 #include "clusterd/core/node/vote_list.hpp"
@@ -216,6 +217,8 @@ void Leader::accept(PlanView const& view, Command const& command, Answer answer)
     answers_.push_back(std::move(answer));
     GroupSpec const* const group =
         command.verb == Verb::outdate ? group_of_mirror(view.spec, command.target) : find_by_name(view.spec, command.target).group;
+    if (group && command.verb == Verb::reset)
+        for (GroupSpec const* member : companions_of(view.spec, *group)) failback_holds_.forget(member->name);
     bool const loses_data = command.verb == Verb::accept_loss;
     plan_event(loses_data ? Severity::critical : Severity::info, loses_data ? EventKind::loss_accepted : EventKind::command,
                command_event(command), group ? group->name : "");

@@ -15,6 +15,7 @@
 namespace clusterd {
 
 struct ForecastInput;
+struct RoleFacts;
 
 // What a node finds when it starts.
 struct StartState {
@@ -46,6 +47,7 @@ public:
     ForecastInput forecast_input(Now now) const;  // for "what would happen if" (forecast.hpp), of what this node knows now
     Spec const& spec() const;      // of the configuration that counts now
     ConfigPtr config() const;
+    RoleFacts role_facts() const;  // for hooks (placement/group_role.hpp); valid until the next step
     Instant permit_end() const;    // long_ago: none
     bool idle() const;             // no resource does, or may do, anything here
     DecisionId stored_id() const;    // newest stored here

@@ -1,5 +1,7 @@
 // What a node says about itself and its pair. Reads, decides nothing.
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/placement/check_rules.hpp"
+#include "clusterd/core/placement/group_role.hpp"
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -169,6 +171,10 @@ StatusFacts core_facts(Node::Impl const& n, Now now) {
 
 }  // namespace
 
+RoleFacts Node::role_facts() const {
+    return {impl_->reconciler.report(), impl_->replication.acting().get(), impl_->view.may_run(), impl_->view.may_start()};
+}
+
 Status Node::status(Now now) const {
     Impl const& n = *impl_;
     Membership const& m = n.membership;
@@ -243,6 +249,8 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
         group.name = g.name;
         group.failover_limit = g.failover_limit;
         group.failover_backoff = g.failover_backoff;
+        group.with = g.with;
+        group.checks = check_status(g, reports);
         group.protection = protection_of(g, !n.spec().watchdog.device.empty());
         group.shared_disk = has_shared_disk(g);
         group.resources.reserve(g.resources.size());

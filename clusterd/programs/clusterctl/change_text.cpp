@@ -88,6 +88,9 @@ std::string differences(GroupSpec const& was, GroupSpec const& is, Spec const& s
     differing(all, "priority", was.priority, is.priority);
     differing(all, "apart", was.apart, is.apart);
     differing(all, "after", was.after, is.after);
+    differing(all, "with", was.with, is.with);
+    if (was.checks != is.checks) all.push_back("health checks");
+    if (was.hooks != is.hooks) all.push_back("hooks");
     differing(all, "follows-replica", was.follows_replica, is.follows_replica);
     return fmt::format("{}", fmt::join(all, "; "));
 }

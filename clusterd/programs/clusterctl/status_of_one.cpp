@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/status_of_one.hpp"
 
 #include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/status_text.hpp"
 #include "clusterd/wire/status.hpp"
 
@@ -81,7 +82,7 @@ std::string selected_groups_text(Status const& status, std::vector<GroupStatus> 
             if (resource.stale_ms > 0) note(resource.name, "its owner last reported " + for_people(resource.stale_ms) + " ago");
         }
     }
-    return "\n" + table.text(paint) + (notes.empty() ? "" : "\n" + notes);
+    return "\n" + table.text(paint) + group_checks_text(status, groups, paint) + (notes.empty() ? "" : "\n" + notes);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // Lays the status out in 80 columns.
 #include "clusterd/programs/clusterctl/status_text.hpp"
+#include "clusterd/programs/clusterctl/group_checks_text.hpp"
 
 #include "clusterd/programs/clusterctl/watch.hpp"
 #include "clusterd/wire/replication_status.hpp"
@@ -177,7 +178,7 @@ std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms
     std::string const leads = s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader";
     std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
     std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms);
-    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + replicas_and_clones_text(s, paint, now_ms);
+    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms);
     std::string root, others;
     for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);
     auto const paragraph = [](std::string const& text) { return text.empty() ? text : "\n" + text; };

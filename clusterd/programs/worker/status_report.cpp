@@ -201,6 +201,7 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
                     "events and failovers cannot be saved, so a restart of clusterd will lose this history: " + error);
     warn_unless_empty(status, Cause::metrics_port, from_.metrics.problem());
     warn_of_each(status, Cause::alerts_failing, from_.recorder.alerts().warnings());
+    from_.hooks.add_warnings(status);
     for (Reason const& warning : start_warnings_) status.warn(Cause::start_warning, text_of(warning));
     if (status.facts.has_state) from_.config_file.warn(from_.node.config()->hash, status);
     warn_unless_empty(status, Cause::clock_rate, from_.heartbeats.clock_rate_warning());

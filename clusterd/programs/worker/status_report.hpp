@@ -17,6 +17,7 @@
 #include "clusterd/programs/worker/network_watch.hpp"
 #include "clusterd/programs/worker/observations.hpp"
 #include "clusterd/programs/worker/quorum_access.hpp"
+#include "clusterd/programs/worker/group_hooks.hpp"
 #include "clusterd/programs/worker/standby.hpp"
 
 #include <vector>
@@ -37,6 +38,7 @@ public:
         Standby const& standby;
         GuardState const& guard_state;
         Hosts const& hosts;
+        GroupHooks const& hooks;
         Fences const& fences;
         Enforcement const& enforcement;
         FloatingAddresses const& addresses;

@@ -154,6 +154,9 @@ bool store_runtime_drop_ins(std::map<std::string, std::string> const& texts) {
 std::set<std::string> units_needed_by(Spec const& spec) {
     std::set<std::string> units;
     for (GroupSpec const& group : spec.groups)
+        for (GroupCheckSpec const& check : group.checks)
+            if (check.health.type == "unit") units.insert(check.health.attributes.at("unit"));
+    for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             for (std::string const& server : descriptor_of(resource).server_units) units.insert(server);
             if (resource.type == "service") units.insert(resource.attributes.at("unit"));

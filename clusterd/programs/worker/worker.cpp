@@ -42,6 +42,7 @@ void Worker::step(Event const& event) {
     guard_state_->publish_stop_deadline();
     managed_units_->follow(node_.config(), node_.decision(), enforcement_->has_permit(now.mono));
     addresses_->after_step(now.mono);
+    hooks_->after_step(event);
     quorum_->after_step();
 }
 
@@ -234,6 +235,7 @@ void Worker::create_resource_parts(WorkerStart const& start) {
         queue_.dispatch(std::move(event));
     });
     hosts_->identify(self_, start.node.incarnation);
+    hooks_ = std::make_unique<GroupHooks>(loop_, node_, *hosts_, recorder_, options_.run_dir);
     fences_ = std::make_unique<Fences>(
         loop_, *hosts_, self_,
         Fences::Callbacks{
@@ -333,7 +335,7 @@ Result<Done> Worker::open(StartWarnings const& warnings) {
 void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
     StatusReport::Sources const sources{loop_,        node_,         *store_,       counts_,     recorder_,
                                         versions_,    observations_, metrics_,      *standby_,   *guard_state_,
-                                        *hosts_,      *fences_,      *enforcement_, *addresses_, *config_file_,
+                                        *hosts_,      *hooks_, *fences_,      *enforcement_, *addresses_, *config_file_,
                                         *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_};
     report_ = std::make_unique<StatusReport>(self_, sources, start_warnings);
 }
@@ -350,7 +352,7 @@ Result<Done> Worker::create_api_and_effects() {
     EffectRunner::Uses const for_effects{loop_,     node_,           *store_,     peer_,         queue_,
                                          recorder_, config_changes_, *guard_,     *guard_state_, *hosts_,
                                          *fences_,  *enforcement_,   *addresses_, *clients_,     heartbeats_->links(),
-                                         *replica_, *networks_,      *quorum_,    api_->server()};
+                                         *replica_, *networks_,      *quorum_,    api_->server(), *hooks_};
     effects_ = std::make_unique<EffectRunner>(for_effects);
     return Done{};
 }

@@ -89,6 +89,7 @@ private:
     std::unique_ptr<GuardClient> guard_;
     std::unique_ptr<GuardState> guard_state_;
     std::unique_ptr<Hosts> hosts_;
+    std::unique_ptr<GroupHooks> hooks_;
     std::unique_ptr<Fences> fences_;
     std::unique_ptr<ManagedUnits> managed_units_;
     std::unique_ptr<ManagedMounts> managed_mounts_;

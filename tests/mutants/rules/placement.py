@@ -57,7 +57,7 @@ mutant("paused-node-is-given-groups", "Groups are assigned to a paused node.",
 mutant("no-failover-limit", "The failover limit is ignored.",
        (PLANNER, "if («!may_fail_over(g, seen, report, view_.now.wall_ms)» ||", "false"))
 mutant("failed-there-sent-home", "A group fails back to the node on which the group has just failed.",
-       (PLANNER, "«!failed_there(seen, to)» && !flaps(", "true"))
+       (PLANNER, "«!failed_there(g, to)» && !flaps(", "true"))
 
 # ---- another configuration while the cluster runs --------------------------------------------------------------------
 

@@ -29,6 +29,7 @@ constexpr char const* schema_tail = R"(
     <xs:keyref name="preferred-node" refer="node-names"><xs:selector xpath="group"/><xs:field xpath="@preferred"/></xs:keyref>
     <xs:key name="group-names"><xs:selector xpath="group"/><xs:field xpath="@name"/></xs:key>
     <xs:keyref name="apart-group" refer="group-names"><xs:selector xpath="group"/><xs:field xpath="@apart"/></xs:keyref>
+    <xs:keyref name="with-group" refer="group-names"><xs:selector xpath="group"/><xs:field xpath="@with"/></xs:keyref>
     <xs:keyref name="after-group" refer="group-names"><xs:selector xpath="group"/><xs:field xpath="@after"/></xs:keyref>
   </xs:element>
 </xs:schema>
@@ -130,6 +131,7 @@ std::string children_of_element(std::string_view name) {
     std::string choices;
     if (name == "group") {
         for (TypeInfo const& type : resource_types()) choices += child_element(type.name);
+        choices += child_element("health") + child_element("hook");
     }
     for (ElementInfo const& child : elements()) {
         if (name == "cluster" && child.parents == "<cluster>") choices += child_element(child.name);
