@@ -1,5 +1,6 @@
 // See builder.hpp: the element <quorum>, which names the pair's third vote.
 #include "clusterd/core/model/fence_kind.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "config/builder.hpp"
 
 #include <algorithm>
@@ -94,6 +95,19 @@ void SpecBuilder::check_tiebreaker() {
     }
     auto const gateway = parse_address(spec_.tiebreaker.gateway);
     if (!gateway) return;
+    if (!spec_.fences.empty())
+        problems_.error(quorum_line_, "<quorum>: a gateway cannot be combined with <fence>, because both nodes could fence each "
+                                      "other; use <quorum fence=\"yes\"/>, which is also the stronger vote");
+    for (GroupSpec& group : spec_.groups) {
+        auto const holds_data = [](ResourceSpec const& resource) { return descriptor_of(resource).holds_shared_data; };
+        bool const declared = group.shares_data;
+        group.shares_data = declared || std::ranges::any_of(group.resources, holds_data);
+        if (declared || fails_over_on_gateway(group)) continue;
+        problems_.warning(group.line, "<group name=" + quoted(group.name) +
+                                          ">: with a gateway as the third vote, this group does not fail over when its node is "
+                                          "lost, because " +
+                                          std::string(why_no_gateway_failover(group)) + "; a witness has no such limit");
+    }
     for (auto const* uses : {&link_addresses_, &ip_addresses_})
         for (AddressUse const& use : *uses)
             if (use.address == *gateway)

@@ -46,8 +46,8 @@ bool Cluster::may_be_on_both(ResourceSpec const& r) {
 void Cluster::check_two_owners(std::string const& resource) {
     if (active(NodeIndex::a, resource) && active(NodeIndex::b, resource)) {
         bool const may = may_be_on_both(*machines[0].running.at(resource).spec) && may_be_on_both(*machines[1].running.at(resource).spec);
-        if (!may) throw Violation("1", resource + " runs on both nodes");
-        probe("what is warm ran on both nodes");
+        if (!may && !two_owners_excused(resource)) throw Violation("1", resource + " runs on both nodes");
+        probe(may ? "what is warm ran on both nodes" : "a group ran on both nodes in a partition");
     }
     if (!memory.configurations.empty()) check_held_once();
 }
@@ -59,10 +59,12 @@ void Cluster::check_permit(Machine& m, Instant end) {
     std::size_t const mine = at(m.self);
     Role const role = m.resume.role;
     std::string const who = name_of(m.self);
-    if (role == Role::seeking) throw Violation("2", who + " gets a permit while it seeks");
+    bool const keeps_it = has_tiebreaker() && permitted(m.self);
+    if (role == Role::seeking && !keeps_it) throw Violation("2", who + " gets a permit while it seeks");
+    if (role == Role::seeking) probe("a node kept its permit without its peer");
     if (end - clock(m.self) > spec().timing.permit) throw Violation("2", who + " gets a permit longer than P");
     Machine const& o = machines[1 - mine];
-    if (!o.has_resume || !permitted(o.self) || stale(o.self) || stale(m.self)) return;
+    if (has_gateway() || !o.has_resume || !permitted(o.self) || stale(o.self) || stale(m.self)) return;
     if (role == Role::alone && o.resume.role == Role::alone) throw Violation("2", "both nodes are alone with a valid permit");
     if (role != Role::joined && memory.took[1 - mine])
         throw Violation("2", who + " gets a permit after " + name_of(o.self) + " took over");
@@ -137,13 +139,23 @@ void Cluster::made(Machine& m, DecisionPtr const& d) {
         auto const base = memory.decisions.find(built_on);
         // Not against `base`, which may never have counted.
         // Nor where it is older: of a leader that was paused, and doesn't know yet that it leads no more.
-        if (auto const last = memory.decisions.find(memory.committed); last != memory.decisions.end() && memory.committed < d->id) check_given_to_paused(*last->second.decision, *d);
+        if (auto const last = memory.decisions.find(memory.committed); last != memory.decisions.end() && memory.committed < d->id && !has_gateway()) check_given_to_paused(*last->second.decision, *d);
         bool const next_of_term = built_on.term == d->id.term && built_on.index + 1 == d->id.index;
         if (m.resume.role == Role::joined && next_of_term && base != memory.decisions.end()) check_moved(*base->second.decision, *d);
-        if (m.resume.role == Role::alone && base != memory.decisions.end()) check_takeover(m, *base->second.decision, *d);
+        if (m.resume.role == Role::alone && has_tiebreaker() && !has_gateway()) check_peer_was_fenced(m, *d);
+        if (m.resume.role == Role::alone && base != memory.decisions.end() && !has_gateway()) check_takeover(m, *base->second.decision, *d);
     } else if (it->second.decision != d && !same(*it->second.decision, *d)) {
         throw Violation("3", "two decisions are named " + to_string(d->id));
     }
+}
+
+// With fence devices as the third vote, a node decides alone only after the process that it was joined with has ended.
+void Cluster::check_peer_was_fenced(Machine const& m, Decision const& d) {
+    if (m.resume.forced || has_one_vote(d)) return;
+    Machine const& peer = machine(other(m.self));
+    if (peer.guard && peer.incarnation == m.resume.joined_with)
+        throw Violation("fence", std::string(name_of(m.self)) + " decides alone although its peer was not switched off");
+    probe("a node decided alone after fencing");
 }
 
 bool Cluster::descends(DecisionId from, DecisionId ancestor) const {
@@ -176,14 +188,15 @@ void Cluster::check_acted(Machine& m, bool starts) {
     if (QuorumDisk const* on = votes == disk.id ? &disk : former != former_disks.end() ? &former->second : nullptr) stored += on->slot[0].newest >= id || on->slot[1].newest >= id;
     int const enough = has_one_vote(*d) ? 1 : 2;
     if (enough == 1) probe("a node left and gave its vote back");
-    if (stored < enough && !m.resume.forced) throw Violation("3", who + " acts on " + to_string(id) + ", which is stored at only " + std::to_string(stored) + " of three");
+    if (role == Role::alone && has_gateway()) probe("a node decided alone on the gateway vote");
+    if (stored < enough && !m.resume.forced && !(role == Role::alone && has_tiebreaker())) throw Violation("3", who + " acts on " + to_string(id) + ", which is stored at only " + std::to_string(stored) + " of three");
     DecisionId const last = memory.committed;
-    bool const loss_accepted = m.resume.forced && id > last;  // by an operator
+    bool const loss_accepted = (m.resume.forced && id > last) || has_gateway();  // by an operator, or by the choice of that vote
     if (id != last && !loss_accepted && !descends(std::max(id, last), std::min(id, last)))
         throw Violation("3", who + " acts on " + to_string(id) + ", which does not follow from the committed " + to_string(last));
     if (id <= last) return;
     memory.committed = id;
-    if (auto const before = memory.decisions.find(last); before != memory.decisions.end() && made_it != memory.decisions.end())
+    if (auto const before = memory.decisions.find(last); before != memory.decisions.end() && made_it != memory.decisions.end() && !has_gateway())
         count_failovers(*before->second.decision, *made_it->second.decision);
     if (made_it != memory.decisions.end()) {
         Decision const& committed = *made_it->second.decision;

@@ -15,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <queue>
 #include <set>
 #include <stdexcept>
@@ -81,6 +82,9 @@ struct Conditions {
     bool winner_keeps_all = false;              // nor on a node that was joined and becomes alone
     std::string only_fault;                     // what is wrong meanwhile, for the message
     std::array<bool, 2> network_well{true, true};
+    std::array<bool, 2> cable_cut{};            // The node reaches neither the gateway nor the other node's addresses.
+    bool gateway_down = false;
+    bool lan_split = false;                     // Both nodes may reach the gateway, but not each other's addresses.
     std::array<std::set<std::string>, 2> networks_down;  // some of them, by name
     std::array<std::set<std::string>, 2> cannot_run;     // resources that fail at each start
     std::array<std::set<std::string>, 2> blocked;        // Resources whose precondition is missing.
@@ -233,6 +237,9 @@ struct Memory {
     std::array<Term, 2> told_joined{};               // the highest term it ever said it is joined in
     std::map<Term, std::set<Incarnation>> offered_to;
     std::array<bool, 2> took{};             // took the other's groups over, and is alone since
+    std::array<Ns, 2> echoed{-never / 2, -never / 2};  // When each node last received a fresh echo.
+    bool partitioned = false;               // The one partition in which the gateway vote allows two owners has occurred.
+    Ns overlap_heard_since = never;         // Since then the nodes hear each other, and both run the same group.
     struct Given {
         Command command;
         Ns given = 0, ended = never;
@@ -307,6 +314,9 @@ struct Cluster {
     char const* bad_front(NodeIndex n) const;
     bool disk_usable(NodeIndex n) const;             // but for `conditions`: it is sound, and the node's process trusts it
     bool permitted(NodeIndex n) const;               // as guard and gate see it
+    bool has_tiebreaker() const { return spec().tiebreaker.kind != TiebreakerSpec::Kind::none; }
+    bool has_gateway() const { return spec().tiebreaker.kind == TiebreakerSpec::Kind::gateway; }
+    bool reaches_gateway(NodeIndex node) const;
     bool stale(NodeIndex n) const { return machine(n).paused || now < machine(n).stale_until; }
     // What runs there may run on the other one, too.
     bool excused(NodeIndex n) const { return machine(n).paused || now < machine(n).runs_until; }
@@ -424,6 +434,18 @@ private:
     void check_once(Machine& m, std::string const& name, std::uint64_t serial, std::size_t which);
     void everything_off(Machine& m, bool addresses_too);
 
+    // gateway.cpp
+    struct GatewayRound {
+        Ns pinged = -never / 2;
+        std::optional<event::AddressesProbed> probed;  // It is reported when the next round begins.
+    };
+    void gateway_round(Machine& prober, std::uint64_t instance, GatewayRound last);
+    std::set<std::string> silent_groups(Machine const& prober);
+    bool answers_for(NodeIndex node, GroupSpec const& group) const;
+    bool nodes_hear_each_other() const;
+    bool two_owners_excused(std::string const& resource) const;
+    void check_reunion();
+
     // mirror.cpp
     bool mirrored(Mirror const& mirror) const;
     void promote(Machine& m, Running const& r);
@@ -442,6 +464,7 @@ private:
     void check_acted(Machine& m, bool starts);
     void check_takeover(Machine& m, Decision const& before, Decision const& d);
     void check_permit(Machine& m, Instant end);
+    void check_peer_was_fenced(Machine const& m, Decision const& d);
     static bool may_be_on_both(ResourceSpec const& r);
     void check_two_owners(std::string const& resource);
     void check_start(Machine& m, Running const& r);

@@ -16,7 +16,7 @@ void Cluster::check_held_once() const {
     std::map<std::string, std::string> holders;
     for (auto const& m : machines)
         for (auto const& [name, r] : m.running) {
-            if (!active(m.self, name) || may_be_on_both(*r.spec)) continue;
+            if (!active(m.self, name) || may_be_on_both(*r.spec) || two_owners_excused(name)) continue;
             auto const [other_one, first] = holders.emplace(what_it_holds(*r.spec), std::string(name_of(m.self)) + "'s " + name);
             if (!first) throw Violation("1", other_one->first + " is held by " + other_one->second + " and by " + name_of(m.self) + "'s " + name);
         }

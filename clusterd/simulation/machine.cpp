@@ -138,6 +138,7 @@ void Cluster::start_worker(Machine& m, bool resume) {
         deliver_to(m, instance, event::NetworkState{i, well, {}});
     }
     deliver_to(m, instance, event::Tick{});
+    if (has_gateway()) after(0, [this, &m, instance] { gateway_round(m, instance, {}); });
     if (m.left_behind.empty() || !m.node || m.instance != instance) return;
     if (!m.emergency) left_behind(m);
     probe("what a dead worker left was stopped at once");

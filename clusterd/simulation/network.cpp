@@ -28,6 +28,8 @@ void Cluster::arrive(NodeIndex from, int link, Heartbeat const& h) {
     if (newest.incarnation == h.incarnation && h.sent < newest.sent) probe("a heartbeat came after a later one");
     else newest = {h.incarnation, h.sent};
     Machine& to = machine(other(from));
+    bool const fresh = to.node && !to.frozen && h.echo.incarnation == to.incarnation && clock(to.self) - h.echo.sent < spec().timing.suspect;
+    if (fresh) memory.echoed[at(to.self)] = now;
     if (to.powered) deliver(to, event::HeartbeatReceived{h, link});
 }
 

@@ -92,7 +92,7 @@ Last last_of(Cluster const& c, Concerns const& concerns) {
 
 void check_last_words(Cluster& c) {
     auto const found = c.memory.decisions.find(c.memory.committed);
-    if (found == c.memory.decisions.end()) return;
+    if (found == c.memory.decisions.end() || c.has_gateway()) return;  // A command may be overruled when the nodes meet.
     Decision const& d = *found->second.decision;
     auto const stands = [&](bool so, Command const& command, std::string const& what) {
         c.probe("an operator's last word was looked at");

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -27,7 +28,7 @@ std::vector<Trouble> troubles(Spec const& spec) {
     for (NodeIndex n : {NodeIndex::a, NodeIndex::b})
         for (Kind k : {Kind::power_lost, Kind::stopped}) all.push_back({k, n, {}, 0});
     all.push_back({Kind::links_cut, {}, {}, 0});
-    if (spec.quorum_disk)
+    if (spec.quorum_disk || third_vote_of(spec) == ThirdVote::gateway)
         for (std::optional<NodeIndex> n : {std::optional<NodeIndex>(), std::optional(NodeIndex::a), std::optional(NodeIndex::b)}) all.push_back({Kind::disk_lost, n, {}, 0});
     for (auto const& w : spec.networks)
         for (NodeIndex n : {NodeIndex::a, NodeIndex::b}) all.push_back({Kind::network_down, n, w.name, 0});
@@ -126,7 +127,8 @@ private:
         case Kind::disk_lost:
             for (NodeIndex n : nodes) {
                 disk_[at(n)] = false;
-                c_.disk_fails(n, true);
+                if (c_.has_gateway()) c_.conditions.cable_cut[at(n)] = true;
+                else c_.disk_fails(n, true);
             }
             return;
         case Kind::network_down:
@@ -145,7 +147,7 @@ private:
     // node runs everything or nothing, so the other one is no way out.
     bool healthy(NodeIndex n, GroupSpec const& g) const {
         if (!linked_ && c_.permitted(other(n))) return false;
-        bool const votes = (up_[0] && up_[1] && linked_) || (spec_.quorum_disk ? disk_[at(n)] : true);
+        bool const votes = (up_[0] && up_[1] && linked_) || (disk_[at(n)] && !waits_for_peer_after_boot(n));
         if (!up_[at(n)] || !votes) return false;
         return std::all_of(g.resources.begin(), g.resources.end(), [&](ResourceSpec const& r) {
             if (r.affects_group && broken(n, r.name)) return false;
@@ -154,6 +156,8 @@ private:
             });
         });
     }
+    // With a tiebreaker, a node that boots without its peer may have missed decisions. No configuration changes that.
+    bool waits_for_peer_after_boot(NodeIndex n) const { return c_.has_tiebreaker() && c_.machine(n).resume.joined_term == 0 && c_.machine(n).stored && !c_.permitted(n); }
     bool broken(NodeIndex n, std::string const& resource) const { return c_.conditions.cannot_run[at(n)].contains(resource); }
 
     // All of it but what can't run there, and needn't.
@@ -219,7 +223,9 @@ private:
         std::string const here = name_of(spec_, n), there = name_of(spec_, other(n));
         for (auto const& r : g.resources)
             if (r.affects_group && !r.possible[at(n)] && !g.possible[at(n)]) return r.name + " may run only on " + there + " (possible=\"" + there + "\"). Allow the resource on " + here + " too, or accept the downtime";
-        if (!c_.permitted(n) && !spec_.quorum_disk) return here + " has only one of two votes, and therefore has no quorum. Add a third vote with <quorum disk=\"...\"/>";
+        if (c_.has_gateway() && !c_.permitted(other(n)) && !fails_over_on_gateway(g))
+            return "the group does not fail over on the gateway vote, because " + std::string(why_no_gateway_failover(g)) + ". Use a witness as the third vote, or accept the downtime";
+        if (!c_.permitted(n) && third_vote_of(spec_) == ThirdVote::none) return here + " has only one of two votes, and therefore has no quorum. Add a third vote with <quorum disk=\"...\"/>";
         auto const& machine = c_.machine(n);
         if (!machine.node) return "clusterd is not running on " + here;
         Status const status = machine.node->status(c_.now_at(n));
@@ -262,7 +268,7 @@ std::string describe(Trouble const& t, Spec const& spec) {
     case Kind::power_back: return node + " has power again";
     case Kind::stopped: return "clusterd is stopped on " + node;
     case Kind::links_cut: return "all links between the nodes are cut";
-    case Kind::disk_lost: return node + (t.node ? " loses" : " lose") + " the quorum disk";
+    case Kind::disk_lost: return node + (t.node ? " loses" : " lose") + (spec.quorum_disk ? " the quorum disk" : " the gateway");
     case Kind::network_down: return "network " + t.what + " is down on " + node;
     case Kind::cannot_run: return t.what + " fails on " + node + " and cannot be restarted there";
     case Kind::dies: return t.what + " crashes";

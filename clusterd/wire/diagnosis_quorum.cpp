@@ -2,6 +2,7 @@
 //
 // `quorum init` on a disk that a node wrongly takes for the cluster's would let that node found a second cluster. It is therefore
 // recommended only if this node receives the peer's heartbeats, and neither node has ever stored a decision.
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/diagnosis_parts.hpp"
 
 #include <fmt/format.h>
@@ -92,10 +93,28 @@ void report_failed_disk(Findings& found) {
         .summary = fmt::format("the {} {}", found.third_vote(), unreachable ? "is unreachable" : "can't be used");
 }
 
+void examine_gateway(Findings& found) {
+    if (found.status.quorum.gateway_responds || found.facts.starting) return;
+    found
+        .add(Cause::quorum_unreachable, text_of(reasons::gateway_is_silent(found.status.quorum.tiebreaker.gateway)) + ".",
+             "Check the address in <quorum>, the route to that address, and that the router answers pings from this node.")
+        .summary = "the gateway does not respond";
+}
+
 }  // namespace
+
+std::string why_tiebreaker_gives_no_permit(Findings const& found) {
+    if (!found.facts.has_state) return "The first start of a pair needs both nodes.";
+    if (found.status.quorum.tiebreaker.kind == TiebreakerSpec::Kind::fence)
+        return "A node that starts without the other node fences nobody, because this node may have missed changes.";
+    if (!found.status.quorum.gateway_responds) return "The gateway does not respond either.";
+    return "The gateway responds, but another machine answers for an address of this node's groups, or this node has restarted "
+           "with a group that does not fail over on the gateway vote, or a configuration change was interrupted.";
+}
 
 void examine_quorum(Findings& found) {
     QuorumStatus const& quorum = found.status.quorum;
+    if (quorum.tiebreaker.kind == TiebreakerSpec::Kind::gateway) return examine_gateway(found);
     if (quorum.state == QuorumState::none || !found.facts.disk_checked) return;
     if (quorum.state == QuorumState::uninitialised) return report_empty_disk(found);
     bool const failed = quorum.state == QuorumState::failed;

@@ -1,10 +1,11 @@
 // sim_run: seeded runs of two simulated nodes and a quorum disk, each step checked against protocol.md's invariants.
 //
 //   sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--no-ordinary-days] [--verbose] [--log LINES] [--write-trace FILE]
+//   sim_run --third-vote fence|gateway [the same options, except --write-trace]
 //   sim_run --replay FILE-OR-FOLDER
 //
 // Prints what was covered. A seed that breaks an invariant is shrunk and told; exit 1. Exit 2: usage, or a probe never hit.
-#include "tests/sim/scenario.hpp"
+#include "tests/sim/tiebreakers.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -19,6 +20,7 @@
 namespace {
 
 using namespace clusterd::sim;
+using Tiebreak = clusterd::TiebreakerSpec::Kind;
 
 struct Options {
     std::uint64_t seeds = 200, from = 1;
@@ -28,6 +30,7 @@ struct Options {
     bool verbose = false, shrink = true, probes = true, go_on = false;  // go on: past the first that fails, of which only the others' first lines are told
     std::string write_trace, replay;
     bool ordinary_days = true;
+    Tiebreak tiebreak = Tiebreak::none;
     std::size_t log = 60;  // the last lines that are told of a run that fails
 };
 
@@ -51,10 +54,23 @@ char const* const must_happen[] = {"takeover by time", "takeover by stop mark", 
                                    "begun before it was decided whose it is", "a node left and gave its vote back", "guard stops before a worker whose timer is late",
                                    "a start waited for its precondition", "a resource was repaired in place", "waiting was checked for its cost", "a failover was delayed by back-off"};
 
+std::vector<char const*> required_probes(Tiebreak tiebreak) {
+    if (tiebreak == Tiebreak::none) return {std::begin(must_happen), std::end(must_happen)};
+    std::vector<char const*> all{"a node kept its permit without its peer", "liveness reached", "a mirror went on alone", "a node left and gave its vote back"};
+    if (tiebreak == Tiebreak::fence) all.insert(all.end(), {"a node decided alone after fencing", "a fence device failed"});
+    else all.insert(all.end(), {"a node decided alone on the gateway vote", "a group ran on both nodes in a partition"});
+    return all;
+}
+
 [[noreturn]] void usage() {
     std::fprintf(stderr, "usage: sim_run [--seeds N] [--from S] [--minutes M] [--jobs J] [--seconds LIMIT] [--go-on] [--no-shrink] [--no-probes] [--no-ordinary-days] [--verbose] "
-                         "[--log LINES] [--write-trace FILE]\n       sim_run --replay FILE-OR-FOLDER\n");
+                         "[--log LINES] [--write-trace FILE | --third-vote fence|gateway]\n       sim_run --replay FILE-OR-FOLDER\n");
     std::exit(2);
+}
+
+Tiebreak tiebreak_named(std::string const& word) {
+    if (word != "fence" && word != "gateway") usage();
+    return word == "fence" ? Tiebreak::fence : Tiebreak::gateway;
 }
 
 Options parse(int count, char** words) {
@@ -73,11 +89,12 @@ Options parse(int count, char** words) {
         else if (word == "--jobs") o.jobs = static_cast<unsigned>(std::strtoul(words[++i], nullptr, 10));
         else if (word == "--log") o.log = std::strtoull(words[++i], nullptr, 10);
         else if (word == "--write-trace") o.write_trace = words[++i];
+        else if (word == "--third-vote") o.tiebreak = tiebreak_named(words[++i]);
         else if (word == "--replay") o.replay = words[++i];
         else if (word == "--seconds") o.seconds = std::strtod(words[++i], nullptr);
         else usage();
     }
-    if (o.seeds == 0 || o.jobs == 0 || o.minutes <= 0) usage();
+    if (o.seeds == 0 || o.jobs == 0 || o.minutes <= 0 || (o.tiebreak != Tiebreak::none && !o.write_trace.empty())) usage();
     return o;
 }
 
@@ -91,7 +108,8 @@ void tell_failure(Scenario const& scenario, Result const& failure, Options const
     if (small.faults.size() <= 40)
         for (auto const& f : small.faults) std::printf("    %s\n", describe(f).c_str());
     for (auto const& line : again.log) std::printf("  %s\n", line.c_str());
-    std::printf("  => %s\nagain: sim_run --from %llu --seeds 1 --minutes %g\n", again.what.c_str(), static_cast<unsigned long long>(small.seed), o.minutes);
+    std::printf("  => %s\nagain: sim_run --from %llu --seeds 1 --minutes %g%s\n", again.what.c_str(), static_cast<unsigned long long>(small.seed), o.minutes,
+                o.tiebreak == Tiebreak::none ? "" : o.tiebreak == Tiebreak::fence ? " --third-vote fence" : " --third-vote gateway");
     if (o.write_trace.empty()) return;
     write_trace(o.write_trace, small, again);
     std::printf("written to %s: once it holds, keep it in tests/traces/seeds\n", o.write_trace.c_str());
@@ -144,7 +162,8 @@ int main(int count, char** words) {
         while ((!failed || o.go_on) && (o.seconds <= 0 || elapsed() < o.seconds)) {
             std::uint64_t const seed = next++;
             if (seed >= o.from + o.seeds) return;
-            Scenario const scenario = draw_scenario(seed, o.minutes, o.ordinary_days);
+            Scenario scenario = draw_scenario(seed, o.minutes, o.ordinary_days);
+            if (o.tiebreak != Tiebreak::none) scenario = with_tiebreaker(std::move(scenario), o.tiebreak);
             Result const result = run(scenario);
             std::lock_guard const lock(mutex);
             ++done;
@@ -169,7 +188,7 @@ int main(int count, char** words) {
     for (auto const& [name, times] : probes) std::printf("  %-48.*s %llu\n", static_cast<int>(name.size()), name.data(), static_cast<unsigned long long>(times));
     if (failed) return 1;
     bool missed = false;
-    for (auto const* probe : must_happen) {
+    for (auto const* probe : required_probes(o.tiebreak)) {
         if (!o.probes || o.seeds < 100 || probes.contains(probe)) continue;
         std::printf("never happened: %s\n", probe);
         missed = true;

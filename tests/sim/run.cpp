@@ -17,7 +17,8 @@ char const* kind_name(Kind k) {
                                         "state store lost", "a resource dies", "a resource can't be killed", "unhealthy", "network down", "clock rate", "dies between effects",
                                         "command", "heartbeats reordered", "disk loses a write", "disk tears a slot", "wall clock set", "health agents lie",
                                         "starts hang", "stops hang", "a resource dies unseen", "upgrade", "another configuration", "the machine is paused", "another quorum disk", "quorum lost, and forced",
-                                        "own disk full", "own disk stalls", "only heartbeats pass", "a precondition is missing", "an address is removed"};
+                                        "own disk full", "own disk stalls", "only heartbeats pass", "a precondition is missing", "an address is removed",
+                                        "cable to the gateway cut", "all cables cut", "links and network split", "gateway down"};
     return names[static_cast<int>(k)];
 }
 
@@ -131,6 +132,10 @@ private:
         case Kind::cut_both:
         case Kind::cut_one_way:
         case Kind::cut_one_link: cut_links(f, n); break;
+        case Kind::cable_cut:
+        case Kind::isolated:
+        case Kind::partition:
+        case Kind::gateway_down: break_network(f, n); break;
         case Kind::loss:
             c_.conditions.loss = static_cast<double>(f.detail % 90) / 100;
             later(f, [this] { c_.conditions.loss = s_.conditions.loss; });
@@ -257,6 +262,16 @@ private:
             c_.cut(from, true, link);
             later(f, [this, from, link] { c_.cut(from, false, link); });
         }
+    }
+
+    void break_network(Fault f, NodeIndex n) {
+        Conditions& conditions = c_.conditions;
+        bool& broken = f.kind == Kind::partition ? conditions.lan_split : f.kind == Kind::gateway_down ? conditions.gateway_down : conditions.cable_cut[at(n)];
+        broken = true;
+        later(f, [&broken] { broken = false; });
+        if (f.kind != Kind::isolated && f.kind != Kind::partition) return;
+        f.kind = Kind::cut_both;
+        cut_links(f, n);
     }
 
     void processes(Fault const& f, NodeIndex n, Machine& m) {

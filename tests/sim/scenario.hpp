@@ -10,7 +10,8 @@ enum class Kind : std::uint8_t {
     cut_both, cut_one_way, cut_one_link, loss, disk_fails, disk_hangs, disk_slow, store_slow, kill_worker, freeze_worker, freeze_all, kill_service,
     power_cut, leave, lose_store, resource_dies, resource_sticks, unhealthy, network_down, clock_rate, die_in_effects, command, reordered, lost_write,
     torn_write, wall_clock, agents_lie, starts_hang, stops_hang, resource_dies_unseen, upgrade, apply, pause_machine, new_disk, force,
-    store_fails, store_stalls, only_heartbeats, blocked, address_removed
+    store_fails, store_stalls, only_heartbeats, blocked, address_removed,
+    cable_cut, isolated, partition, gateway_down  // These occur only in tiebreakers.hpp.
 };
 
 struct Fault {

@@ -198,6 +198,7 @@ void Membership::decide_alone(Now now, event::CycleDone const& done, Effects& ou
 // ---- without it ---------------------------------------------------------------------------------------------------------------
 
 void Membership::force(Now now) {
+    if (on_gateway_vote()) seek(now, ReasonCode::force_being_stored);
     if (role_ != Role::seeking) return;
     forcing_ = true;
     because_ = ReasonCode::force_being_stored;
@@ -231,18 +232,21 @@ bool Membership::nobody_else_can_run(Now now) const {
 }
 
 void Membership::go_on_by_itself(Now now, Effects& out) {
-    if (role_ == Role::seeking && (forcing_ || nobody_else_can_run(now))) {
+    if (role_ == Role::seeking && (forcing_ || nobody_else_can_run(now) || wins_tie(now))) {
         terms_.choose_claim(self_.node);
         if (terms_.durable().highest < terms_.claim() || terms_.durable().alone < terms_.claim()) return;
         terms_.use_claim_without_disk();
-        become_alone(now, now.mono, out);
+        bool const by_gateway = !forcing_ && !only_vote() && tiebreaker_.kind() == Tiebreaker::Kind::gateway;
+        become_alone(now, by_gateway ? gateway_.answered() : now.mono, out);
         forced_ = std::exchange(forcing_, false);
         because_ = forced_ ? ReasonCode::forced_by_operator : ReasonCode::holds_only_vote;
+        if (!forced_ && !only_vote()) because_ = by_gateway ? ReasonCode::reached_gateway : ReasonCode::peer_confirmed_off;
+        if (by_gateway) tiebreaker_.note_gateway_vote();
     }
     // Not beside a cycle that may do it, while there is time: the peer counts from what that writes. A disk that hangs isn't waited for.
     bool const disk_may = forced_ && flight_.id != 0 && disk_answers(now);
     Duration const left = disk_may ? around.timing.kill + around.timing.suspect : P() - around.timing.heartbeat;
-    if (by_itself() && permit_end_ - now.mono <= left) renew_permit(now, now.mono + P(), out);
+    if (by_itself() && !on_gateway_vote() && permit_end_ - now.mono <= left) renew_permit(now, now.mono + P(), out);
 }
 
 }  // namespace clusterd

@@ -45,7 +45,7 @@ void Fencing::observe(Now now, View const& v, Effects& out) {
     });
     bool const always = v.lost && std::any_of(devices.begin(), devices.end(), [](FenceSpec const* f) { return f->always; });
     if (id_ != 0) return;
-    if (!(needed || always || ordered_)) {  // no longer: a try that is due would wake the node up for ever
+    if (!(needed || always || ordered_ || v.breaks_tie)) {  // no longer: a try that is due would wake the node up for ever
         next_try_ = forever;
         problem_ = {};
         return;

@@ -2,6 +2,7 @@
 //
 // Only a node that is alone, with a permit, fences: the quorum disk has decided who goes on before anybody's power is cut, so two nodes never do it to
 // each other. What a device confirms counts only for the time as `alone` in which it was asked (Membership::peer_is_off).
+// The exception is a pair with <quorum fence="yes"/>, in which the fencing itself decides (node/tiebreak_watch.hpp).
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
@@ -21,6 +22,7 @@ public:
         bool leaving = false;            // this node is being stopped itself: it takes nothing over
         std::set<std::string> const* released = nullptr;  // groups on their way to it that may have begun there
         Instant patient_until = long_ago;  // what nobody ordered isn't asked for before
+        bool breaks_tie = false;           // The node becomes alone only by fencing. `alone_since` is then when it began to seek.
     };
     void observe(Now now, View const& view, Effects& out);
     // True: `asked` (as alone since then) the peer was found to be off.

@@ -21,6 +21,7 @@ Membership::Membership(Self self, Terms stored, ResumeState const& resume, Now n
     permit_end_ = resume.permit_end;
     terms_.restore(resume);
     peer_view_.restore(resume);
+    tiebreaker_ = Tiebreaker(resume.tiebreak);
     joined_with_ = resume.role == Role::joined || resume.joined_with == 0 ? resume.peer_incarnation : resume.joined_with;
     last_grant_ = resume.last_grant;
     newest_echoed_ = resume.last_grant_sent;
@@ -58,7 +59,7 @@ BrokenInvariant Membership::broken_invariant() const {
 
 PermitSource Membership::permit_source(Now now) const {
     if (!permitted(now)) return PermitSource::none;
-    return role_ == Role::alone ? PermitSource::alone : PermitSource::joined;
+    return role_ == Role::alone || holds_groups(now) ? PermitSource::alone : PermitSource::joined;
 }
 
 bool Membership::peer_heard(Now now) const { return peer_view_.heard_within(now, around.timing.suspect); }
@@ -103,12 +104,15 @@ Instant Membership::takeover_at() const {
     if (role_ != Role::alone) return forever;
     Instant const by_link = r_last_ + P_drift();
     if (only_vote()) return by_link;  // the disk gives the peer no permit
+    if (tiebreaker_.kind() != Tiebreaker::Kind::none) return forever;  // The peer renews its own permit.
     if (retired(terms_.takeover_slot())) return by_link;
     if (takeover_slot_seen_ == forever) return forever;
     return std::max(by_link, takeover_slot_seen_ + P_drift());
 }
 
 void Membership::peer_is_off(Now now, Instant asked_as_alone_since) {
+    if (may_fence_to_break_tie() && seeking_since_ == asked_as_alone_since) tiebreaker_.note_peer_off();
+    if (on_gateway_vote()) return;  // The peer may have marked this node's copies as outdated. Only `quorum force` allows for that.
     if (role_ == Role::alone && permitted(now) && alone_since_ == asked_as_alone_since) off_in_ = stint_;
 }
 
@@ -116,7 +120,7 @@ bool Membership::peer_certainly_stopped(Now now) const {
     if (role_ != Role::alone || !permitted(now)) return false;
     bool const marked = peer_slot_known_ && peer_slot_.stopped_term > 0 && peer_slot_.stopped_term >= peer_slot_.alone_term &&
                         peer_slot_.stopped_term >= terms_.last_joined();
-    return marked || forced_ || off_in_ == stint_;
+    return marked || forced_ || off_in_ == stint_ || tiebreaker_.peer_off();
 }
 
 bool Membership::may_take_over(Now now) const {
@@ -207,6 +211,8 @@ void Membership::become_joined(Now now, Term term, ReasonCode because) {
     because_ = because;
     ++stint_;
     terms_.enter_joined(term);
+    tiebreaker_.note_joined();
+    gateway_.forget_rounds();
     joined_with_ = peer_view_.incarnation();
     peer_brought_ = peer().newest;
     r_last_ = last_grant_ = joined_since_ = now.mono;
@@ -221,7 +227,9 @@ void Membership::become_joined(Now now, Term term, ReasonCode because) {
 void Membership::lapse(Now now) {
     switch (role_) {
     case Role::alone:
-        if (!permitted(now)) seek(now, ReasonCode::quorum_disk_timed_out);
+        if (permitted(now)) break;
+        if (on_gateway_vote()) seek(now, ReasonCode::gateway_timed_out);
+        else seek(now, tiebreaker_.peer_off() ? ReasonCode::own_permit_not_renewed : ReasonCode::quorum_disk_timed_out);
         break;
     case Role::joined:
         if (now.mono - last_grant_ >= around.timing.suspect) seek(now, ReasonCode::peer_grants_missing);
@@ -276,6 +284,7 @@ void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
         out.push_back(effect::EmergencyStop{text_of(reasons::peer_has_quorum())});
         seek(now, ReasonCode::peer_has_quorum);
     }
+    if (newer) meet_after_tiebreak(now, h, out);
     if (role_ == Role::joined) {
         r_last_ = now.mono;
         heard_while_joined(now, h, newer, out);
@@ -358,6 +367,7 @@ void Membership::persisted(Now now, Terms const& durable, Duration took, Effects
 void Membership::advance(Now now, Effects& out) {
     lapse(now);
     accept_when_durable(now, out);
+    keep_permit_without_peer(now, out);
     go_on_by_itself(now, out);
     make_offer_if_due(now);
     start_cycle_if_due(now, out);
@@ -420,6 +430,7 @@ ResumeState Membership::resume(Now) const {
     r.takeover_slot_seen = takeover_slot_seen_;
     r.newest = around.newest;
     r.joined_with = joined_with_;
+    r.tiebreak = tiebreaker_.memory();
     return r;
 }
 

@@ -12,8 +12,10 @@
 
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/membership/disk_view.hpp"
+#include "clusterd/core/membership/gateway_view.hpp"
 #include "clusterd/core/membership/peer_view.hpp"
 #include "clusterd/core/membership/term_ledger.hpp"
+#include "clusterd/core/membership/tiebreaker.hpp"
 #include "clusterd/core/membership/voter.hpp"
 #include "clusterd/core/model/resume.hpp"
 #include "clusterd/core/model/status.hpp"
@@ -48,6 +50,7 @@ public:
         bool can_start = true;           // the guard would let it: else its claim would only keep the other one from serving
         std::uint32_t networks = 0;
         std::uint32_t scheduling_delay_us = 0;
+        Tiebreaker::Facts tiebreak;
     };
 
     Membership(Self self, Terms stored, Now now);
@@ -82,13 +85,28 @@ public:
     // The other node left cleanly and gave its vote back, and no disk has one: what is stored here is all that counts.
     bool only_vote() const { return listed() && around.newest.exists() && around.listed[at(other(self_.node))] == 0 && around.listed[at(Voter::quorum_disk)] == 0; }
     // Alone, with a permit that no disk gives.
-    bool by_itself() const { return role_ == Role::alone && (forced_ || only_vote()); }
+    bool by_itself() const { return role_ == Role::alone && (forced_ || only_vote() || tiebreaker_.peer_off() || on_gateway_vote()); }
     // The quorum disk is another one from now on: it is read before anything is written to it.
     void disk_elsewhere(Now now);
     // A fence device, or an operator, has made sure that the peer is off. Counts only for the time as alone in which that was asked for.
     void peer_is_off(Now now, Instant asked_as_alone_since);
     // Nothing of the peer runs, also not what doesn't end by itself: by its own word, a device's or an operator's.
     bool peer_certainly_stopped(Now now) const;
+
+    // ---- with a fence device or a gateway as the third vote (tiebreak.cpp)
+    void on_gateway_answer(Now now, Instant sent, Effects& out);
+    bool on_addresses_probed(event::AddressesProbed const& round);  // Returns true if other groups are unanswered now.
+    GatewayView const& gateway() const { return gateway_; }
+    // The node is seeking, and keeps its permit for the groups that it runs. It starts nothing and commits nothing.
+    bool holds_groups(Now now) const;
+    // The node is alone, but the peer may be alone too.
+    bool on_gateway_vote() const;
+    // A confirmation counts if it is passed to peer_is_off() with the present value of seeking_since().
+    bool may_fence_to_break_tie() const;
+    // The groups that this node may take over although may_take_over() is false, or null.
+    std::set<std::string> const* groups_to_take_by_gateway(Now now) const;
+    Instant out_of_contact_since() const { return std::max(seeking_since_, last_contact_); }
+    Reason why_permit_ends() const;
 
     // ---- answers
     Role role() const { return role_; }
@@ -170,7 +188,7 @@ private:
     bool quiet(Instant read_started) const;
     bool echo_fresh(Now now) const;
     Instant peer_awaited_until() const;
-    bool can_be_alone(Now now) const { return only_vote() || (disk_votes() && disk_answers(now) && !peer_decided_apart()); }
+    bool can_be_alone(Now now) const { return only_vote() || tiebreaker_.peer_off() || on_gateway_vote() || (disk_votes() && disk_answers(now) && !peer_decided_apart()); }
     bool peer_decided_apart() const;
     // Their term has no decision that both have, and can't get one. The leader goes, too: the follower may be waiting for what only that one has.
     bool joined_in_vain() const { return role_ == Role::joined && !around.can_talk && (around.newest.term < terms_.joined() || (peer().newest.term < terms_.joined() && may_claim())); }
@@ -204,6 +222,12 @@ private:
     void end_force_if_carried(event::CycleDone const& done);
     bool nobody_else_can_run(Now now) const;
     bool can_be_joined_again() const;
+    bool outlasts_kill(Now now) const { return permit_end_ > now.mono + around.timing.kill; }
+    void keep_permit_without_peer(Now now, Effects& out);
+    bool wins_tie(Now now) const;
+    bool loses_overlap(Heartbeat const& heartbeat) const;
+    void meet_after_tiebreak(Now now, Heartbeat const& heartbeat, Effects& out);
+    void give_way(Now now, ReasonCode because, Effects& out);
     void send_heartbeat(Now now, Effects& out);
     void note_peer_slot(Now now, Slot const& slot);
     Slot next_slot(Now now) const;
@@ -213,6 +237,9 @@ private:
     TermLedger terms_;
     QuorumDiskView disk_;
     PeerView peer_view_;
+    Tiebreaker tiebreaker_;
+    GatewayView gateway_;
+    Instant last_contact_ = long_ago;  // The peer last echoed this node's heartbeats, and the two could have joined.
 
     Role role_ = Role::seeking;
     ReasonCode because_;

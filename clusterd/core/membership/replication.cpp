@@ -78,6 +78,7 @@ void Replication::follow_membership(Membership& membership) {
     learned_ = false;
     base_ = nullptr;
     base_committed_ = false;
+    base_replaced_ = false;
     proposed_ = nullptr;
     new_cluster_ = false;
     sent_ = {};
@@ -119,6 +120,11 @@ void Replication::on_loaded(Now now, event::DiskDecisionsLoaded const& e, Member
     learned_ = true;
     new_cluster_ = !base_;
     blocked_ = {};
+}
+
+void Replication::replace_base(DecisionPtr base) {
+    base_replaced_ = true;
+    if (base && base->id == id_of(base_)) base_ = std::move(base);
 }
 
 void Replication::propose(DecisionPtr decision) {

@@ -34,6 +34,9 @@ public:
     // on as the leader of its predecessor's.
     bool base_unproven() const { return may_decide() && !base_committed_; }
     DecisionPtr const& base() const { return base_; }  // what the next decision is built on; null: none was ever made
+    // Once after a join, before the first proposal, the leader may put another decision with the same id in place of base().
+    bool may_replace_base() const { return !alone_ && first_of_term() && !base_replaced_; }
+    void replace_base(DecisionPtr base);  // With null, base() stays as it is.
     StoreId follower_store() const { return follower_.store; }
     DecisionPtr const& follower_brought() const { return follower_.decision; }  // what it had stored when it last said so; may be null
     bool new_cluster() const { return new_cluster_; }  // the decision under way is a cluster's first
@@ -97,6 +100,7 @@ private:
     bool learned_ = false;   // the newest decision of the two stores is known: base_
     DecisionPtr base_;
     bool base_committed_ = false;  // by this process
+    bool base_replaced_ = false;
     DecisionPtr proposed_;   // being committed
     bool new_cluster_ = false;
     sync::FollowerState follower_;  // the last one heard

@@ -24,7 +24,10 @@ std::string NodeView::evidence() const {
                            ? "no heartbeat from " + other_name + " since this node started"
                            : other_name + "'s last heartbeat " + for_people(now.mono - m.peer_last_heard()) + " ago (suspected lost after " + for_people(spec().timing.suspect) + ")";
     text += "; this node's own scheduling delay " + std::to_string(m.surroundings().scheduling_delay_us / 1000) + " ms";
-    if (!spec().quorum_disk) text += "; no quorum disk";
+    if (spec().tiebreaker.kind == TiebreakerSpec::Kind::fence) text += "; the fence devices are the third vote";
+    else if (spec().tiebreaker.kind == TiebreakerSpec::Kind::gateway && m.gateway().answered() == long_ago) text += "; the gateway has never responded";
+    else if (spec().tiebreaker.kind == TiebreakerSpec::Kind::gateway) text += "; the gateway responded " + for_people(now.mono - m.gateway().answered()) + " ago";
+    else if (!spec().quorum_disk) text += "; no quorum disk";
     else if (m.disk_usable()) text += m.cycle_p99().count() == 0 ? "; quorum disk responds" : "; quorum disk responds within " + for_people(m.cycle_p99());
     else text += "; quorum disk: " + (m.disk_error().empty() ? std::string("does not respond") : m.disk_error());
     if (m.may_take_over(now)) text += "; " + other_name + " has no valid permit";

@@ -1,6 +1,7 @@
 #include "clusterd/core/node/forecast.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/placement/check_rules.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/node/node_impl.hpp"
@@ -51,6 +52,12 @@ public:
         self_ = other(n);
         joined_ = false;
         taken_from_ = n;
+        for (GroupSpec const& group : from_.spec.groups) {
+            auto const placed = decision_.groups.find(group.name);
+            if (third_vote_of(from_.spec) != ThirdVote::gateway || placed == decision_.groups.end() || placed->second.owner != n) continue;
+            if (fails_over_on_gateway(group)) unanswered_.insert(group.name);
+            else result.remarks.push_back(group.name + " does not fail over on the gateway vote, because " + std::string(why_no_gateway_failover(group)));
+        }
         now_.mono = now_.mono + durations_.until_takeover;
         now_.wall_ms += to_ms(durations_.until_takeover);
     }
@@ -89,7 +96,9 @@ private:
             if (nodes_[at(n)]) v.reports[at(n)] = &nodes_[at(n)]->report();
         v.self = self_;
         v.joined = joined_;
-        v.may_take_over = v.peer_stopped = !joined_ && taken_from_.has_value();
+        v.apart = taken_from_.has_value() && third_vote_of(from_.spec) == ThirdVote::gateway;
+        v.may_take_over = v.peer_stopped = !joined_ && taken_from_.has_value() && !v.apart;
+        v.unanswered = &unanswered_;
         v.now = now_;
         v.networks = from_.networks;
         return v;
@@ -258,6 +267,7 @@ private:
     NodeIndex self_;
     bool joined_;
     std::optional<NodeIndex> taken_from_;
+    std::set<std::string> unanswered_;  // The groups that the survivor may take over on the gateway vote.
     Instant began_;
     bool telling_ = false;
     std::array<std::optional<Reconciler>, 2> nodes_;
@@ -276,7 +286,7 @@ std::string why_no_loss(ForecastFrom const& from, NodeIndex lost) {
     std::string const& survivor = name_of(from.spec, other(lost));
     if (!from.reports[at(lost)]) return name_of(from.spec, lost) + " is not up now";
     if (!from.reports[at(other(lost))]) return survivor + " is not up now: all groups would stop, and stay offline until " + name_of(from.spec, lost) + " is back";
-    if (!from.disk_votes)
+    if (!from.disk_votes && from.spec.tiebreaker.kind == TiebreakerSpec::Kind::none)
         return "without a usable quorum disk, " + survivor + " cannot distinguish a lost node from a broken link, and would therefore stop its own resources too. See 'clusterctl status'";
     return {};
 }

@@ -1,4 +1,5 @@
 // `clusterctl check F`: the daemon's own reading of a configuration, without a daemon and without root.
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/config_file.hpp"
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/input_file.hpp"
@@ -148,13 +149,15 @@ int check(std::string const& path, bool json) {
     CheckedFile const file = checked_with_verdict(path);
     std::size_t resources = 0;
     for (auto const& g : file.spec.groups) resources += g.resources.size();
+    ThirdVote const vote = third_vote_of(file.spec);
     if (json) {
-        std::printf("{\"valid\":true,\"path\":%s,\"cluster\":%s,\"groups\":%zu,\"resources\":%zu,\"warnings\":%zu,\"problems\":%s}\n", json_text(path).c_str(), json_text(file.spec.cluster).c_str(), file.spec.groups.size(),
-                    resources, file.warnings, file.problems.c_str());
+        std::printf("{\"valid\":true,\"path\":%s,\"cluster\":%s,\"groups\":%zu,\"resources\":%zu,\"warnings\":%zu,\"problems\":%s,\"third_vote\":%s,\"promise\":%s}\n", json_text(path).c_str(), json_text(file.spec.cluster).c_str(), file.spec.groups.size(),
+                    resources, file.warnings, file.problems.c_str(), json_text(std::string(third_vote_word(vote))).c_str(), json_text(std::string(promise_of(vote))).c_str());
         return exit_done;
     }
     std::printf("%s is valid: cluster %s, %s, %s%s\n", input_name(path).c_str(), file.spec.cluster.c_str(), many(file.spec.groups.size(), "group").c_str(),
                 many(resources, "resource").c_str(), file.warnings > 0 ? (", " + many(file.warnings, "warning")).c_str() : "");
+    fmt::print("Third vote: {}. {}\n", third_vote_name(vote), promise_of(vote));
     return exit_done;
 }
 

@@ -1,5 +1,6 @@
 // `clusterctl rehearse F`: the shipped core runs the configuration on two simulated nodes under thousands of schedules of faults, and the shortest that
 // leaves a group offline though a healthy node could run it is told. Needs no daemon and no root.
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/config_file.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
@@ -107,7 +108,8 @@ std::string json(Rehearsed const& r, Spec const& spec) {
         for (auto const& t : f.schedule) schedule += fmt::format("{}{{\"after_ms\":{},\"what\":{}}}", schedule.empty() ? "" : ",", t.after / sim::ms, json_text(sim::describe(t, spec)));
         findings += fmt::format("{}{{\"group\":{},\"healthy\":{},\"schedule\":[{}],\"because\":{}}}", findings.empty() ? "" : ",", json_text(group), json_text(spec.nodes[at(f.healthy)].name), schedule, json_text(f.because));
     }
-    return fmt::format("{{\"schedules\":{},\"simulated_hours\":{:.1f},\"findings\":[{}]}}\n", r.schedules, r.hours, findings);
+    return fmt::format("{{\"schedules\":{},\"simulated_hours\":{:.1f},\"findings\":[{}],\"third_vote\":{},\"promise\":{}}}\n", r.schedules, r.hours, findings,
+                       json_text(std::string(third_vote_word(third_vote_of(spec)))), json_text(std::string(promise_of(third_vote_of(spec)))));
 }
 
 int rehearse(Options const& options, Asked const& asked) {
@@ -139,6 +141,8 @@ int rehearse(Options const& options, Asked const& asked) {
     if (options.json) {
         std::fputs(json(r, spec).c_str(), stdout);
     } else {
+        ThirdVote const vote = third_vote_of(spec);
+        fmt::print("{}\n", wrapped(fmt::format("Third vote: {}. {}", third_vote_name(vote), promise_of(vote)), paint.width, 0));
         for (auto const& [group, f] : r.findings) std::fputs((finding_text(f, spec, paint) + "\n").c_str(), stdout);
         auto const took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began).count();
         std::string const looked = fmt::format("{} fault scenario{}, {:.1f} simulated hours in {}", r.schedules, r.schedules == 1 ? "" : "s", r.hours, for_people(took));

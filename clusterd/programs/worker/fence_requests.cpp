@@ -19,6 +19,17 @@ Result<Done> check_fence_target(Status const& status, std::string const& target)
     if (target == status.nodes[at(status.self)].name)
         return Error{fmt::format("{} is this node, and a node cannot fence itself. Run the command on {}", target, peer)};
     if (target != peer) return unknown_fence_target(target, peer);
+    if (status.quorum.may_fence) return Done{};
+    if (status.quorum.tiebreaker.kind == TiebreakerSpec::Kind::gateway && status.permit != PermitSource::joined)
+        return Error{fmt::format(
+            "the third vote of this pair is a gateway, so the pair does not fence. If {} is certainly powered off, run: clusterctl "
+            "quorum force",
+            peer)};
+    if (status.quorum.tiebreaker.kind == TiebreakerSpec::Kind::fence && status.permit == PermitSource::none)
+        return Error{fmt::format(
+            "this node has not joined {0} since clusterd started, and may have missed changes. If {0} is certainly powered off, "
+            "run: clusterctl quorum force",
+            peer)};
     if (status.permit == PermitSource::alone) return Done{};
     if (status.permit == PermitSource::joined)
         return Error{fmt::format(

@@ -24,6 +24,7 @@ void Fences::configure(Spec const& spec) {
     std::map<std::string, Device> before = std::exchange(devices_, {});
     order_.clear();
     permit_ = spec.timing.permit_with_drift();
+    breaks_ties_ = spec.tiebreaker.kind == TiebreakerSpec::Kind::fence;
     for (auto const& f : spec.fences) {
         std::string const& name = f.device.name;
         order_.push_back(name);
@@ -99,7 +100,9 @@ bool Fences::take(event::ResourceChanged const& e) {
         else if (was == FenceState::failed) callbacks_.note(Severity::info, reasons::fence_device_responds(d.spec.device.name));
     } else if (d.fencing != 0 && e.action == looking + d.fencing) {
         // Offline: the node may still be running (fence_device.hpp). This node was alone before it asked, so the peer's permit is over by then.
-        if (e.state == ResourceState::offline) d.confirmation = loop_.at(d.asked + permit_, [this, name = e.resource] { report(devices_.at(name), true); });
+        // That is not so if the devices are the third vote, because the peer then renews its own permit.
+        if (e.state == ResourceState::offline && breaks_ties_) d.shown.message = text_of(reasons::fence_agent_may_not_cut_power());
+        if (e.state == ResourceState::offline && !breaks_ties_) d.confirmation = loop_.at(d.asked + permit_, [this, name = e.resource] { report(devices_.at(name), true); });
         else report(d, e.state == ResourceState::online);
     }
     return true;

@@ -56,6 +56,7 @@ private:
     Unfencing unfencing_;
     Loop::HandlePtr unfencing_retry_;
     Duration permit_{0};
+    bool breaks_ties_ = false;  // The devices are the third vote.
     std::vector<std::string> order_;
     std::map<std::string, Device> devices_;
 };

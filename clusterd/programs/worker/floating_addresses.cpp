@@ -52,6 +52,7 @@ void FloatingAddresses::configure() {
     keeper_.configure(floating_);
     uses_.enforcement.set_addresses(all, {interfaces.begin(), interfaces.end()});
     strays_->configure(floating_);
+    gateway_.configure(floating_);
     if (refresh_own_addresses()) send_own_addresses();
 }
 
@@ -66,6 +67,7 @@ Result<Done> FloatingAddresses::sweep() {
 void FloatingAddresses::after_step(Instant now) {
     std::pair const current{uses_.node.decision(), uses_.enforcement.has_permit(now)};
     if (std::exchange(strays_reviewed_under_, current) != current) strays_->review();
+    gateway_.after_step();
 }
 
 void FloatingAddresses::perform(effect::ResourceAction const& action) {

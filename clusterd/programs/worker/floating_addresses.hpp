@@ -10,6 +10,7 @@
 #include "clusterd/programs/worker/enforcement.hpp"
 #include "clusterd/programs/worker/event_queue.hpp"
 #include "clusterd/programs/worker/event_recorder.hpp"
+#include "clusterd/programs/worker/gateway_watch.hpp"
 #include "clusterd/programs/worker/peer_messages.hpp"
 #include "clusterd/programs/worker/stray_addresses.hpp"
 #include "clusterd/wire/node_addresses.hpp"
@@ -79,6 +80,7 @@ private:
     AddressKeeper keeper_;
     Interfaces interfaces_;
     std::unique_ptr<StrayAddresses> strays_;
+    GatewayWatch gateway_{self_, {uses_.loop, uses_.node, uses_.queue, uses_.recorder, interfaces_, keeper_}};
 };
 
 }  // namespace clusterd

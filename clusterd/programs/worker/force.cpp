@@ -43,7 +43,7 @@ std::string describe_forced_quorum(Node const& node, Status const& s) {
 }
 
 Result<Done> check_forced_quorum(Node const& node, Status const& s) {
-    if (s.permit != PermitSource::none) return Error{"this node has quorum, so there is no need to force quorum"};
+    if (s.permit != PermitSource::none && !s.quorum.peer_may_run) return Error{"this node has quorum, so there is no need to force quorum"};
     NodeStatus const& peer = s.nodes[at(other(s.self))];
     auto const& slot = s.quorum.slots[at(other(s.self))];
     if (peer.state == NodeState::up || peer.state == NodeState::paused || (s.facts.peer_writes_slot && slot && slot->state == Role::alone))

@@ -5,6 +5,7 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/core/placement/planner.hpp"
 #include "config/types.hpp"
@@ -90,7 +91,7 @@ void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decis
     auto const lack = [&standby](std::string what, std::string todo) {
         standby.lacks.push_back({"", {std::move(what), std::move(todo)}});
     };
-    if (!spec.quorum_disk)
+    if (third_vote_of(spec) == ThirdVote::none)
         lack(fmt::format("the cluster has no third vote (a quorum disk or a witness), so this node cannot take over if {} loses "
                          "power or hangs",
                          name_of(spec, other(node))),
@@ -195,6 +196,12 @@ void add_placement_limits(Readinesses& both, Spec const& spec, Decision const& d
             if (state == decision.groups.end() || state->second.owner == *node || !group.possible[at(*node)]) continue;
             stands_by = true;
             add_group_limits(standby, *node, group, decision);
+            if (third_vote_of(spec) == ThirdVote::gateway && !fails_over_on_gateway(group))
+                standby.remarks.push_back(
+                    {"",
+                     {fmt::format("group {} does not fail over on the gateway vote when its node is lost, because {}", group.name,
+                                  why_no_gateway_failover(group)),
+                      "for an automatic failover, use a witness as the third vote"}});
         }
         if (stands_by) add_node_limits(standby, *node, spec, decision, wall_ms);
     }

@@ -1,1 +1,92 @@
 // The reasons for pairs whose third vote is a fence device or a gateway.
+
+// Why a node has its role.
+REASON(peer_confirmed_off, "",
+       "the other node is confirmed to be off",
+       "The fence devices are the third vote of this pair. A fence device or an operator has confirmed that the other node is "
+       "off, so this node continues alone.",
+       "Find out why the other node was lost. That node rejoins automatically after it has started.")
+REASON(reached_gateway, "",
+       "this node reaches the gateway, but not the other node",
+       "The gateway is the third vote of this pair. This node keeps its groups, and takes over a group of the other node only if "
+       "nobody answers for the group's addresses. The other node may be running too.",
+       "Check the other node and the links. 'clusterctl status' shows the state of each link.")
+REASON(gateway_timed_out, "",
+       "this node did not get an answer from the gateway in time",
+       "Without the other node, this node renews its permit to run resources by pinging the gateway. No answer arrived in time, "
+       "so this node stops all its resources.",
+       "Check this node's connection to the gateway, and that the gateway does not limit the rate of pings.")
+REASON(own_permit_not_renewed, "",
+       "clusterd did not renew its permit to run resources in time",
+       "This node runs alone and renews its own permit. clusterd was frozen or got no processor time until the permit expired, "
+       "so all resources were stopped. The resources start again.",
+       "Check the journal for the reason why clusterd did not run.")
+REASON(both_nodes_were_alone, "",
+       "both nodes were running alone, and now rejoin",
+       "Both nodes reached the gateway but not each other. Heartbeats arrive again, so the nodes combine their cluster states. "
+       "The groups keep running meanwhile.",
+       "Find out why the links failed.")
+REASON(groups_ran_on_both_nodes, "",
+       "a group was running on both nodes, so this node gives way",
+       "Both nodes reached the gateway but not each other, and both ran the same group. The node with fewer groups online stops "
+       "all its resources. With equal numbers, the second node stops.",
+       "Find out why the links failed. A second link, or a witness instead of the gateway, prevents this situation.")
+REASON(peer_continued_without_fencing, "",
+       "the other node runs alone, although this node was not switched off",
+       "An operator or a fence device wrongly confirmed that this node was off. Groups may have run on both nodes, so this node "
+       "stops all its resources.",
+       "Check any data that both nodes could have written. Check that each fence device switches off the right machine.")
+
+// What a node waits for.
+REASON(fencing_is_due, "peer seconds",
+       "This node keeps its own groups running, and will fence {peer} in {seconds} s unless {peer} responds",
+       "The fence devices are the third vote of this pair. Until the other node is confirmed to be off, this node starts nothing "
+       "and changes nothing. The node with fewer groups waits longer, so that the other node wins if both are running.",
+       "Wait, or run 'clusterctl fence NODE' to fence the other node now.")
+REASON(fencing_gains_nothing, "peer",
+       "This node does not fence {peer}, because this node could not run any group",
+       "This node has no group that should be online, and cannot take one over. The node is paused, or its copies of the data are "
+       "outdated, or all groups are offline. Fencing the other node could only stop a service.",
+       "Restore the other node or the links, or run 'clusterctl fence NODE'.")
+REASON(fence_agent_may_not_cut_power, "",
+       "the agent has no action 'reboot', so its action 'off' may have left the node running",
+       "Agents without the action 'reboot' usually disable a switch port or a reservation, and do not cut the power. If the fence "
+       "devices are the third vote, only a power cut proves that the other node has stopped.",
+       "Use a device that cuts the power. If the other node is certainly off, run 'clusterctl fence confirm NODE'.")
+REASON(gateway_is_silent, "gateway",
+       "The gateway {gateway} does not answer this node's pings, so this node cannot run without the other node",
+       "The gateway is the third vote of this pair. A node that reaches neither the gateway nor the other node stops all its "
+       "resources.",
+       "Check the address in <quorum>, the route to that address, and that the router answers pings.")
+REASON(gateway_cannot_be_pinged, "why",
+       "this node cannot ping the gateway: {why}",
+       "The gateway is the third vote of this pair. A node that cannot ping the gateway stops all its resources when it loses the "
+       "other node.",
+       "Run clusterd as root.")
+REASON(gateway_waits_for_silence, "group peer",
+       "Group {group} stays with {peer} while a machine answers for the group's addresses, or this node cannot probe them",
+       "On the gateway vote, a node takes over a group only after nobody has answered for the group's addresses for the length "
+       "of a permit. The other node is probably still running the group.",
+       "Restore the links between the nodes.")
+REASON(gateway_cannot_take_group, "group peer why",
+       "Group {group} does not fail over from {peer} on the gateway vote, because {why}",
+       "The gateway cannot prove that the other node has stopped. Only groups that have an address, and no shared or replicated "
+       "data, fail over on this vote.",
+       "If the other node is certainly powered off, run 'clusterctl quorum force'. For an automatic failover, use a witness.")
+
+// Refused commands.
+REASON(gateway_vote_refuses_command, "group peer",
+       "group {group} belongs to {peer}, which may still be running. Run the command on {peer}, or wait until the nodes have "
+       "rejoined",
+       "On the gateway vote, each node may change only its own groups, because the other node may be running alone too.",
+       "Restore the other node or the links. If the other node is certainly powered off, run 'clusterctl quorum force'.")
+REASON(gateway_vote_refuses_apply, "peer",
+       "the configuration cannot change while this node runs on the gateway vote, because {peer} may still be running. Wait "
+       "until the nodes have rejoined. If {peer} is certainly powered off, first run: clusterctl quorum force",
+       "Two nodes that both run alone must keep the same configuration.",
+       "Restore the other node or the links. If the other node is certainly powered off, run 'clusterctl quorum force'.")
+REASON(taken_over_on_gateway_vote, "peer group",
+       "group {group} ran on both nodes while the nodes could not reach each other. {peer} keeps the group, and this node stops "
+       "all its resources",
+       "Both nodes reached the gateway but not each other, and both ran the same group.",
+       "Find out why the links failed. A second link, or a witness instead of the gateway, prevents this situation.")

@@ -1,0 +1,37 @@
+// The kinds of third vote that a pair can have, and what each kind promises (docs/third-vote.md).
+#pragma once
+
+#include "clusterd/core/model/spec.hpp"
+
+namespace clusterd {
+
+enum class ThirdVote : std::uint8_t { none, disk, witness, etcd, fence, gateway };
+
+// `quorum_disk` is empty if there is neither a disk nor a witness.
+ThirdVote third_vote_of(std::string_view quorum_disk, TiebreakerSpec const& tiebreaker);
+ThirdVote third_vote_of(Spec const& spec);
+// The word in JSON.
+std::string_view third_vote_word(ThirdVote vote);
+// For people, such as "fence devices".
+std::string_view third_vote_name(ThirdVote vote);
+// Full sentences for people.
+std::string_view promise_of(ThirdVote vote);
+// A group can run on both nodes in some partition.
+inline bool allows_two_owners(ThirdVote vote) {
+    return vote == ThirdVote::gateway;
+}
+
+// The standby can test whether the peer still holds this resource.
+bool is_probed_address(ResourceSpec const& resource);
+bool uses_shared_data(GroupSpec const& group);
+// The group has an address that can be probed, and no data that two owners could damage.
+bool fails_over_on_gateway(GroupSpec const& group);
+// Why the group does not fail over on the gateway vote, as a clause that begins with "the group".
+std::string_view why_no_gateway_failover(GroupSpec const& group);
+
+// How often a node that is not joined pings the gateway and probes the addresses.
+Duration gateway_probe_interval(Timing const& timing);
+// How long `node` lets its peer go first in a race to fence: longer than all the devices for `node` can take.
+Duration fencing_head_start(Spec const& spec, NodeIndex node);
+
+}  // namespace clusterd

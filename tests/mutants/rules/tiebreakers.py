@@ -1,0 +1,53 @@
+"""Mutants of the rules for fence devices and a gateway as the third vote (docs/internals/protocol.md)."""
+from rules.listing import mutant
+
+RIGHTS = "tiebreaker.cpp"
+RULES = "tiebreak.cpp"
+PROBES = "gateway_view.cpp"
+REUNION = "reunion.cpp"
+WATCH = "tiebreak_watch.cpp"
+
+mutant("tie-broken-without-fencing", "A node becomes alone without a confirmation that its peer is off.",
+       (RULES, "Kind::gateway) return «tiebreaker_.peer_off()»;", "tiebreaker_.current() && now.mono - out_of_contact_since() > P()"))
+mutant("booted-node-fences", "A node that has not joined since it started fences its peer.",
+       (RULES, "&& undecided && «tiebreaker_.current()» && !abstains_;", "true"))
+mutant("fencing-outlives-a-join", "A confirmation still counts after the peer has rejoined.",
+       ("membership.cpp", "«tiebreaker_.note_joined();»", ";"))
+mutant("fencing-from-before-a-join-counts", "A confirmation counts although the nodes were joined after the request.",
+       ("membership.cpp", "may_fence_to_break_tie() && «seeking_since_ == asked_as_alone_since»)", "true"),
+       ("node.cpp", "if («!fencing.done(now, e, spec(), out)») return; membership.peer_is_off",
+        "!fencing.done(now, e, spec(), out) && !(e.ok && membership.may_fence_to_break_tie())"))
+mutant("leaver-keeps-its-tiebreaker", "A node may fence its peer although the peer may have become the only vote.",
+       (RIGHTS, "if («facts.gives_up_vote && role != Role::alone») memory_.gave_up_in", "false"))
+mutant("no-head-start-in-a-fence-race", "The node with fewer groups fences as early as its peer.",
+       (WATCH, "return «goes_second» ? due +", "false"))
+mutant("useless-node-fences", "A node that could run no group fences its peer.",
+       (WATCH, "view.breaks_tie = «shares_.gains_by_fencing» &&", "true"))
+mutant("wrong-confirmation-ignored", "A node keeps its groups although it hears that its peer has continued alone.",
+       (RULES, "if («!tiebreaker_.current() || heartbeat.role != Role::alone» ||", "true"))
+mutant("permit-without-the-gateway", "A node renews its permit although the gateway does not answer.",
+       (RULES, "renew_permit(now, «gateway_.answered()» + P(), out);", "now.mono"))
+mutant("gateway-takeover-by-time", "On the gateway vote, a node takes over as soon as the permits that it granted have expired.",
+       ("membership.cpp", "if («tiebreaker_.kind() != Tiebreaker::Kind::none») return forever;", "false"))
+mutant("silence-not-waited-out", "A node takes over after the first probe that nobody answers.",
+       (PROBES, "if («round.sent - since >= timing.permit_with_drift()»)", "true"))
+mutant("silence-counts-while-cut-off", "Probes count although the node did not reach the gateway when it sent them.",
+       (PROBES, "if («answered_ >= round.sent»)", "true"))
+mutant("shared-data-fails-over-on-the-gateway", "A group with shared or replicated data fails over on the gateway vote.",
+       ("third_vote.cpp", "return «!uses_shared_data(group)» &&", "true"))
+mutant("group-without-address-fails-over", "A group without an address fails over on the gateway vote.",
+       ("third_vote.cpp", "&& «std::ranges::any_of(group.resources, is_probed_address)»;", "true"))
+mutant("restart-without-a-probe", "A node whose permit had ended restarts its groups although the peer answers for them.",
+       (RULES, "if («!facts.own_addresses_free» ||", "false"))
+mutant("booted-node-starts-its-data", "A node that boots without its peer starts a group with data on the gateway vote.",
+       (RULES, "(«facts.owns_fixed_group» && !tiebreaker_.current())", "false"))
+mutant("decides-apart-during-a-change", "A node decides on the gateway vote although its peer may have another configuration.",
+       (RULES, "|| «facts.changes_config») return false;", "false"))
+mutant("command-for-the-peers-group", "On the gateway vote, a node changes a group that belongs to its peer.",
+       (WATCH, "if («other_copies || after.groups.at(group.name) != entry->second»)", "false"))
+mutant("apply-while-apart", "On the gateway vote, a node changes the configuration.",
+       ("leader.cpp", "if («view.apart») return send(answer_to(request, false, reasons::gateway_vote_refuses_apply", "false"))
+mutant("overlap-outlasts-the-heartbeats", "Both nodes keep a group until they have committed a decision together.",
+       (RULES, "&& «loses_overlap(heartbeat)»)", "false"))
+mutant("newest-decision-wins-a-reunion", "The newer of two decisions that were made apart replaces the other, with its marks.",
+       (REUNION, "if («decided_for_both») return result;", "true"))

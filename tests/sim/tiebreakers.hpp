@@ -1,0 +1,14 @@
+// Simulated pairs whose third vote is a fence device or a gateway.
+#pragma once
+
+#include "tests/sim/scenario.hpp"
+
+namespace clusterd::sim {
+
+// The same configuration with this tiebreaker instead of the quorum disk. Each fence device has a timeout of three seconds.
+ConfigPtr with_tiebreaker(Config const& config, TiebreakerSpec::Kind kind);
+
+// Turns a drawn scenario into one for this tiebreaker. Faults of the quorum disk become faults of the network.
+Scenario with_tiebreaker(Scenario scenario, TiebreakerSpec::Kind kind);
+
+}  // namespace clusterd::sim

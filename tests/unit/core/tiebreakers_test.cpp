@@ -1,0 +1,399 @@
+// Pairs whose third vote is a fence device or a gateway, in the simulator. The simulator throws if a group runs on both nodes
+// without an excuse, if a copy that lacks a write is promoted, or if a node decides alone before its peer is fenced.
+#include "tests/sim/tiebreakers.hpp"
+
+#include "clusterd/core/membership/reunion.hpp"
+#include "tests/hand_built_types.hpp"
+#include "tests/sim/replicated.hpp"
+
+#include <gtest/gtest.h>
+
+namespace clusterd::sim {
+namespace {
+
+constexpr NodeIndex first_node = NodeIndex::a;
+constexpr NodeIndex second_node = NodeIndex::b;
+constexpr Ns one_second = 1000 * ms;
+
+// The groups web and mail each have an address, and start on the first node unless a test changes that.
+class TiebreakPair : public ::testing::Test {
+protected:
+    void start(TiebreakerSpec::Kind kind, std::function<void(Spec&)> const& change = {}) {
+        auto config = std::make_shared<Config>(*with_tiebreaker(*sample_config(timing_of("default"), nullptr), kind));
+        if (change) change(config->spec);
+        pair = std::make_unique<Cluster>(sim::Setup{.config = config, .initial_disk = false});
+        pair->conditions.fence = {500 * ms, 500 * ms};
+        pair->power_on(first_node);
+        pair->power_on(second_node);
+        run(5 * one_second);
+        ASSERT_TRUE(joined());
+    }
+    void run(Ns duration) const { pair->run_until(pair->now + duration); }
+    bool runs(NodeIndex node, char const* resource) const { return pair->active(node, resource); }
+    Role role(NodeIndex node) const { return pair->machine(node).resume.role; }
+    bool joined() const { return role(first_node) == Role::joined && role(second_node) == Role::joined; }
+    std::uint64_t fencings() const { return pair->memory.probes["a lost node was switched off"]; }
+    void cut_links(bool broken) const {
+        pair->cut(first_node, broken);
+        pair->cut(second_node, broken);
+    }
+    void switch_off(NodeIndex node) const {
+        pair->power_cut(node);
+        pair->machine(node).kept_off = true;
+    }
+    void switch_on(NodeIndex node) const {
+        pair->machine(node).kept_off = false;
+        pair->power_on(node);
+    }
+    Outcome order(NodeIndex node, Command command) {
+        command.id = "order" + std::to_string(pair->memory.commands.size());
+        pair->command(node, command);
+        run(2 * one_second);
+        return pair->memory.commands.at(command.id).outcome;
+    }
+    // The first node learns that the second node is leaving and stores that it is the only vote, but the second node does not.
+    void lose_the_end_of_a_clean_stop() const {
+        pair->leave(second_node);
+        while (!has_one_vote(*pair->machine(first_node).stored) && pair->now < 20 * one_second) run(ms / 10);
+        cut_links(true);
+        pair->kill_worker(second_node, ms);
+    }
+
+    std::unique_ptr<Cluster> pair;
+};
+
+void mail_on_second_node(Spec& spec) {
+    spec.groups[1].preferred = second_node;
+}
+
+void mail_shares_data(Spec& spec) {
+    spec.groups[1].shares_data = true;
+}
+
+class FenceVote : public TiebreakPair {
+protected:
+    void start(std::function<void(Spec&)> const& change = {}) { TiebreakPair::start(TiebreakerSpec::Kind::fence, change); }
+};
+
+TEST_F(FenceVote, TheOwnerWinsALinkCutWithoutAStopAndFencesOnlyOnce) {
+    start();
+    pair->conditions.nothing_may_stop = true;
+    cut_links(true);
+    run(120 * one_second);
+    EXPECT_EQ(role(first_node), Role::alone);
+    EXPECT_EQ(fencings(), 1U);
+    EXPECT_TRUE(pair->machine(second_node).powered);
+    EXPECT_FALSE(pair->permitted(second_node));
+    cut_links(false);
+    run(3 * one_second);
+    EXPECT_TRUE(joined());
+}
+
+TEST_F(FenceVote, TheSecondNodeWinsIfItHasMoreGroups) {
+    start([](Spec& spec) { spec.groups[0].preferred = spec.groups[1].preferred = second_node; });
+    pair->conditions.fence = {2900 * ms, 2900 * ms};
+    pair->conditions.nothing_may_stop = true;
+    cut_links(true);
+    run(30 * one_second);
+    EXPECT_EQ(role(second_node), Role::alone);
+}
+
+TEST_F(FenceVote, WithEqualSharesTheFirstNodeWins) {
+    start(mail_on_second_node);
+    cut_links(true);
+    run(30 * one_second);
+    EXPECT_TRUE(runs(first_node, "web-ip") && runs(first_node, "mail-ip"));
+    EXPECT_EQ(fencings(), 1U);
+}
+
+TEST_F(FenceVote, TimeAloneNeverPermitsATakeoverOrADecision) {
+    start(mail_on_second_node);
+    DecisionId const before = id_of(pair->machine(second_node).stored);
+    pair->conditions.fence_fails = 1;
+    cut_links(true);
+    run(120 * one_second);
+    EXPECT_TRUE(runs(first_node, "web-ip") && runs(second_node, "mail-ip"));
+    EXPECT_EQ(order(second_node, {.verb = Verb::offline, .target = "mail"}), Outcome::refused);
+    EXPECT_EQ(id_of(pair->machine(first_node).stored), before);
+    EXPECT_EQ(id_of(pair->machine(second_node).stored), before);
+}
+
+TEST_F(FenceVote, TheStandbyTakesOverFromAFrozenOwnerAfterFencingIt) {
+    start();
+    pair->freeze(first_node, true);
+    run(4 * one_second);
+    EXPECT_FALSE(runs(second_node, "web-ip"));
+    run(3 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+}
+
+TEST_F(FenceVote, ARestartedWorkerOrACleanStopCostsNoFencing) {
+    start();
+    pair->upgrade(second_node, 600 * ms);
+    run(5 * one_second);
+    pair->leave(first_node);
+    run(30 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+    EXPECT_EQ(fencings(), 0U);
+}
+
+TEST_F(FenceVote, ANodeThatBootsAloneStartsNothingUntilQuorumIsForced) {
+    start();
+    switch_off(first_node);
+    switch_off(second_node);
+    switch_on(first_node);
+    run(60 * one_second);
+    EXPECT_FALSE(pair->permitted(first_node));
+    EXPECT_EQ(fencings(), 0U);
+    pair->force(first_node);
+    run(2 * one_second);
+    EXPECT_TRUE(runs(first_node, "web-ip"));
+}
+
+TEST_F(FenceVote, APausedStandbyDoesNotFenceTheOwner) {
+    start();
+    ASSERT_EQ(order(first_node, {.verb = Verb::pause, .target = "beta"}), Outcome::done);
+    pair->freeze(first_node, false);
+    run(60 * one_second);
+    EXPECT_EQ(fencings(), 0U);
+}
+
+// The nodes rejoin and part again while the device is still working, and the peer reboots and rejoins before the answer arrives.
+TEST_F(FenceVote, AConfirmationFromBeforeAJoinDoesNotCount) {
+    start();
+    pair->conditions.fence = {20 * one_second, 20 * one_second};
+    cut_links(true);
+    run(2 * one_second);
+    pair->conditions.fence_fails = 1;
+    cut_links(false);
+    run(10 * one_second);
+    ASSERT_FALSE(pair->machine(second_node).powered);
+    pair->power_on(second_node);
+    run(5 * one_second);
+    ASSERT_TRUE(joined());
+    cut_links(true);
+    run(10 * one_second);
+    EXPECT_EQ(role(first_node), Role::seeking);
+}
+
+TEST_F(FenceVote, AFencingDoesNotCountAfterThePeerHasRejoined) {
+    start();
+    pair->power_cut(second_node);
+    run(20 * one_second);
+    ASSERT_TRUE(joined());
+    pair->conditions.fence_fails = 1;
+    cut_links(true);
+    run(20 * one_second);
+    EXPECT_EQ(role(first_node), Role::seeking);
+}
+
+TEST_F(FenceVote, ANodeThatBeganToGiveUpItsVoteFencesNobody) {
+    start();
+    lose_the_end_of_a_clean_stop();
+    run(60 * one_second);
+    EXPECT_EQ(role(first_node), Role::alone);
+    EXPECT_EQ(fencings(), 0U);
+}
+
+TEST_F(FenceVote, ANodeStopsWhenItHearsThatItWasWronglyConfirmedOff) {
+    start();
+    pair->conditions.fence_fails = 1;
+    cut_links(true);
+    run(5 * one_second);
+    pair->conditions.only_heartbeats = true;
+    Machine& owner = pair->machine(first_node);
+    owner.runs_until = owner.stale_until = pair->now + 2 * one_second;  // This excuses the overlap that the operator causes.
+    owner.woke_by_peer = forever;
+    pair->force(second_node);
+    run(one_second);
+    cut_links(false);
+    run(500 * ms);
+    EXPECT_FALSE(pair->permitted(first_node));
+}
+
+TEST_F(FenceVote, ANodeWithAnEmptyStateDirectoryIsAdmittedAgain) {
+    start();
+    pair->power_cut(second_node);
+    pair->lose_store(second_node);
+    pair->power_on(second_node);
+    run(30 * one_second);
+    EXPECT_TRUE(joined());
+}
+
+class GatewayVote : public TiebreakPair {
+protected:
+    void start(std::function<void(Spec&)> const& change = {}) { TiebreakPair::start(TiebreakerSpec::Kind::gateway, change); }
+    void partition(bool broken) const {
+        cut_links(broken);
+        pair->conditions.lan_split = broken;
+    }
+};
+
+TEST_F(GatewayVote, NothingStopsOrMovesInALinkCutWhileTheOwnerAnswers) {
+    start(mail_on_second_node);
+    pair->conditions.nothing_may_stop = true;
+    cut_links(true);
+    run(30 * one_second);
+    EXPECT_FALSE(runs(second_node, "web-ip") || runs(first_node, "mail-ip"));
+    cut_links(false);
+    run(3 * one_second);
+    EXPECT_TRUE(joined());
+}
+
+TEST_F(GatewayVote, AJoinedPairNeedsNoGateway) {
+    start();
+    pair->conditions.nothing_may_stop = true;
+    pair->conditions.gateway_down = true;
+    run(30 * one_second);
+    EXPECT_TRUE(joined());
+}
+
+TEST_F(GatewayVote, OnlyGroupsWithAnAddressAndWithoutDataFailOver) {
+    start(mail_shares_data);
+    switch_off(first_node);
+    run(2 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+    run(60 * one_second);
+    EXPECT_FALSE(runs(second_node, "mail-server"));
+    pair->force(second_node);
+    run(2 * one_second);
+    EXPECT_TRUE(runs(second_node, "mail-server"));
+}
+
+TEST_F(GatewayVote, AGroupWithoutAnAddressDoesNotFailOver) {
+    start([](Spec& spec) { spec.groups[1].resources.pop_back(); });
+    switch_off(first_node);
+    run(30 * one_second);
+    EXPECT_FALSE(runs(second_node, "mail-server"));
+}
+
+TEST_F(GatewayVote, AnOwnerThatLosesTheGatewayStopsBeforeTheTakeoverAndDoesNotRestart) {
+    start();
+    cut_links(true);
+    run(10 * one_second);
+    pair->conditions.cable_cut[at(first_node)] = true;
+    run(3 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+    pair->conditions.cable_cut[at(first_node)] = false;
+    run(30 * one_second);
+    EXPECT_FALSE(pair->permitted(first_node));
+    cut_links(false);
+    pair->conditions.nothing_may_stop = true;
+    run(5 * one_second);
+    EXPECT_TRUE(joined() && runs(second_node, "web-ip"));
+}
+
+// The standby is cut off for almost a permit, and the owner is cut off from the moment when the standby is back.
+TEST_F(GatewayVote, SilenceCountsOnlyWhileTheStandbyReachesTheGateway) {
+    start();
+    cut_links(true);
+    run(10 * one_second);
+    pair->conditions.cable_cut = {false, true};
+    run(550 * ms);
+    pair->conditions.cable_cut = {true, false};
+    run(5 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+}
+
+TEST_F(GatewayVote, OneOwnerRemainsThreeHeartbeatsAfterAPartition) {
+    start();
+    partition(true);
+    run(10 * one_second);
+    ASSERT_TRUE(runs(first_node, "web-ip") && runs(second_node, "web-ip"));
+    pair->conditions.only_heartbeats = true;
+    partition(false);
+    run(150 * ms);
+    EXPECT_TRUE(runs(first_node, "web-ip"));
+    EXPECT_FALSE(runs(second_node, "web-ip"));
+    pair->conditions.only_heartbeats = false;
+    run(ms * 100);
+    pair->conditions.nothing_may_stop = true;
+    run(10 * one_second);
+    EXPECT_TRUE(joined() && runs(first_node, "web-ip"));
+}
+
+TEST_F(GatewayVote, ANodeThatBootsAloneStartsOnlyIfItOwnsNoData) {
+    start(mail_shares_data);
+    switch_off(first_node);
+    switch_off(second_node);
+    switch_on(first_node);
+    run(30 * one_second);
+    EXPECT_FALSE(pair->permitted(first_node));
+    switch_off(first_node);
+    switch_on(second_node);
+    run(5 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+}
+
+TEST_F(GatewayVote, ApartANodeChangesOnlyItsOwnGroupsAndTheChangesSurvive) {
+    start([](Spec& spec) {
+        mail_on_second_node(spec);
+        spec.groups[0].shares_data = spec.groups[1].shares_data = true;
+    });
+    cut_links(true);
+    run(5 * one_second);
+    EXPECT_EQ(order(first_node, {.verb = Verb::offline, .target = "mail"}), Outcome::refused);
+    auto changed = std::make_shared<Config>(*pair->setup.config);
+    changed->hash[0] = 2;
+    changed->spec.groups[0].priority = 1;
+    EXPECT_EQ(order(first_node, {.verb = Verb::apply, .config = changed}), Outcome::refused);
+    EXPECT_EQ(order(first_node, {.verb = Verb::offline, .target = "web"}), Outcome::done);
+    EXPECT_EQ(order(second_node, {.verb = Verb::offline, .target = "mail"}), Outcome::done);
+    cut_links(false);
+    run(5 * one_second);
+    ASSERT_TRUE(joined());
+    EXPECT_FALSE(runs(first_node, "web-ip") || runs(second_node, "mail-ip"));
+}
+
+// The first node has stored the decision that changes the configuration, and the second node has only the one before.
+TEST_F(GatewayVote, ANodeInTheMiddleOfAConfigurationChangeDecidesNothing) {
+    start(mail_on_second_node);
+    auto changed = std::make_shared<Config>(*pair->setup.config);
+    changed->hash[0] = 2;
+    changed->spec.groups[0].resources.pop_back();
+    pair->command(first_node, {.id = "change", .verb = Verb::apply, .config = changed});
+    while (pair->machine(first_node).stored->config->hash != changed->hash && pair->now < 20 * one_second) run(ms / 10);
+    pair->power_cut(second_node);
+    ASSERT_FALSE(pair->machine(second_node).stored->making_way.empty());
+    cut_links(true);
+    pair->power_on(second_node);
+    pair->power_cut(first_node);
+    run(20 * one_second);
+    EXPECT_EQ(role(second_node), Role::seeking);
+}
+
+// The primary is on either node, so that in one of the two runs the decision without the mark is the newer one.
+TEST(GatewayVoteWithData, AMarkMadeApartSurvivesTheReunion) {
+    for (NodeIndex const primary : {first_node, second_node}) {
+        auto config = std::make_shared<Config>(*with_tiebreaker(*replicated_config({}, false), TiebreakerSpec::Kind::gateway));
+        config->spec.groups[0].preferred = primary;
+        ReplicatedPair pair(config);
+        pair.start();
+        ASSERT_TRUE(pair.run_until([&] { return pair.is_in_sync() && pair.is_primary(primary); }));
+        for (NodeIndex const node : {first_node, second_node}) pair.cluster.cut(node, true);
+        ASSERT_TRUE(pair.run_until([&] { return !pair.is_current(other(primary), primary); }));
+        pair.run(5 * one_second);
+        ASSERT_TRUE(pair.is_current(other(primary), other(primary)));
+        DecisionPtr const combined = reunite({.stored = {pair.cluster.machines[0].stored, pair.cluster.machines[1].stored}});
+        EXPECT_FALSE(combined->copies.at("store").is_current(other(primary)));
+        for (NodeIndex const node : {first_node, second_node}) pair.cluster.cut(node, false);
+        pair.run(5 * one_second);
+        EXPECT_TRUE(pair.run_until([&] { return pair.is_in_sync() && pair.is_primary(primary); }));
+    }
+}
+
+TEST(FenceVoteWithData, ThePrimaryMarksTheReplicaOnlyAfterTheFencing) {
+    ReplicatedPair pair(with_tiebreaker(*replicated_config({}, false), TiebreakerSpec::Kind::fence));
+    pair.start();
+    ASSERT_TRUE(pair.run_until([&] { return pair.is_in_sync(); }));
+    pair.cluster.conditions.fence_fails = 1;
+    pair.cluster.power_cut(second_node);
+    pair.run(30 * one_second);
+    EXPECT_TRUE(pair.is_primary(first_node));
+    EXPECT_TRUE(pair.is_current(second_node, first_node));
+    pair.cluster.conditions.fence_fails = 0;
+    EXPECT_TRUE(pair.run_until([&] { return !pair.is_current(second_node, first_node); }));
+}
+
+}  // namespace
+}  // namespace clusterd::sim
