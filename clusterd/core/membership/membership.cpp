@@ -120,7 +120,8 @@ bool Membership::peer_certainly_stopped(Now now) const {
     if (role_ != Role::alone || !permitted(now)) return false;
     bool const marked = peer_slot_known_ && peer_slot_.stopped_term > 0 && peer_slot_.stopped_term >= peer_slot_.alone_term &&
                         peer_slot_.stopped_term >= terms_.last_joined();
-    return marked || forced_ || off_in_ == stint_ || tiebreaker_.peer_off();
+    if (tiebreaker_.peer_off()) return true;
+    return marked || forced_ || off_in_ == stint_;
 }
 
 bool Membership::may_take_over(Now now) const {
@@ -227,9 +228,9 @@ void Membership::become_joined(Now now, Term term, ReasonCode because) {
 void Membership::lapse(Now now) {
     switch (role_) {
     case Role::alone:
-        if (permitted(now)) break;
-        if (on_gateway_vote()) seek(now, ReasonCode::gateway_timed_out);
-        else seek(now, tiebreaker_.peer_off() ? ReasonCode::own_permit_not_renewed : ReasonCode::quorum_disk_timed_out);
+        if (!permitted(now) && on_gateway_vote()) seek(now, ReasonCode::gateway_timed_out);
+        else if (!permitted(now) && tiebreaker_.peer_off()) seek(now, ReasonCode::own_permit_not_renewed);
+        else if (!permitted(now)) seek(now, ReasonCode::quorum_disk_timed_out);
         break;
     case Role::joined:
         if (now.mono - last_grant_ >= around.timing.suspect) seek(now, ReasonCode::peer_grants_missing);

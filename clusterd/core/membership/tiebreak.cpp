@@ -85,7 +85,11 @@ void Membership::meet_after_tiebreak(Now now, Heartbeat const& heartbeat, Effect
         if (!tiebreaker_.current() || heartbeat.role != Role::alone || heartbeat.own <= terms_.was_in()) return;
         tiebreaker_.forget_rights();
         give_way(now, ReasonCode::peer_continued_without_fencing, out);
-    } else if (tiebreaker_.apart() && permitted(now) && loses_overlap(heartbeat)) {
+        return;
+    }
+    // A machine that was paused has not been alone itself, but may have missed a takeover.
+    bool const peer_was_alone = tiebreaker_.kind() == Tiebreaker::Kind::gateway && heartbeat.role == Role::alone;
+    if ((tiebreaker_.apart() || peer_was_alone) && permitted(now) && loses_overlap(heartbeat)) {
         give_way(now, ReasonCode::groups_ran_on_both_nodes, out);
     } else if (on_gateway_vote() && heartbeat.role == Role::alone) {
         seek(now, ReasonCode::both_nodes_were_alone);  // Only a seeking node accepts an offer.

@@ -208,7 +208,7 @@ TEST_F(FenceVote, ANodeStopsWhenItHearsThatItWasWronglyConfirmedOff) {
     run(one_second);
     cut_links(false);
     run(500 * ms);
-    EXPECT_FALSE(pair->permitted(first_node));
+    EXPECT_EQ(owner.running.at("web-ip").truth, Truth::off);
 }
 
 TEST_F(FenceVote, ANodeWithAnEmptyStateDirectoryIsAdmittedAgain) {

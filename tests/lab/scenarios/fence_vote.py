@@ -1,0 +1,64 @@
+"""A pair whose only third vote is its fence devices ([third-vote.md](../third-vote.md)). The lab cuts the power of the node that Debian's
+fence_dummy has switched off."""
+import tiebreakers
+from runner import scenario
+from tiebreakers import FENCE_PAIR, PERMIT_MS, Pair
+
+
+@scenario(**FENCE_PAIR)
+def fence_vote_link_cut(run):
+    """All links fail. The owner keeps serving and fences the standby. The standby boots without its peer, and starts and fences nothing."""
+    pair = Pair(run)
+    run.expect(run.view(run.alpha)["quorum"]["third_vote"] == "fence", "the status does not name the third vote")
+    with run.watching() as probe:
+        run.lab.cut()
+        pair.wait_serving_alone(run.alpha)
+        run.step("the standby boots while the links are still cut")
+        run.beta.power_on()
+        pair.wait("the standby to explain why it waits", lambda: "fences nobody" in pair.status_text(run.beta))
+        refused = run.beta.ctl("fence", "alpha")
+        run.expect(refused.returncode == 5 and "quorum force" in refused.stderr, f"a node that booted alone may fence: {refused}")
+        run.expect(run.beta.runs_nothing(), "the standby runs something")
+        pair.repair()
+        run.judge(probe, only_by="alpha")
+    run.expect(pair.fenced == ["beta"], f"fenced: {pair.fenced}")
+
+
+@scenario(**FENCE_PAIR)
+def fence_vote_power_cut(run):
+    """The owner loses power together with its fence device. The standby takes over only after `fence confirm`."""
+    pair = Pair(run)
+    pair.set_devices_working(False)
+    with run.watching() as probe:
+        when = run.alpha.power_cut()
+        pair.wait("the standby to announce the fencing", lambda: "clusterctl fence confirm alpha" in pair.status_text(run.beta))
+        ordered = run.beta.ctl("fence", "alpha")
+        run.expect(ordered.returncode == 1 and "could not power alpha off" in ordered.stderr, f"a fencing that fails: {ordered}")
+        pair.hold(PERMIT_MS / 1000, "the standby runs nothing", run.beta.runs_nothing)
+        run.beta.ctl("fence", "confirm", "alpha", input="alpha\n", check=True)
+        probe.wait_served(by="beta", since=when)
+        run.judge(probe)
+    pair.set_devices_working(True)
+    pair.repair()
+
+
+@scenario(**FENCE_PAIR)
+def fence_vote_frozen_owner(run):
+    """clusterd freezes on the owner. The gate silences the owner, and the standby fences the owner and takes over."""
+    pair = Pair(run)
+    with run.watching() as probe:
+        when = run.alpha.freeze()
+        pair.wait_serving_alone(run.beta)
+        probe.wait_served(by="beta", since=when)
+        run.judge(probe)
+        run.silent_from(probe, run.alpha, when, PERMIT_MS)
+    run.expect(pair.fenced == ["alpha"], f"fenced: {pair.fenced}")
+    pair.repair()
+
+
+@scenario(**FENCE_PAIR)
+def fence_vote_random_faults(run):
+    """There are never two owners, and the pair recovers, in two random faults (or as many as --faults says)."""
+    faults = [*tiebreakers.LOSSES_OF_A_NODE, tiebreakers.unplug, tiebreakers.kill_worker]
+    faults += [tiebreakers.cut_heartbeats, tiebreakers.cut_one_way, tiebreakers.partition]
+    tiebreakers.run_faults(Pair(run), faults, count=2)

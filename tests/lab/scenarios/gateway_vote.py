@@ -1,0 +1,72 @@
+"""A pair whose only third vote is a gateway ([third-vote.md](../third-vote.md)). The client's machine is the gateway."""
+import tiebreakers
+from runner import scenario
+from tiebreakers import GATEWAY_PAIR, PERMIT_MS, Pair
+
+
+@scenario(**GATEWAY_PAIR)
+def gateway_vote_link_cut(run):
+    """The heartbeats fail, but the owner still answers for the address. Nothing moves until the owner also loses its cable."""
+    pair = Pair(run)
+    pair.wait("the gateway to respond", lambda: run.view(run.beta)["quorum"]["gateway_responds"])
+    run.expect("This vote is weaker" in pair.status_text(run.alpha), "the status does not state the promise")
+    with run.watching() as probe:
+        pair.cut_heartbeats()
+        pair.wait_alone(run.beta)
+        pair.hold(1.5 * PERMIT_MS / 1000, "the standby runs nothing", run.beta.runs_nothing)
+        run.step("the owner loses its cable")
+        run.alpha.plug(0, False)
+        pair.wait_serving_alone(run.beta)
+        run.alpha.plug(0, True)
+        pair.wait("the old owner to explain why it waits", lambda: "another machine answers" in pair.status_text(run.alpha))
+        run.expect(pair.repair() is run.beta, "the group has moved back")
+        run.judge(probe)
+
+
+@scenario(**GATEWAY_PAIR)
+def gateway_vote_power_cut(run):
+    """The owner loses power, and the standby takes over. The standby also serves again after it has booted without its peer."""
+    pair = Pair(run)
+    with run.watching() as probe:
+        when = run.alpha.power_cut()
+        probe.wait_served(by="beta", since=when)
+        run.judge(probe)
+    run.beta.power_cut()
+    run.beta.power_on()
+    pair.wait_serving_alone(run.beta)
+    run.expect(pair.repair() is run.beta, "the group has moved back")
+
+
+@scenario(**GATEWAY_PAIR)
+def gateway_vote_frozen_owner(run):
+    """clusterd freezes on the owner. The gate silences the owner before the standby takes over."""
+    pair = Pair(run)
+    with run.watching() as probe:
+        when = run.alpha.freeze()
+        probe.wait_served(by="beta", since=when)
+        run.alpha.thaw()
+        run.expect(pair.repair() is run.beta, "the group has moved back")
+        run.judge(probe)
+        run.silent_from(probe, run.alpha, when, PERMIT_MS)
+
+
+@scenario(**GATEWAY_PAIR)
+def gateway_vote_partition(run):
+    """Both nodes reach the gateway but not each other, so both run the group. When they meet, one owner remains and clients return to it."""
+    pair = Pair(run)
+    with run.watching() as probe:
+        when = run.lab.cut()
+        pair.wait_serving_alone(run.beta)
+        probe.wait_served(by="beta", since=when)
+        run.expect(run.alpha.has_address(), "the first owner has stopped")
+        owner = pair.repair()
+        run.expect(not pair.other(owner).has_address(), "both nodes still have the address")
+        probe.wait_served(by=owner.name, since=when)
+
+
+@scenario(**GATEWAY_PAIR)
+def gateway_vote_random_faults(run):
+    """In two random faults (or as many as --faults says) the pair recovers, and has two owners only in the partition."""
+    faults = [*tiebreakers.LOSSES_OF_A_NODE, tiebreakers.unplug, tiebreakers.kill_worker, tiebreakers.lose_gateway]
+    faults += [tiebreakers.cut_heartbeats, tiebreakers.cut_one_way, tiebreakers.partition]
+    tiebreakers.run_faults(Pair(run), faults, count=2, may_have_two_owners=[tiebreakers.partition])
