@@ -26,8 +26,10 @@ std::string etcd_witness_name(ElementAttributes const& given, ProblemList& probl
         // An invalid URL is not repeated in the message, because it may contain a password.
         if (auto const problem = why_not({.name = "etcd", .kind = AttributeKind::url, .description = {}}, url))
             refuse("URL number " + std::to_string(&url - urls.data() + 1) + ": " + *problem);
-        else if (url.find_first_of("?#") != std::string::npos) refuse("use each member's client URL, without '?' or '#'");
-        else if (seen.contains(url)) refuse(quoted(url) + " is listed twice; list each member once");
+        else if (url.find_first_of("?#") != std::string::npos)
+            refuse("use each member's client URL, without '?' or '#'");
+        else if (seen.contains(url))
+            refuse(quoted(url) + " is listed twice; list each member once");
         name += (seen.empty() ? "" : " ") + url;
         seen.insert(url);
     }
@@ -50,8 +52,9 @@ void check_witness_access(ElementAttributes const& given, int line, ProblemList&
     char const* const place = given.written("etcd") ? "etcd" : "url";
     auto const unencrypted = [](std::string const& url) { return url.starts_with("http://"); };
     if (given.given("header-file") && std::ranges::any_of(split_blanks(given.text(place)), unencrypted))
-        problems.warning(given.line(place), given.what() + ": the headers from the file in the attribute 'header-file' are sent "
-                                                           "unencrypted; use https://");
+        problems.warning(given.line(place), given.what() +
+                                                ": the headers from the file in the attribute 'header-file' are sent "
+                                                "unencrypted; use https://");
 }
 
 }  // namespace
@@ -73,8 +76,9 @@ void SpecBuilder::quorum(Element const& element) {
     spec_.witness = {given.text("header-file"),          given.text("ca-file"),     given.text("certificate-file"),
                      given.text("certificate-key-file"), given.text("s3-key-file"), given.text("s3-region")};
     if (given.written("disk") && spec_.witness != WitnessSpec{})
-        refuse("the header, certificate and S3 attributes apply only to an HTTP witness (url=); remove these attributes when you "
-               "use a quorum disk (disk=)");
+        refuse(
+            "the header, certificate and S3 attributes apply only to an HTTP witness (url=); remove these attributes when you "
+            "use a quorum disk (disk=)");
     else if ((given.written("fence") || given.written("gateway")) && spec_.witness != WitnessSpec{})
         refuse("the header, certificate and S3 attributes apply only to a witness (url= or etcd=); remove these attributes");
     check_witness_access(given, quorum_line_, problems_);
@@ -96,8 +100,9 @@ void SpecBuilder::check_tiebreaker() {
     auto const gateway = parse_address(spec_.tiebreaker.gateway);
     if (!gateway) return;
     if (!spec_.fences.empty())
-        problems_.error(quorum_line_, "<quorum>: a gateway cannot be combined with <fence>, because both nodes could fence each "
-                                      "other; use <quorum fence=\"yes\"/>, which is also the stronger vote");
+        problems_.error(quorum_line_,
+                        "<quorum>: a gateway cannot be combined with <fence>, because both nodes could fence each "
+                        "other; use <quorum fence=\"yes\"/>, which is also the stronger vote");
     for (GroupSpec& group : spec_.groups) {
         auto const holds_data = [](ResourceSpec const& resource) { return descriptor_of(resource).holds_shared_data; };
         bool const declared = group.shares_data;

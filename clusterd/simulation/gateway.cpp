@@ -35,7 +35,8 @@ bool runs_all_its_groups(Machine const& machine) {
         auto const placed = decision->groups.find(group.name);
         if (placed == decision->groups.end() || placed->second.draining_to) return false;
         Truth const expected = placed->second.owner == machine.self ? Truth::on : Truth::off;
-        return std::ranges::all_of(group.resources, [&](auto const& each) { return machine.running.at(each.name).truth == expected; });
+        return std::ranges::all_of(group.resources,
+                                   [&](auto const& each) { return machine.running.at(each.name).truth == expected; });
     });
 }
 
@@ -69,7 +70,8 @@ void Cluster::gateway_round(Machine& prober, std::uint64_t instance, GatewayRoun
         last.pinged = now;
         Instant const sent = clock(prober.self);
         if (reaches_gateway(prober.self))
-            after(2 * draw(conditions.delay), [this, &prober, instance, sent] { deliver_to(prober, instance, event::GatewayAnswered{sent}); });
+            after(2 * draw(conditions.delay),
+                  [this, &prober, instance, sent] { deliver_to(prober, instance, event::GatewayAnswered{sent}); });
         if (!joined) last.probed = event::AddressesProbed{sent, silent_groups(prober)};
     }
     check_reunion();

@@ -1,5 +1,5 @@
-"""A pair whose only third vote is its fence devices ([third-vote.md](../third-vote.md)). The lab cuts the power of the node that Debian's
-fence_dummy has switched off."""
+"""A pair whose only third vote is its fence devices ([third-vote.md](../third-vote.md)). The lab cuts the power of the node
+that Debian's fence_dummy has switched off."""
 import tiebreakers
 from runner import scenario
 from tiebreakers import FENCE_PAIR, PERMIT_MS, Pair
@@ -7,7 +7,7 @@ from tiebreakers import FENCE_PAIR, PERMIT_MS, Pair
 
 @scenario(**FENCE_PAIR)
 def fence_vote_link_cut(run):
-    """All links fail. The owner keeps serving and fences the standby. The standby boots without its peer, and starts and fences nothing."""
+    """All links fail. The owner keeps serving and fences the standby, which boots alone and starts and fences nothing."""
     pair = Pair(run)
     run.expect(run.view(run.alpha)["quorum"]["third_vote"] == "fence", "the status does not name the third vote")
     with run.watching() as probe:

@@ -52,7 +52,7 @@ def gateway_vote_frozen_owner(run):
 
 @scenario(**GATEWAY_PAIR)
 def gateway_vote_partition(run):
-    """Both nodes reach the gateway but not each other, so both run the group. When they meet, one owner remains and clients return to it."""
+    """Both nodes reach the gateway but not each other, so both run the group. When they meet, one owner serves the clients."""
     pair = Pair(run)
     with run.watching() as probe:
         when = run.lab.cut()

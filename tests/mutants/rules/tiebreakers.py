@@ -8,7 +8,8 @@ REUNION = "reunion.cpp"
 WATCH = "tiebreak_watch.cpp"
 
 mutant("tie-broken-without-fencing", "A node becomes alone without a confirmation that its peer is off.",
-       (RULES, "Kind::gateway) return «tiebreaker_.peer_off()»;", "tiebreaker_.current() && now.mono - out_of_contact_since() > P()"))
+       (RULES, "Kind::gateway) return «tiebreaker_.peer_off()»;",
+        "tiebreaker_.current() && now.mono - out_of_contact_since() > P()"))
 mutant("booted-node-fences", "A node that has not joined since it started fences its peer.",
        (RULES, "&& undecided && «tiebreaker_.current()» && !abstains_;", "true"))
 mutant("fencing-outlives-a-join", "A confirmation still counts after the peer has rejoined.",
