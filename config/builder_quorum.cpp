@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace clusterd {
 
@@ -103,22 +104,32 @@ void SpecBuilder::check_tiebreaker() {
         problems_.error(quorum_line_,
                         "<quorum>: a gateway cannot be combined with <fence>, because both nodes could fence each "
                         "other; use <quorum fence=\"yes\"/>, which is also the stronger vote");
+    check_groups_on_gateway();
+}
+
+void SpecBuilder::check_groups_on_gateway() {
+    auto const holds_data = [](ResourceSpec const& resource) { return descriptor_of(resource).holds_shared_data; };
+    std::set<std::string> declared;
     for (GroupSpec& group : spec_.groups) {
-        auto const holds_data = [](ResourceSpec const& resource) { return descriptor_of(resource).holds_shared_data; };
-        bool const declared = group.shares_data;
-        group.shares_data = declared || std::ranges::any_of(group.resources, holds_data);
-        if (declared || fails_over_on_gateway(group)) continue;
+        if (group.shares_data) declared.insert(group.name);
+        group.shares_data = uses_shared_data(group) || std::ranges::any_of(group.resources, holds_data);
+    }
+    // Groups that stay together must not be parted, so the data of one of them keeps them all on a lost node.
+    for (bool spreading = true; std::exchange(spreading, false);) {
+        for (Reference const& reference : group_references_) {
+            auto const named = std::ranges::find(spec_.groups, reference.name, &GroupSpec::name);
+            if (reference.attribute != "with" || named == spec_.groups.end()) continue;
+            GroupSpec& group = spec_.groups.at(reference.group);
+            if (group.shares_data != named->shares_data) group.shares_data = named->shares_data = spreading = true;
+        }
+    }
+    for (GroupSpec const& group : spec_.groups) {
+        if (declared.contains(group.name) || fails_over_on_gateway(group)) continue;
         problems_.warning(group.line, "<group name=" + quoted(group.name) +
                                           ">: with a gateway as the third vote, this group does not fail over when its node is "
                                           "lost, because " +
                                           std::string(why_no_gateway_failover(group)) + "; a witness has no such limit");
     }
-    for (auto const* uses : {&link_addresses_, &ip_addresses_})
-        for (AddressUse const& use : *uses)
-            if (use.address == *gateway)
-                problems_.error(quorum_line_, "<quorum>: attribute 'gateway': " + spec_.tiebreaker.gateway +
-                                                  " is an address of this cluster (" + at(use.line) +
-                                                  "); use the address of the router through which clients reach the nodes");
 }
 
 }  // namespace clusterd
