@@ -67,6 +67,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_companions();
     check_room();
     check_addresses();
+    check_tiebreaker();
     if (spec_.quorum_disk == std::nullopt && quorum_line_ == 0) {
         problems_.warning(
             root.GetLineNum(),
@@ -146,26 +147,6 @@ void SpecBuilder::link(Element const& e, NodeSpec& to) {
         link_addresses_.push_back(
             {*address, port, given.what() + ": attribute 'address'", "link of node " + quoted(to.name), given.line("address")});
     to.links.push_back({address ? format_address(*address) : std::string(), port});
-}
-
-void SpecBuilder::quorum(Element const& e) {
-    if (!once(e, quorum_line_)) return;
-    ElementAttributes const given(e, {&element("quorum").attributes}, problems_);
-    children(e, {});
-    if (given.written("disk") == given.written("url")) return problems_.error(e.GetLineNum(), given.what() + ": set exactly one of the attributes 'disk' and 'url'");
-    if (given.given("disk")) spec_.quorum_disk = given.text("disk");
-    if (given.given("url")) spec_.quorum_disk = given.text("url");
-    spec_.witness = {given.text("header-file"), given.text("ca-file"), given.text("certificate-file"), given.text("certificate-key-file"), given.text("s3-key-file"), given.text("s3-region")};
-    if (given.written("disk") && spec_.witness != WitnessSpec{}) problems_.error(e.GetLineNum(), given.what() + ": the header, certificate and S3 attributes apply only to an HTTP witness (url=); remove these attributes when you use a quorum disk (disk=)");
-    if (given.written("certificate-file") != given.written("certificate-key-file"))
-        problems_.error(e.GetLineNum(), given.what() + ": the attributes 'certificate-file' and 'certificate-key-file' must be used together");
-    if (given.written("s3-region") && !given.written("s3-key-file")) problems_.error(given.line("s3-region"), given.what() + ": attribute 's3-region' needs s3-key-file=");
-    if (given.written("s3-key-file") && given.written("header-file"))
-        problems_.error(given.line("header-file"), given.what() + ": use either s3-key-file= or header-file=, not both; signed requests cannot have additional headers");
-    if (given.text("url").find_first_of("?#") != std::string::npos)
-        problems_.error(given.line("url"), given.what() + ": attribute 'url': use the URL of a directory, without '?' or '#'");
-    if (given.text("url").rfind("http://", 0) == 0 && spec_.witness.header_file != "")
-        problems_.warning(given.line("url"), given.what() + ": the headers from the file in the attribute 'header-file' are sent unencrypted; use https://");
 }
 
 void SpecBuilder::watchdog(Element const& e) {
@@ -249,6 +230,7 @@ void SpecBuilder::group(Element const& e) {
     made.failover_period = given.duration("failover-period");
     made.failover_backoff = !given.given("failover-limit");
     made.ride_out = given.duration("ride-out");
+    made.shares_data = given.yes("shares-data");
     std::string const start = given.text("start");
     made.start = start == "manual"   ? GroupSpec::Start::manual
                  : start == "as-was" ? GroupSpec::Start::as_was

@@ -32,7 +32,9 @@ private:
     bool once(Element const& element, int& seen_at);
     void node(Element const& element);
     void link(Element const& element, NodeSpec& node);
-    void quorum(Element const& element);
+    void quorum(Element const& element);  // This and the next two are in builder_quorum.cpp.
+    void check_tiebreaker();
+    void check_groups_on_gateway();
     void watchdog(Element const& e);
     void fence(Element const& e);
     void metrics(Element const& e);

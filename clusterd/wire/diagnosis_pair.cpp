@@ -89,6 +89,14 @@ void report_no_quorum(Findings& found) {
     std::string const& peer = found.peer.name;
     std::string const what =
         found.self.name + " has no permit to run resources and runs nothing: this node needs the other node " + peer;
+    if (found.status.quorum.tiebreaker.kind != TiebreakerSpec::Kind::none) {
+        if (found.has(Cause::fencing)) return;
+        found
+            .add(Cause::no_quorum, what + ". " + why_tiebreaker_gives_no_permit(found),
+                 fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found)))
+            .summary = fmt::format("{} does not respond, and this node may not run without that node", peer);
+        return;
+    }
     if (found.status.quorum.state == QuorumState::none) {
         found
             .add(Cause::no_quorum, what + ", because the cluster has no quorum disk.",

@@ -40,6 +40,8 @@ private:
 
 // In this order: each part may depend on the findings of the parts before it.
 void examine_quorum(Findings& found);
+// Full sentences for a node that has a fence device or a gateway as its third vote, and has no permit.
+std::string why_tiebreaker_gives_no_permit(Findings const& found);
 void examine_pair(Findings& found);
 void examine_groups(Findings& found);
 // A part of examine_groups(). Returns true if the resource is replicated, and a finding explains why no copy is promoted.

@@ -1,6 +1,7 @@
 // Writes and reads the status document, field by field.
 #include "clusterd/wire/status.hpp"
 
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/wire/diagnosis_json.hpp"
 #include "clusterd/wire/group_checks_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
@@ -138,10 +139,15 @@ json::object quorum_json(Status const& s) {
                                      {"newest_index", slot->newest.index},
                                      {"written", rfc3339(slot->wall_ms)}});
     }
+    ThirdVote const vote = third_vote_of(s.quorum.disk, s.quorum.tiebreaker);
     return {{"disk", text_or_null(s.quorum.disk)},
             {"state", spell(s.quorum.state)},
             {"latency_ms", std::max<std::int64_t>(s.quorum.latency_ms, 0)},
             {"message", s.quorum.message},
+            {"third_vote", third_vote_word(vote)},
+            {"promise", promise_of(vote)},
+            {"gateway", text_or_null(s.quorum.tiebreaker.gateway)},
+            {"gateway_responds", s.quorum.gateway_responds},
             {"slots", std::move(slots)}};
 }
 
@@ -284,6 +290,10 @@ QuorumStatus read_quorum(Status const& s, Fields const& in) {
     q.state = in.choice("state", reader(quorum_states));
     q.latency_ms = in.has("latency_ms") ? in.integer("latency_ms") : -1;
     q.message = in.text_or_null("message");
+    std::string const vote = in.has("third_vote") ? in.text("third_vote") : "";
+    if (vote == third_vote_word(ThirdVote::fence)) q.tiebreaker.kind = TiebreakerSpec::Kind::fence;
+    if (vote == third_vote_word(ThirdVote::gateway)) q.tiebreaker = {TiebreakerSpec::Kind::gateway, in.text_or_null("gateway")};
+    q.gateway_responds = in.has("gateway_responds") && in.flag("gateway_responds");
     if (!in.has("slots")) return q;
     in.each("slots", [&](Fields const& f) {
         auto const node = read_node_name(s, f, "node");

@@ -133,6 +133,9 @@ struct LeaveRequested {};                     // SIGTERM
 struct Forced { std::string user; };
 struct Measured { std::uint32_t scheduling_delay_us = 0; };
 struct FenceDone { std::uint64_t id = 0; std::string device; bool ok = false; std::string message; };  // ok: the node is certainly off
+struct GatewayAnswered { Instant sent; };  // The gateway has answered the ping that was sent then.
+// A round of probes has ended. It began at `sent`, together with a ping. Nobody answered for any address of these groups.
+struct AddressesProbed { Instant sent; std::set<std::string> silent_groups; };
 // `clusterctl fence`: switch the lost peer off; or an operator has made sure that it is off.
 struct FenceOrdered { bool confirmed = false; std::string user; };
 }  // namespace event
@@ -140,7 +143,7 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured,
-                           event::FenceDone, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded>;
+                           event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 

@@ -12,6 +12,13 @@
 
 namespace clusterd {
 
+// The rights of a node whose third vote is a fence device or a gateway. membership/tiebreaker.hpp explains them.
+struct TiebreakMemory {
+    Term gave_up_in = 0;    // In this term, the node was about to give up its vote.
+    std::uint8_t kind = 0;  // The TiebreakerSpec::Kind to which the rights apply.
+    bool current = false, unbroken = false, peer_off = false, apart = false;
+};
+
 struct ResumeState {
     static constexpr std::uint32_t current_version = 3;
     std::uint32_t version = current_version;
@@ -36,6 +43,7 @@ struct ResumeState {
     Term acted_in = 0;
     std::uint64_t entitled = 0;    // what it let be here, and by which configuration: Node::Impl::entitlement()
     Incarnation joined_with = 0;   // the peer's that it was joined with last, whoever is heard since; left out likewise
+    TiebreakMemory tiebreak;       // An older version leaves it out, which gives no rights.
 };
 inline constexpr std::size_t least_resume_size = offsetof(ResumeState, acted_in);
 static_assert(std::is_trivially_copyable_v<ResumeState> && sizeof(ResumeState) <= 4096);

@@ -222,6 +222,7 @@ struct GroupSpec {
     Duration ride_out = std::chrono::milliseconds(500);  // How long a blocked group stays beside a node that could run it.
     Start start = Start::automatic;
     int priority = 0;          // higher first
+    bool shares_data = false;  // Its service uses shared or replicated data, so it never fails over on the gateway vote.
     std::string apart, after;  // names of groups, or empty
     std::string with = {};     // The group on whose node this group stays, or empty.
     Companions companions = {};

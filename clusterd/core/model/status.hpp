@@ -80,6 +80,11 @@ struct QuorumStatus {
     std::int64_t latency_ms = -1;
     std::string message;  // why, and which command to run
     std::array<std::optional<Slot>, 2> slots;  // as last read
+    TiebreakerSpec tiebreaker;
+    bool gateway_responds = false;
+    // The next two are for the daemon's own checks of commands, and are not in the JSON.
+    bool may_fence = false;     // This node is seeking, and becomes alone once the peer is confirmed to be off.
+    bool peer_may_run = false;  // This node has a permit without the peer, but so may the peer.
 };
 enum class FenceState : std::uint8_t { unknown, ready, failed, fencing };  // ready: it answered when it was last tried
 struct FenceStatus {

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/operator_events.hpp"
+#include "clusterd/core/node/tiebreak_watch.hpp"
 #include "clusterd/core/node/vote_list.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
@@ -26,6 +27,8 @@ PlanView Leader::plan_view(Now now) const {
     view.networks = node_.networks_up();
     view.failback_holds = &failback_holds_;
     view.forced = node_.membership.forced();
+    view.apart = node_.membership.on_gateway_vote();
+    view.unanswered = node_.membership.groups_to_take_by_gateway(now);
     if (node_.membership.role() == Role::alone) view.alone_for = now.mono - node_.membership.alone_since();
     return view;
 }
@@ -191,6 +194,8 @@ void Leader::decide_command(PlanView const& view, QueuedCommand const& request, 
     CommandVerdict const verdict = apply_command(view, command, tried);
     Answer answer{request.from_peer, {command.id, verdict.accepted, {}, verdict.message, verdict.code}};
     if (!verdict.accepted || !verdict.changed) return answer_without_change(std::move(answer), draft, out);
+    if (Reason const refusal = view.apart ? refusal_while_apart(draft.decision, tried, view.self) : Reason{})
+        return send(answer_to(request, false, refusal), out);
     // A confirmation cancels a rollback that has begun, and the resources that were stopped for it start again.
     std::string const& previous = draft.decision.unconfirmed.previous_xml;
     bool const rolling_back = change_.pending() && !previous.empty() && change_.pending()->config->xml == previous;
@@ -204,6 +209,7 @@ void Leader::decide_command(PlanView const& view, QueuedCommand const& request, 
 
 void Leader::decide_apply(PlanView const& view, QueuedCommand const& request, Draft& draft, Effects& out) {
     using Progress = Reconfiguration::Progress;
+    if (view.apart) return send(answer_to(request, false, reasons::gateway_vote_refuses_apply(node_.peer_name())), out);
     auto const [progress, reason] = change_.begin(view, request, draft.decision);
     if (progress == Progress::refused || progress == Progress::unchanged)
         return answer_without_change(answer_to(request, progress == Progress::unchanged, reason), draft, out);

@@ -87,6 +87,7 @@ void Node::Impl::surround() {
     // A fresh disk would let a node that lost its store found the cluster anew, whatever this pair has decided.
     bool const votes = membership.disk_id() != 0 && a.listed[at(Voter::quorum_disk)] == membership.disk_id();
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
+    a.tiebreak = tiebreak.facts(leave.requested());
     membership.observe(a);
 }
 
@@ -99,7 +100,7 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     bool const due = end > long_ago && now.mono >= end - spec().timing.kill && reconciler.anything_running() && !emergency.was_ordered_for(end);
     if (emergency.in_progress() || !due) return;
     emergency.order_for(end, reasons::permit_is_expiring(), out);
-    Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.last_change();
+    Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.why_permit_ends();
     out.push_back(record_of(Severity::critical, EventKind::permit_ended, reasons::stopping_for_permit(cause), {.evidence = view.evidence()}));
 }
 
@@ -201,6 +202,7 @@ void Node::Impl::fence_if_needed(Now now, Effects& out) {
     v.released = &handover.released_here();
     // Whoever is heard stops by itself, and says so on the disk: there is no power to be cut before it had the time.
     if (membership.peer_heard(now)) v.patient_until = membership.alone_since() + 2 * spec().timing.permit;
+    tiebreak.ask_for_fencing(v);
     fencing.observe(now, v, out);
 }
 
@@ -232,6 +234,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     membership.advance(now, out);
     peer_loss.observe(view);
     replication.advance(now, membership, channel.connected(), out);
+    tiebreak.reunite_decisions(replication);
     adopt(now, out);
     handover.take_released_groups();
     step_down.advance(leave.requested(), out);
@@ -344,8 +347,9 @@ void Node::Impl::on(Now now, event::FenceDone const& e, Effects& out) {
 
 void Node::Impl::on(Now now, event::FenceOrdered const& e, Effects& out) {
     if (!e.confirmed) return fencing.order();
-    if (membership.role() != Role::alone) return;  // the shell has refused it; this came a moment late
-    membership.peer_is_off(now, membership.alone_since());
+    bool const breaks_tie = membership.may_fence_to_break_tie();
+    if ((membership.role() != Role::alone && !breaks_tie) || membership.on_gateway_vote()) return;  // the shell has refused it; this came a moment late
+    membership.peer_is_off(now, breaks_tie ? membership.seeking_since() : membership.alone_since());
     fencing.confirmed(now);
     peer_loss.note_fenced();
     out.push_back(record_of(Severity::warning, EventKind::fenced, reasons::operator_confirmed_fencing(e.user, view.peer_name())));

@@ -70,7 +70,8 @@ void Node::Impl::stop_what_was_taken_over(Decision const* was, Decision const* i
         bool const here = g && std::any_of(g->resources.begin(), g->resources.end(), [&](ResourceSpec const& r) { return !is_warm(r) && reconciler.may_be_running(r.name); });
         if (!here) continue;
         emergency.order(reasons::peer_took_over(view.peer_name()), out);
-        out.push_back(record_of(Severity::critical, EventKind::taken_over_while_running, reasons::taken_over_during_pause(view.peer_name(), name), {.group = name}));
+        auto const why = spec().tiebreaker.kind == TiebreakerSpec::Kind::gateway ? reasons::taken_over_on_gateway_vote : reasons::taken_over_during_pause;
+        out.push_back(record_of(Severity::critical, EventKind::taken_over_while_running, why(view.peer_name(), name), {.group = name}));
         return;
     }
 }

@@ -11,6 +11,7 @@
 #include "clusterd/core/node/node_view.hpp"
 #include "clusterd/core/node/peer_loss.hpp"
 #include "clusterd/core/node/step_down.hpp"
+#include "clusterd/core/node/tiebreak_watch.hpp"
 #include "clusterd/core/placement/operations.hpp"
 #include "clusterd/core/placement/timeline.hpp"
 
@@ -45,6 +46,7 @@ struct Node::Impl {
     NodeView const view{start, last, config, named, membership, replication, reconciler, copies, channel, emergency, peer_report};
     StepDown step_down{view, membership, emergency};
     CleanLeave leave{view, membership};
+    TiebreakWatch tiebreak{view};
     Handover handover{view, reconciler};
     Leader leader{view, handover, leave, peer_loss, replication, operations};
 
@@ -119,6 +121,10 @@ struct Node::Impl {
     void on(Now now, event::Forced const& e, Effects& out);
     void on(Now now, event::Measured const& e, Effects& out);
     void on(Now now, event::FenceDone const& e, Effects& out);
+    void on(Now now, event::GatewayAnswered const& e, Effects& out) { membership.on_gateway_answer(now, e.sent, out); }
+    void on(Now, event::AddressesProbed const& e, Effects&) {
+        if (membership.on_addresses_probed(tiebreak.only_movable_groups(e))) leader.plan_again();
+    }
     void on(Now now, event::FenceOrdered const& e, Effects& out);
 };
 

@@ -232,6 +232,7 @@ Status Node::status(Now now) const {
     if (m.worst_margin() != Duration::max()) s.worst_margin_ms = to_ms(m.worst_margin());
     warn_of_departure(n, s);
     warn_of_votes(n, s);
+    n.tiebreak.add_to_status(now, n.fencing, s);
     warn_of_peer(n, now, s);
     warn_of_this_node(n, s);
     return s;

@@ -44,7 +44,10 @@ std::uint64_t hash_of_check_states(Report const& report) {
 }
 }  // namespace
 
-bool permits_are_over(PlanView const& view, GroupSpec const& g) { return view.may_take_over && (!waits_for_fence(g) || view.peer_stopped); }
+bool permits_are_over(PlanView const& view, GroupSpec const& g) {
+    if (among(view.unanswered, g)) return true;
+    return view.may_take_over && (!waits_for_fence(g) || view.peer_stopped);
+}
 
 bool may_stay(PlanView const& view, GroupSpec const& g, GroupDecision const& d) {
     Report const* own = view.reports[at(view.self)];
@@ -66,6 +69,7 @@ public:
             auto const found = decision().groups.find(g.name);
             GroupDecision const* d = found != decision().groups.end() ? &found->second : nullptr;
             if (GroupSpec const& anchor = anchor_of(view_.spec, g); !d && &anchor != &g && !decided(anchor)) place(anchor, edit(anchor));
+            if (!d && view_.apart) continue;  // The peer may have placed the group already.
             if (!d) d = &place(g, edit(g));
             if (outdated(d->failovers, oldest(g))) d = &prune_ledger(g, edit(g));
             if (d->maintenance_until != 0 && view_.now.wall_ms >= d->maintenance_until) d = &end_maintenance(g, edit(g), reasons::maintenance_expired(g.name));
@@ -110,6 +114,7 @@ private:
     }
 
     GroupDecision const& update_copies(GroupSpec const& g, ResourceSpec const& r) {
+        if (view_.apart && decision().groups.at(g.name).owner != view_.self) return decision().groups.at(g.name);
         CopyEntries next = plan_copies(view_, decision(), g, r, plan_.reasons);
         if (next != copy_entries(decision(), r.name)) set_copy_entries(edit(), r.name, std::move(next));
         return decision().groups.at(g.name);

@@ -24,6 +24,8 @@ struct PlanView {
     FailbackHolds const* failback_holds = nullptr;
     bool forced = false;     // An operator has forced quorum.
     Duration alone_for{0};
+    bool apart = false;      // This node is alone on the gateway vote, so the peer may be deciding too.
+    std::set<std::string> const* unanswered = nullptr;  // The groups that it may take over all the same.
     Duration failback_hold(GroupSpec const& g) const { return failback_holds ? failback_holds->remaining(g.name, now.mono) : Duration{0}; }
     NodeFacts facts(NodeIndex n) const { return {reports[at(n)], networks[at(n)]}; }
     // Can `n` be given a group now?

@@ -183,7 +183,7 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     std::string others;  // what else a hard one takes along
     for (auto const& g : s.groups)
         if (hard && g.name != name && g.owner == group.owner) others += (others.empty() ? "" : ", ") + g.name;
-    if (hard && s.quorum.state != QuorumState::ok && s.quorum.state != QuorumState::slow)
+    if (hard && !s.quorum.gateway_responds && s.quorum.state != QuorumState::ok && s.quorum.state != QuorumState::slow)
         throw Stop{exit_refused, fmt::format("--hard needs a working quorum disk or witness. Without a quorum disk or witness, {} cannot take over, and both nodes stop all their groups. See 'clusterctl status'.", to)};
     std::vector<std::string> moving;
     for (auto const& g : s.groups)

@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/status_text.hpp"
 #include "clusterd/programs/clusterctl/group_checks_text.hpp"
 
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/watch.hpp"
 #include "clusterd/wire/replication_status.hpp"
 #include "clusterd/wire/status.hpp"
@@ -31,6 +32,7 @@ std::string name_or(Status const& s, std::optional<NodeIndex> node, std::string_
 std::string permit_text(Status const& s) {
     if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0) return "no permit";
     if (s.permit == PermitSource::joined) return "permit from its peer";
+    if (s.quorum.tiebreaker.kind != TiebreakerSpec::Kind::none) return "permit without its peer";
     return s.quorum.state == QuorumState::none || s.quorum.state == QuorumState::failed ? "permit without the quorum disk" : "permit from the quorum disk";
 }
 
@@ -80,9 +82,25 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
     return fmt::format("{} last wrote to the quorum disk {} ago (the node was {} then)", name, for_people(age), spell(slot.state));
 }
 
+std::string promise_text(Status const& s, Paint const& paint) {
+    std::string const promise(promise_of(third_vote_of(s.quorum.disk, s.quorum.tiebreaker)));
+    return paint(Tone::faint, "PROMISE    ") + "  " + wrapped(promise, paint.width - 13, 13) + "\n";
+}
+
+std::string tiebreaker_text(Status const& s, Paint const& paint) {
+    QuorumStatus const& quorum = s.quorum;
+    std::string line = paint(Tone::faint, "THIRD VOTE ") + "  " + std::string(third_vote_name(third_vote_of("", quorum.tiebreaker)));
+    if (quorum.tiebreaker.kind == TiebreakerSpec::Kind::gateway) {
+        std::string_view const state = quorum.gateway_responds ? "ok" : "failed";
+        line += fmt::format(" {}  {}", printable(quorum.tiebreaker.gateway), paint(tone_of(state), state));
+    }
+    return line + "\n" + devices_text(s, paint);
+}
+
 std::string quorum_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
     QuorumStatus const& q = s.quorum;
     std::string out = paint(Tone::faint, is_witness(q.disk) ? "WITNESS    " : "QUORUM DISK") + "  ";
+    if (q.tiebreaker.kind != TiebreakerSpec::Kind::none) return tiebreaker_text(s, paint);
     if (q.state == QuorumState::none) return out + "none\n" + devices_text(s, paint);
     std::string disk = printable(q.disk);
     if (columns_of(disk) > 42) disk = (paint.utf8 ? "\u2026" : "~") + disk.substr(disk.size() - 41);
@@ -177,7 +195,7 @@ std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms
     std::string const top = paint(Tone::strong, printable(s.cluster)) + ": " + painted_lines(paint, head.tone, wrapped(head.text, paint.width, columns_of(s.cluster) + 2));
     std::string const leads = s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader";
     std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
-    std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms);
+    std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms) + promise_text(s, paint);
     std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms);
     std::string root, others;
     for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);

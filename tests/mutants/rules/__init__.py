@@ -5,4 +5,4 @@ where it ends with a semicolon, statements. The text must occur once in its file
 a number chosen at the start of a program says which mutant it runs (chosen.cpp).
 """
 from rules.listing import MUTANTS, ORDER  # noqa: F401
-from rules import membership, node, placement, reconciler, copies, group_checks  # noqa: F401  in this order they are numbered
+from rules import membership, node, placement, reconciler, copies, tiebreakers, group_checks  # noqa: F401  in this order they are numbered

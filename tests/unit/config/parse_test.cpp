@@ -241,8 +241,8 @@ TEST(Quorum, IsADiskOrAWitness) {
     ASSERT_TRUE(result.spec);
     EXPECT_EQ(result.spec->quorum_disk, "https://w.example:7781/c/");
     EXPECT_EQ(result.spec->witness, (WitnessSpec{"/h", "/a", "/c", "/k"}));
-    EXPECT_EQ(told(with("<quorum/>")), "f.xml:1: <quorum>: set exactly one of the attributes 'disk' and 'url'\n");
-    EXPECT_EQ(told(with("<quorum disk='/d' url='http://w/c'/>")), "f.xml:1: <quorum>: set exactly one of the attributes 'disk' and 'url'\n");
+    EXPECT_EQ(told(with("<quorum/>")), "f.xml:1: <quorum>: set exactly one of the attributes 'disk', 'url', 'etcd', 'fence' and 'gateway'\n");
+    EXPECT_EQ(told(with("<quorum disk='/d' url='http://w/c'/>")), "f.xml:1: <quorum>: set exactly one of the attributes 'disk', 'url', 'etcd', 'fence' and 'gateway'\n");
     EXPECT_EQ(told(with("<quorum disk='/d' ca-file='/a'/>")), "f.xml:1: <quorum>: the header, certificate and S3 attributes apply only to an HTTP witness (url=); remove these attributes when you use a quorum disk (disk=)\n");
     EXPECT_EQ(told(with("<quorum url='http://w/c' certificate-file='/c'/>")), "f.xml:1: <quorum>: the attributes 'certificate-file' and 'certificate-key-file' must be used together\n");
     EXPECT_EQ(told(with("<quorum url='http://w/c?a=b'/>")), "f.xml:1: <quorum>: attribute 'url': use the URL of a directory, without '?' or '#'\n");

@@ -70,7 +70,8 @@ constexpr char const* expected = R"({
    "links":[{"address":"192.168.50.1","state":"down","last_heard_ms":null}]},
   {"name":"beta","state":"up","incarnation":"fedcba9876543210","paused":false,"leaving":true,"flapping":false,"scheduling_delay_ms":7,"disk_latency_ms":180,
    "links":[{"address":"192.168.50.2","state":"up","last_heard_ms":12},{"address":"fd00::2","state":"down","last_heard_ms":90000}]}],
- "quorum":{"disk":"/dev/mapper/q","state":"slow","latency_ms":180,"message":"slow","slots":[
+ "quorum":{"disk":"/dev/mapper/q","state":"slow","latency_ms":180,"message":"slow","third_vote":"disk",
+  "promise":"A group never runs on both nodes, and fails over when its node is lost.","gateway":null,"gateway_responds":false,"slots":[
   {"node":"alpha","incarnation":"00000000000000ab","beat":9,"state":"seeking","alone_term":5,"stopped_term":5,"newest_term":6,"newest_index":40,
    "written":"2025-11-24T16:00:00.000Z"}]},
  "groups":[{"name":"web","state":"partial-online","owner":"beta","wanted":"online","draining_to":"alpha","cause":"alpha was lost","note":"",
