@@ -14,6 +14,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 namespace clusterd {
 namespace {
@@ -64,11 +65,18 @@ struct Drops {
     std::string why;  // of the last one: from where, what it was, what to do
 };
 
-struct Link {
-    SocketAddress own, peer;
+// While only the peer's address changes, the old and the new link have the same socket.
+struct LinkSocket {
+    SocketAddress own;
     UniqueFd fd;
     Loop::HandlePtr watch, retry;
     int told_errno = 0;
+};
+
+struct Link {
+    LinkEnds ends;
+    SocketAddress own, peer;
+    std::shared_ptr<LinkSocket> socket;  // Null if the addresses are unusable.
     Instant noted = long_ago;
     ReplayGuard replay;
     LinkInfo info;
@@ -104,91 +112,122 @@ struct Links::Impl {
     std::uint64_t counter = 0;
     Incarnation peer_incarnation = 0;  // that the core counts as its peer
     std::vector<std::unique_ptr<Link>> links;
+    bool changing = false;
+    std::vector<SocketAddress> former_peers;  // Of the links that the last change removed. The peer stops using them a moment later.
 
     Impl(Loop& l, Spec const& spec, NodeIndex me, Key const& cluster_key, Callbacks c)
         : loop(l),
           self(me),
           keys(subkeys({cluster_key, KeyStage::one, {}}, Purpose::heartbeat)),
           cluster(cluster_tag(spec.cluster)),
-          silence(std::max(spec.timing.suspect, 3 * spec.timing.heartbeat)),
           callbacks(std::move(c)) {
         // Higher than anything an earlier worker of the same incarnation sent: it can't have sent a packet a nanosecond since boot.
         counter = static_cast<std::uint64_t>(std::max<std::int64_t>(loop.now().mono.ns, 0));
-        auto const& mine = spec.nodes[at(self)].links;
-        auto const& theirs = spec.nodes[at(other(self))].links;
-        for (std::size_t i = 0; i < std::min(mine.size(), theirs.size()); ++i) add(static_cast<int>(i), mine[i], theirs[i]);
+        use_timing(spec.timing);
+        use_links({links_of(spec)});
+    }
+
+    void use_timing(Timing const& timing) { silence = std::max(timing.suspect, 3 * timing.heartbeat); }
+
+    void use_links(LinkSet const& set) {
+        changing = set.changing;
+        auto before = std::exchange(links, {});
+        for (LinkEnds const& ends : set.links) {
+            auto const kept = std::find_if(before.begin(), before.end(), [&](auto const& link) { return link && link->ends == ends; });
+            links.push_back(kept != before.end() ? std::move(*kept) : make_link(ends, before));
+            links.back()->drops[static_cast<std::size_t>(Drop::stranger)] = {};  // The peer may have begun to use a new link first.
+        }
+        former_peers.clear();
+        for (auto const& removed : before)
+            if (removed) former_peers.push_back(removed->peer);
     }
 
     void note(Severity severity, Reason const& reason) {
         if (callbacks.note) callbacks.note(severity, reason);
     }
 
-    void add(int index, LinkSpec const& mine, LinkSpec const& theirs) {
+    std::unique_ptr<Link> make_link(LinkEnds const& ends, std::vector<std::unique_ptr<Link>> const& before) {
+        LinkSpec const &mine = ends[at(self)], &theirs = ends[at(other(self))];
         auto const own = socket_address(mine.address, mine.port);
         auto const peer = socket_address(theirs.address, theirs.port);
-        auto& link = *links.emplace_back(std::make_unique<Link>());
-        link.info.address = mine.address;
-        link.info.peer_address = theirs.address;
-        link.info.port = mine.port;
+        auto link = std::make_unique<Link>();
+        link->ends = ends;
+        link->info.address = mine.address;
+        link->info.peer_address = theirs.address;
+        link->info.port = mine.port;
         if (!own || !peer || own->family() != peer->family()) {
             note(Severity::error, reasons::link_family_mismatch(mine.address, theirs.address));
-            return;
+            return link;
         }
-        link.own = *own;
-        link.peer = *peer;
-        bind(index);
+        link->own = *own;
+        link->peer = *peer;
+        for (auto const* known : {&std::as_const(links), &before})
+            for (auto const& sibling : *known)
+                if (sibling && sibling->socket && sibling->ends[at(self)] == mine) link->socket = sibling->socket;
+        if (link->socket) return link;
+        link->socket = std::make_shared<LinkSocket>();
+        link->socket->own = *own;
+        bind(*link->socket);
+        return link;
     }
 
-    void bind(int index) {
-        Link& link = *links[static_cast<std::size_t>(index)];
-        link.retry.reset();
-        int const error = open_bound(link.own, link.fd);
+    void bind(LinkSocket& socket) {
+        socket.retry.reset();
+        int const error = open_bound(socket.own, socket.fd);
         if (error != 0) {
-            if (link.told_errno != error) note(Severity::warning, why_not_bound(link, error));
-            link.told_errno = error;
-            link.retry = loop.at(loop.now().mono + bind_retry, [this, index] { bind(index); });
+            if (socket.told_errno != error) note(Severity::warning, why_not_bound(socket, error));
+            socket.told_errno = error;
+            socket.retry = loop.at(loop.now().mono + bind_retry, [this, &socket] { bind(socket); });
             return;
         }
-        if (link.told_errno != 0) note(Severity::info, reasons::link_usable(to_text(link.own)));
-        link.told_errno = 0;
-        link.info.bound = true;
-        listen(index);
+        if (socket.told_errno != 0) note(Severity::info, reasons::link_usable(to_text(socket.own)));
+        socket.told_errno = 0;
+        listen(socket);
     }
 
-    static Reason why_not_bound(Link const& link, int error) {
-        if (error == EADDRNOTAVAIL) return reasons::link_address_missing(to_text(link.own));
-        if (error == EADDRINUSE) return reasons::link_port_in_use(to_text(link.own));
-        return reasons::link_bind_failed(to_text(link.own), std::strerror(error));
+    static Reason why_not_bound(LinkSocket const& socket, int error) {
+        if (error == EADDRNOTAVAIL) return reasons::link_address_missing(to_text(socket.own));
+        if (error == EADDRINUSE) return reasons::link_port_in_use(to_text(socket.own));
+        return reasons::link_bind_failed(to_text(socket.own), std::strerror(error));
     }
 
-    void rebind_later(int index) {
-        Link& link = *links[static_cast<std::size_t>(index)];
-        link.watch.reset();
-        link.fd.reset();
-        link.info.bound = false;
-        link.retry = loop.at(loop.now().mono + bind_retry, [this, index] { bind(index); });
+    void rebind_later(LinkSocket& socket) {
+        socket.watch.reset();
+        socket.fd.reset();
+        socket.retry = loop.at(loop.now().mono + bind_retry, [this, &socket] { bind(socket); });
+    }
+
+    // Of the links with this socket: the one whose peer has this address and port, else this address, else the first.
+    int link_for(LinkSocket const& socket, SocketAddress const& source) const {
+        int best = 0, best_match = -1;
+        for (std::size_t i = 0; i < links.size(); ++i) {
+            Link const& link = *links[i];
+            if (link.socket.get() != &socket) continue;
+            int const match = !same_host(source, link.peer) ? 0 : port_of(source) != port_of(link.peer) ? 1 : 2;
+            if (match > best_match) best = static_cast<int>(i), best_match = match;
+        }
+        return best;
     }
 
     void send(Heartbeat const& heartbeat) {
         if (heartbeat.echo.incarnation != 0) peer_incarnation = heartbeat.echo.incarnation;
         for (std::size_t i = 0; i < links.size(); ++i) {
             Link& link = *links[i];
-            if (!link.fd) {
+            if (!link.socket || !link.socket->fd) {
                 ++link.info.counters.send_errors;
                 continue;
             }
             std::string const packet = seal_heartbeat(heartbeat, cluster, static_cast<int>(i), ++counter, keys.key);
-            ssize_t const n = ::sendto(link.fd.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL, link.peer.get(),
+            ssize_t const n = ::sendto(link.socket->fd.get(), packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL, link.peer.get(),
                                        link.peer.length);
             bool const gone = n < 0 && (errno == EINVAL || errno == EADDRNOTAVAIL);  // the node's own address: said when it is bound again
             ++(n == static_cast<ssize_t>(packet.size()) ? link.info.counters.sent : link.info.counters.send_errors);
-            if (gone) rebind_later(static_cast<int>(i));
+            if (gone) rebind_later(*link.socket);
         }
     }
 
     // All that waits by one call: it costs more than the packet's way through the core.
-    void receive(int index) {
-        Link& link = *links[static_cast<std::size_t>(index)];
+    void receive(LinkSocket& socket) {
         std::array<std::array<char, 512>, packets_at_once> packets;
         std::array<SocketAddress, packets_at_once> sources;
         std::array<iovec, packets_at_once> places;
@@ -200,30 +239,30 @@ struct Links::Impl {
             messages[i].msg_hdr.msg_iov = &places[i];
             messages[i].msg_hdr.msg_iovlen = 1;
         }
-        int const count = ::recvmmsg(link.fd.get(), messages.data(), packets_at_once, MSG_DONTWAIT, nullptr);
+        int const count = ::recvmmsg(socket.fd.get(), messages.data(), packets_at_once, MSG_DONTWAIT, nullptr);
         if (count < 0) {
             bool const passes = errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR || errno == ECONNREFUSED;
-            return passes ? void() : rebind_later(index);  // or it would be called again for ever
+            return passes ? void() : rebind_later(socket);  // or it would be called again for ever
         }
-        for (std::size_t i = 0; i < static_cast<std::size_t>(count) && link.fd; ++i) {
+        for (std::size_t i = 0; i < static_cast<std::size_t>(count) && socket.fd; ++i) {
             sources[i].length = messages[i].msg_hdr.msg_namelen;
+            int const index = link_for(socket, sources[i]);
+            Link& link = *links[static_cast<std::size_t>(index)];
             if (messages[i].msg_hdr.msg_flags & MSG_TRUNC) drop_bad(link, sources[i], "the packet is too long for a heartbeat");
             else take(link, index, {packets[i].data(), messages[i].msg_len}, sources[i]);
         }
-        if (static_cast<std::size_t>(count) == packets_at_once && link.fd) pause(index);
+        if (static_cast<std::size_t>(count) == packets_at_once && socket.fd) pause(socket);
     }
 
     // A flood must neither hold up the other link and the disk, nor keep the loop from sleeping: a real-time thread that never does is killed (RLIMIT_RTTIME).
-    void pause(int index) {
-        Link& link = *links[static_cast<std::size_t>(index)];
-        link.watch.reset();
-        link.retry = loop.at(loop.now().mono + flood_pause, [this, index] { listen(index); });
+    void pause(LinkSocket& socket) {
+        socket.watch.reset();
+        socket.retry = loop.at(loop.now().mono + flood_pause, [this, &socket] { listen(socket); });
     }
 
-    void listen(int index) {
-        Link& link = *links[static_cast<std::size_t>(index)];
-        link.retry.reset();
-        link.watch = loop.on_readable(link.fd.get(), [this, index] { receive(index); });
+    void listen(LinkSocket& socket) {
+        socket.retry.reset();
+        socket.watch = loop.on_readable(socket.fd.get(), [this, &socket] { receive(socket); });
     }
 
     void take(Link& link, int index, std::string_view packet, SocketAddress const& source) {
@@ -239,7 +278,7 @@ struct Links::Impl {
             ++count.dropped_own;
             return drop(link, Drop::own_name, reasons::heartbeat_with_own_name(to_text(source), to_text(link.own)));
         }
-        if (!same_host(source, link.peer) || header->link != index)
+        if (!same_host(source, link.peer) || (header->link != index && !changing))
             return drop_bad(link, source, "the heartbeat belongs to another link");
         bool by_other = false;
         auto const heartbeat = with_either(keys, [&](Key const& key) {
@@ -262,6 +301,7 @@ struct Links::Impl {
         ++link.info.counters.dropped_bad;
         if (same_host(source, link.peer))
             return drop(link, Drop::bad_from_peer, reasons::heartbeat_invalid(to_text(source), to_text(link.own), why));
+        if (std::any_of(former_peers.begin(), former_peers.end(), [&](auto const& peer) { return same_host(source, peer); })) return;
         Drops& drops = link.drops[static_cast<std::size_t>(Drop::stranger)];
         count_drop(drops, loop.now().mono,
                    text_of(reasons::heartbeat_from_unknown_host(to_text(source), to_text(link.own), to_text(link.peer), link.info.port)));
@@ -303,6 +343,12 @@ Links::~Links() = default;
 Links::Links(Links&&) noexcept = default;
 Links& Links::operator=(Links&&) noexcept = default;
 
+void Links::use_links(LinkSet const& set) {
+    impl_->use_links(set);
+}
+void Links::use_timing(Timing const& timing) {
+    impl_->use_timing(timing);
+}
 void Links::use_keys(KeyRing const& cluster_keys) {
     impl_->keys = subkeys(cluster_keys, Purpose::heartbeat);
 }
@@ -327,6 +373,7 @@ std::vector<LinkInfo> Links::info() const {
     std::vector<LinkInfo> all;
     for (auto const& link : impl_->links) {
         all.push_back(link->info);
+        all.back().bound = link->socket && link->socket->fd;
         all.back().up = impl_->up(*link);
     }
     return all;

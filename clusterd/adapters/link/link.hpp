@@ -5,6 +5,7 @@
 // before.
 #pragma once
 
+#include "clusterd/adapters/link/link_set.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/platform/loop/loop.hpp"
@@ -49,6 +50,9 @@ public:
     Links(Links&&) noexcept;
     Links& operator=(Links&&) noexcept;
 
+    // A link that stays keeps its socket and its counters. Do not call this from a callback.
+    void use_links(LinkSet const& set);
+    void use_timing(Timing const& timing);
     void use_keys(KeyRing const& cluster_keys);  // while the cluster's key is being changed there are two
     // When a heartbeat last came that was sealed with the key that isn't ours to seal with any more, or not yet.
     Instant other_key_heard() const;

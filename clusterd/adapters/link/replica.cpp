@@ -246,6 +246,15 @@ bool Replica::send_aux(std::string_view frame) {
 bool Replica::up() const {
     return impl_->channel.up();
 }
+void Replica::use_links(LinkSet const& set) {
+    impl_->channel.use_links(set);
+}
+void Replica::use_timing(Timing const& timing) {
+    impl_->channel.use_timing(timing);
+}
+bool Replica::test_link(int link) {
+    return impl_->channel.test_link(link);
+}
 void Replica::use_keys(KeyRing const& cluster_keys) {
     impl_->channel.use_keys(cluster_keys);
 }

@@ -35,6 +35,10 @@ public:
 
     bool send(SyncMessage const& message);  // false: the channel is down, the message is gone
     bool send_aux(std::string_view frame);  // likewise; at most 8 MiB - 1
+    // See SyncChannel for these three.
+    void use_links(LinkSet const& set);
+    void use_timing(Timing const& timing);
+    bool test_link(int link);
     void use_keys(KeyRing const& cluster_keys);
     bool up() const;
     SyncInfo info() const;

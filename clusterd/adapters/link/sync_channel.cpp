@@ -20,14 +20,25 @@ constexpr Duration first_pause = 100ms, longest_pause = 1s;  // between attempts
 constexpr std::size_t max_pending = 8;                       // connections that haven't said who they are
 constexpr int accepts_at_once = 16;
 constexpr Duration quiet_retries = 2s;  // A peer that is just starting or stopping refuses connections; that is no warning.
+constexpr Duration link_test_timeout = 1s;
 constexpr int stalls_that_tell = 2;     // One early end of a session can have many causes.
 
 struct End {  // a link, as the channel sees it
+    LinkEnds link;
+    int number = -1;  // The link's position among those in use, or -1 if the link was removed.
     SocketAddress own, peer;
     UniqueFd listener;
     Loop::HandlePtr watch, retry;
     int told_errno = 0;
     int mtu = 0;
+    struct Test {  // of whether a connection can be made
+        UniqueFd fd;
+        Loop::HandlePtr watch;
+        Instant began = long_ago;
+        bool passed = false;
+    } test;
+
+    bool usable() const { return number >= 0 && own.length != 0; }
 };
 
 UniqueFd tcp_socket(int family) {
@@ -53,7 +64,8 @@ struct SyncChannel::Impl : Session::Owner {
     Callbacks callbacks;
     SessionIdentity identity;
     Duration dead;
-    std::vector<End> ends;
+    std::vector<End> ends;  // A removed link keeps its place, because sessions and timers refer to places.
+    bool changing = false;
     std::shared_ptr<Session> current;
     std::vector<std::shared_ptr<Session>> pending;
     Loop::HandlePtr connect_timer;
@@ -74,22 +86,46 @@ struct SyncChannel::Impl : Session::Owner {
     Impl(Loop& l, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& cluster_key, Callbacks c)
         : loop(l),
           callbacks(std::move(c)),
-          identity{cluster_tag(spec.cluster), self, incarnation, subkeys({cluster_key, KeyStage::one, {}}, Purpose::sync)},
-          dead(std::max<Duration>(2 * spec.timing.suspect, 1s)) {
-        auto const& mine = spec.nodes[at(self)].links;
-        auto const& theirs = spec.nodes[at(other(self))].links;
-        for (std::size_t i = 0; i < std::min(mine.size(), theirs.size()); ++i) {
-            auto const own = socket_address(mine[i].address, mine[i].port);
-            auto const peer = socket_address(theirs[i].address, theirs[i].port);
-            End end;
-            if (own && peer && own->family() == peer->family()) end.own = *own, end.peer = *peer;
-            ends.push_back(std::move(end));
-        }
-        if (self == NodeIndex::a)
-            for (std::size_t i = 0; i < ends.size(); ++i) listen(i);
-        else
-            connect_timer = loop.at(loop.now().mono, [this] { connect(); });
+          identity{cluster_tag(spec.cluster), self, incarnation, subkeys({cluster_key, KeyStage::one, {}}, Purpose::sync)} {
+        use_timing(spec.timing);
+        use_links({links_of(spec)});
+        if (!listens()) connect_timer = loop.at(loop.now().mono, [this] { connect(); });
     }
+
+    void use_timing(Timing const& timing) { dead = std::max<Duration>(2 * timing.suspect, 1s); }
+
+    End& end_of(LinkEnds const& link) {
+        auto const known = std::find_if(ends.begin(), ends.end(), [&](End const& end) { return end.link == link; });
+        if (known != ends.end()) return *known;
+        End& end = ends.emplace_back();
+        end.link = link;
+        LinkSpec const &mine = link[at(identity.self)], &theirs = link[at(other(identity.self))];
+        auto const own = socket_address(mine.address, mine.port);
+        auto const peer = socket_address(theirs.address, theirs.port);
+        if (own && peer && own->family() == peer->family()) end.own = *own, end.peer = *peer;
+        return end;
+    }
+
+    void use_links(LinkSet const& set) {
+        changing = set.changing;
+        for (End& end : ends) end.number = -1;
+        for (std::size_t i = 0; i < set.links.size(); ++i) end_of(set.links[i]).number = static_cast<int>(i);
+        for (End& end : ends) {
+            if (end.number < 0 || !changing) end.test.watch.reset(), end.test = {};
+            if (end.number < 0) end.watch.reset(), end.retry.reset(), end.listener.reset();
+        }
+        // Links with the same own address have one listener.
+        for (std::size_t i = 0; i < ends.size() && listens(); ++i) {
+            auto const listens_for_it = [&](End const& end) { return shares_listener(end, ends[i]) && (end.listener || end.retry); };
+            if (ends[i].usable() && std::none_of(ends.begin(), ends.end(), listens_for_it)) listen(i);
+        }
+        auto sessions = pending;
+        if (current) sessions.push_back(current);
+        for (auto const& session : sessions)
+            if (ends[static_cast<std::size_t>(session->link())].number < 0) session->close("the link was removed from the configuration");
+    }
+
+    bool shares_listener(End const& one, End const& another) const { return one.usable() && one.link[0] == another.link[0]; }
 
     ~Impl() override {
         if (current) current->abandon();
@@ -102,7 +138,10 @@ struct SyncChannel::Impl : Session::Owner {
     void note_once(Reason const& reason) {
         if (told.size() < 64 && told.insert(text_of(reason)).second) note(Severity::warning, reason);
     }
-    bool heartbeats_on(int link) const { return !callbacks.link_up || callbacks.link_up(link); }
+    bool heartbeats_on(int link) const {
+        int const number = ends[static_cast<std::size_t>(link)].number;
+        return number >= 0 && (!callbacks.link_up || callbacks.link_up(number));
+    }
     void note_connect_failure(int link, Reason const& reason) {
         Instant const now = loop.now().mono;
         bool heard = false;
@@ -183,12 +222,13 @@ struct SyncChannel::Impl : Session::Owner {
                 }
                 continue;  // a connection that was gone again
             }
-            if (!same_host(source, end.peer)) {
+            auto const from = std::find_if(ends.begin(), ends.end(), [&](End const& each) { return shares_listener(each, end) && same_host(source, each.peer); });
+            if (from == ends.end()) {
                 ++info.refused;
                 note_once(reasons::sync_from_unknown_host(to_text(source), to_text(end.peer)));
                 continue;
             }
-            begin(std::move(fd), static_cast<int>(i), false);
+            begin(std::move(fd), static_cast<int>(from - ends.begin()), false);
         }
     }
 
@@ -220,8 +260,9 @@ struct SyncChannel::Impl : Session::Owner {
         bool const by_turn = ++attempts % 4 == 0 || !callbacks.link_up;
         for (std::size_t n = 0; n < ends.size() && !by_turn; ++n) {
             std::size_t const i = (next_link + n) % ends.size();
-            if (callbacks.link_up(static_cast<int>(i))) return i;
+            if (heartbeats_on(static_cast<int>(i))) return i;
         }
+        for (std::size_t n = 0; n < ends.size() && ends[next_link].number < 0; ++n) next_link = (next_link + 1) % ends.size();
         return next_link;
     }
 
@@ -231,16 +272,44 @@ struct SyncChannel::Impl : Session::Owner {
         std::size_t const i = choose_link();
         next_link = (i + 1) % ends.size();
         End const& end = ends[i];
-        if (end.own.length == 0) return connect_later();
-        UniqueFd fd = tcp_socket(end.own.family());
-        SocketAddress from = end.own;  // any port of the link's own address: the peer knows the link by it
-        reinterpret_cast<sockaddr_in&>(from.storage).sin_port = 0;
-        bool const bound = fd && ::bind(fd.get(), from.get(), from.length) == 0;
-        if (!bound || (::connect(fd.get(), end.peer.get(), end.peer.length) != 0 && errno != EINPROGRESS)) {
+        if (!end.usable()) return connect_later();
+        UniqueFd fd;
+        if (!begin_connecting(end, fd)) {
             note_connect_failure(static_cast<int>(i), reasons::sync_connect_failed(to_text(end.peer), std::strerror(errno)));
             return connect_later();
         }
         begin(std::move(fd), static_cast<int>(i), true);
+    }
+
+    // False: errno says why.
+    static bool begin_connecting(End const& end, UniqueFd& fd) {
+        fd = tcp_socket(end.own.family());
+        SocketAddress from = end.own;  // any port of the link's own address: the peer knows the link by it
+        reinterpret_cast<sockaddr_in&>(from.storage).sin_port = 0;
+        bool const bound = fd && ::bind(fd.get(), from.get(), from.length) == 0;
+        return bound && (::connect(fd.get(), end.peer.get(), end.peer.length) == 0 || errno == EINPROGRESS);
+    }
+
+    bool test_link(int number) {
+        if (listens()) return true;
+        auto const end = std::find_if(ends.begin(), ends.end(), [&](End const& each) { return each.number == number; });
+        if (end == ends.end() || !end->usable()) return false;
+        auto const i = static_cast<std::size_t>(end - ends.begin());
+        End::Test& test = end->test;
+        if (current && current->link() == static_cast<int>(i)) test.passed = true;
+        if (test.passed || loop.now().mono < test.began + link_test_timeout) return test.passed;
+        test.watch.reset();
+        test.began = loop.now().mono;
+        if (begin_connecting(*end, test.fd)) test.watch = loop.on_writable(test.fd.get(), [this, i] { end_test(ends[i].test); });
+        return false;
+    }
+
+    static void end_test(End::Test& test) {
+        int error = 0;
+        socklen_t size = sizeof error;
+        test.passed = ::getsockopt(test.fd.get(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 && error == 0;
+        test.watch.reset();
+        test.fd.reset();
     }
 
     // ---- sessions
@@ -291,6 +360,7 @@ struct SyncChannel::Impl : Session::Owner {
             return;
         }
         if (!take_pending(session)) return;
+        if (listens() && changing && current) return;  // The peer has tested the link.
         ++info.refused;
         Reason const failure = reasons::sync_connect_failed(where, reason);
         info.problem = text_of(failure);
@@ -315,6 +385,16 @@ bool SyncChannel::send(std::string_view frame) {
     return true;
 }
 
+void SyncChannel::use_links(LinkSet const& set) {
+    impl_->use_links(set);
+}
+void SyncChannel::use_timing(Timing const& timing) {
+    impl_->use_timing(timing);
+}
+bool SyncChannel::test_link(int link) {
+    return impl_->test_link(link);
+}
+
 bool SyncChannel::up() const {
     return impl_->current != nullptr;
 }
@@ -329,9 +409,10 @@ void SyncChannel::use_keys(KeyRing const& cluster_keys) {
 SyncInfo SyncChannel::info() const {
     SyncInfo info = impl_->info;
     info.up = up();
-    if (impl_->stalling()) info.stall = {impl_->stalls.link, impl_->ends[static_cast<std::size_t>(impl_->stalls.link)].mtu};
+    if (impl_->stalling())
+        if (End const& end = impl_->ends[static_cast<std::size_t>(impl_->stalls.link)]; end.number >= 0) info.stall = {end.number, end.mtu};
     if (!info.up) return info;
-    info.link = impl_->current->link();
+    info.link = impl_->ends[static_cast<std::size_t>(impl_->current->link())].number;
     info.peer = impl_->current->peer();
     info.since = impl_->current->opened();
     return info;

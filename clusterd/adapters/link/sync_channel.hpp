@@ -5,6 +5,7 @@
 // nothing sent before is known to have arrived. Never blocks.
 #pragma once
 
+#include "clusterd/adapters/link/link_set.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/platform/loop/loop.hpp"
@@ -54,6 +55,12 @@ public:
 
     // Queued in order. False: down, or this frame (over 8 MiB) or a peer that doesn't read made it go down.
     bool send(std::string_view frame);
+    // A session on a link that is removed ends. Do not call this from a callback.
+    void use_links(LinkSet const& set);
+    void use_timing(Timing const& timing);  // for the sessions that begin from now on
+    // Whether a TCP connection can be made over this link. If that is not known yet, a test begins: ask again later.
+    // Only the node that connects can tell, so the first node always returns true.
+    bool test_link(int link);
     void use_keys(KeyRing const& cluster_keys);  // while the cluster's key is being changed there are two
     bool up() const;
     SyncInfo info() const;

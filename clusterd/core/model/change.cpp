@@ -1,6 +1,9 @@
 // See change.hpp.
 #include "clusterd/core/model/change.hpp"
 
+#include <algorithm>
+#include <charconv>
+
 namespace clusterd {
 
 namespace {
@@ -12,10 +15,7 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
     differs(was.cluster != is.cluster, "the cluster's name");
     for (std::size_t n = 0; n < 2; ++n) {
         differs(was.nodes[n].name != is.nodes[n].name, "the name of node " + was.nodes[n].name);
-        differs(was.nodes[n].links != is.nodes[n].links, "the links of node " + was.nodes[n].name);
     }
-    differs(was.quorum_disk.has_value() != is.quorum_disk.has_value(), "whether there is a quorum disk");
-    differs(was.timing != is.timing, "the timing");
 }
 
 // The driver of a virtual server applies changes of the real servers while it stays online (config/virtual_servers.hpp).
@@ -34,6 +34,15 @@ bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {
     return was.type == is.type && differ_only_in_real_servers(was.attributes, is.attributes) && was.depends == is.depends && was.isolate == is.isolate;
 }
 
+bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& is) {
+    if (!resource.traits.replicated) return false;
+    std::size_t number = 1;
+    if (auto const given = resource.attributes.find("link"); given != resource.attributes.end())
+        std::from_chars(given->second.data(), given->second.data() + given->second.size(), number);
+    auto const address = [number](NodeSpec const& node) { return number - 1 < node.links.size() ? node.links[number - 1].address : std::string(); };
+    return address(was.nodes[0]) != address(is.nodes[0]) || address(was.nodes[1]) != address(is.nodes[1]);
+}
+
 std::set<std::string> ConfigChange::makes_way() const {
     std::set<std::string> all = dropped;
     all.insert(replaced.begin(), replaced.end());
@@ -49,9 +58,10 @@ std::set<std::string> what_makes_way(Config const& counts, Decision const* actin
 
 OtherGroups other_groups(Spec const& was, Spec const& is) {
     OtherGroups other{groups_by_name(was), {}};
+    auto const renumbered = [&](ResourceSpec const& r) { return loses_its_link(r, was, is); };
     for (auto const& g : is.groups) {
         auto const old = other.was.find(g.name);
-        if (old != other.was.end() && *old->second == g) other.was.erase(old);
+        if (old != other.was.end() && *old->second == g && std::none_of(g.resources.begin(), g.resources.end(), renumbered)) other.was.erase(old);
         else other.is.emplace(g.name, &g);
     }
     return other;
@@ -63,13 +73,16 @@ ConfigChange compare(Spec const& was, Spec const& is) {
     change.other_networks = was.networks != is.networks;
     change.other_watchdog = was.watchdog != is.watchdog;
     change.other_fences = was.fences != is.fences;
-    change.other_quorum = was.quorum_disk != is.quorum_disk || was.witness != is.witness;
+    change.other_quorum = was.quorum_disk != is.quorum_disk || was.witness != is.witness || was.tiebreaker != is.tiebreaker;
+    change.other_timing = was.timing != is.timing;
+    change.other_links = links_of(was) != links_of(is);
     OtherGroups const groups = other_groups(was, is);  // there may be thousands, and a heartbeat waits
     auto const before = resources_by_name(groups.was), after = resources_by_name(groups.is);
     for (auto const& [name, old] : before) {
         auto const found = after.find(name);
         if (found == after.end()) change.dropped.emplace(name);
         else if (found->second.group->name != old.group->name || !goes_on_as(*old.resource, *found->second.resource)) change.replaced.emplace(name);
+        else if (loses_its_link(*old.resource, was, is)) change.replaced.emplace(name);
         else if (*old.resource != *found->second.resource) change.adjusted.emplace(name);
     }
     for (auto const& [name, place] : after)

@@ -25,10 +25,13 @@ struct ConfigChange {
     bool other_networks = false;
     bool other_watchdog = false;
     bool other_fences = false;
-    bool other_quorum = false;  // another quorum disk: only with both nodes there, and by itself
+    // These change only while both nodes are joined (docs/internals/live-changes.md).
+    bool other_quorum = false;  // Another third vote, or none.
+    bool other_timing = false;
+    bool other_links = false;
 
     std::set<std::string> makes_way() const;  // dropped and replaced
-    bool nothing() const { return fixed.empty() && groups.empty() && !other_networks && !other_watchdog && !other_fences && !other_quorum; }
+    bool nothing() const { return fixed.empty() && groups.empty() && !other_networks && !other_watchdog && !other_fences && !other_quorum && !other_timing && !other_links; }
 };
 
 [[nodiscard]] ConfigChange compare(Spec const& was, Spec const& is);
@@ -42,6 +45,9 @@ struct OtherGroups {
 // On a node where `counts` counts and that acts on `acting` (null: on none): what is to be offline there for a configuration that is to
 // be decided, or is decided already.
 std::set<std::string> what_makes_way(Config const& counts, Decision const* acting);
+
+// The resource is replicated over a link whose addresses differ between the two configurations. Its servers must be restarted.
+bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& is);
 
 // Can `was`, online, go on as `is`? Of the same name; groups are compared by the caller.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is);

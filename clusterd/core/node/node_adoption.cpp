@@ -9,13 +9,17 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 namespace clusterd {
 
 // A decision is newly acted on: what was moved by it gets its timeline, and its configuration counts as soon as it may.
 void Node::Impl::adopt(Now now, Effects& out) {
+    drop_permit_of_seed_timing(out);
     DecisionPtr const acting = replication.acting();
     if (acting != before) {
+        if (before && acting && before->transition.in_progress() && !acting->transition.in_progress())
+            out.push_back(record_of(Severity::info, EventKind::note, reasons::live_change_finished()));
         if (membership.leads() && acting) begin_timelines(now, before.get(), *acting);
         stop_what_was_taken_over(before.get(), acting.get(), out);
         for (GroupSpec const* arriving : handover.follow(before.get(), acting.get())) ask_ahead(*arriving, out);  // while the peer takes it offline
@@ -33,6 +37,14 @@ void Node::Impl::adopt(Now now, Effects& out) {
     if (emergency.in_progress() || !acting || acting->config->hash != config->hash || entitled_by == acting) return;
     entitled = entitlement(*acting);
     entitled_by = acting;
+}
+
+// A node without a decision takes its permits by the timing in its own file. That file may name a longer permit than the peer waits for.
+void Node::Impl::drop_permit_of_seed_timing(Effects& out) {
+    DecisionPtr const& stored = replication.stored();
+    if (!stored || !std::exchange(uses_seed_timing, false) || leader_of(stored->id.term) == self()) return;
+    bool const seed_is_unknown = start.stored != nullptr;  // The previous worker stored the decision.
+    if (seed_is_unknown || start.seed->spec.timing.permit > stored->config->spec.timing.permit) membership.limit_permit_to_last_grant(out);
 }
 
 // FNV-1a of the configuration and the groups that are here or on their way here.
@@ -115,13 +127,16 @@ void Node::Impl::go_over(Now now, Effects& out) {
     if (!copies.quiet(making_way)) return;
     bool const other_networks = acting->config->spec.networks != spec().networks;
     bool const other_quorum = acting->config->spec.quorum_disk != spec().quorum_disk || acting->config->spec.witness != spec().witness;
+    // The worker opens the disk again for another permit, because the disk's timeouts depend on the permit.
+    bool const other_permit = acting->config->spec.timing.permit != spec().timing.permit;
     config = acting->config;
     named = groups_by_name(spec());
     reconciler.configure(shared_spec(), now);
     copies.configure(shared_spec(), now);
     told.all = true;
     if (other_networks) networks.reset(spec().networks.size());
-    if (other_quorum) membership.disk_elsewhere(now);
+    membership.set_has_disk(spec().quorum_disk.has_value());
+    if (other_quorum || other_permit) membership.disk_elsewhere(now);
     making_way = acting->making_way;
     out.push_back(record_of(Severity::info, EventKind::config_counts, reasons::config_is_active(acting->id.term, acting->id.index)));
 }

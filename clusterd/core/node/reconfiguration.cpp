@@ -55,6 +55,7 @@ void put_configuration(Command const& command, std::int64_t wall_ms, Decision& d
     if (command.confirm_ms > 0) decision.unconfirmed = {wall_ms + command.confirm_ms, command.confirm_ms, decision.config->xml};
     decision.origin = {decision.origin.revision + 1, wall_ms, command.user, command.reason};
     Spec const& after = command.config->spec;
+    LiveSteps::switch_to(after, decision);
     ResourceNames const parked = carry_holds_to_new_groups(decision.config->spec, after, decision);
     forget_removed_resources(after, parked, decision);
     decision.config = command.config;
@@ -136,14 +137,20 @@ bool way_is_free(PlanView const& view, Decision const& base) {
     return view.may_take_over && std::none_of(base.making_way.begin(), base.making_way.end(), may_run_there);
 }
 
+// One disk can take the place of another without a suspension (vote_list.cpp), and version 0.1.0 knows only that way. But only an
+// unused disk gets the vote in that way, so a change that may be rolled back, and the rollback itself, suspend the vote.
+bool swaps_disks_directly(Command const& command, Decision const& draft) {
+    bool const part_of_trial = command.confirm_ms > 0 || command.config->xml == draft.unconfirmed.previous_xml;
+    return draft.config->spec.quorum_disk && command.config->spec.quorum_disk && !part_of_trial;
+}
+
 Reason refusal_of_difference(PlanView const& view, Command const& command, Decision const& draft, ConfigChange const& difference,
                              ResourceNames const& stopping) {
     if (!difference.fixed.empty()) return reasons::apply_changes_fixed_settings(listed(difference.fixed));
     if (command.confirm_ms > 0 && draft.config->xml.size() > longest_unconfirmed_xml)
         return reasons::apply_too_large_for_confirm(longest_unconfirmed_xml);
-    if (difference.other_quorum) {
+    if (difference.other_quorum && swaps_disks_directly(command, draft)) {
         if (!view.joined) return reasons::quorum_change_needs_peer(name_of(view.spec, other(view.self)));
-        if (command.confirm_ms > 0) return reasons::quorum_change_cannot_roll_back();
         if (!stopping.empty()) return reasons::quorum_change_not_separate(listed(stopping));
     }
     return obstacle_to_stopping(view, draft, stopping);
@@ -175,20 +182,68 @@ Reconfiguration::Verdict Reconfiguration::begin(PlanView const& view, QueuedComm
     Resources stopping = difference.makes_way();
     if (Reason refusal = refusal_of_difference(view, command, draft, difference, stopping))
         return {Progress::refused, std::move(refusal)};
+    SteppedSettings const stepped{difference.other_timing, difference.other_links,
+                                  difference.other_quorum && !swaps_disks_directly(command, draft)};
+    if (Reason refusal = steps_.refusal(stepped, command.config->spec)) return {Progress::refused, std::move(refusal)};
+    if (stepped.any()) {
+        LiveSteps::announce(stepped, command.config->spec, draft);
+        pending_ = Pending{request, std::move(stopping), stepped, Phase::announced, node_.membership.term()};
+        return {Progress::announced};
+    }
     if (stopping.empty()) {
         put_configuration(command, view.now.wall_ms, draft);
         return {Progress::decided};
     }
     draft.making_way = stopping;
-    pending_ = Pending{request, std::move(stopping)};
+    pending_ = Pending{request, std::move(stopping), stepped};
     return {Progress::pending};
+}
+
+// A pending change still needs what it has announced.
+Transition Reconfiguration::settled(Transition transition) const {
+    if (!pending_ || !pending_->stepped.any()) steps_.settle_timing_and_links(transition);
+    if (!pending_ || pending_->phase != Phase::withdrawing_vote) steps_.resume_vote(transition);
+    return transition;
+}
+
+bool Reconfiguration::observe() {
+    steps_.observe();
+    DecisionPtr const& base = node_.replication.base();
+    return base && base->transition.in_progress() && settled(base->transition) != base->transition;
+}
+
+bool Reconfiguration::has_stopped_all(PlanView const& view) const {
+    return pending_->phase != Phase::announced && (pending_->stopping.empty() || way_is_free(view, *node_.replication.base()));
+}
+
+bool Reconfiguration::take_step(PlanView const& view, Decision& draft) {
+    Transition const before = std::exchange(draft.transition, settled(draft.transition));
+    if (draft.transition != before) return true;
+    if (!pending_ || !pending_->stepped.any() || !steps_.both_have_base()) return false;
+    if (pending_->phase == Phase::announced) {
+        if (steps_.unmet_condition(pending_->stepped, pending()->config->spec)) return false;
+        pending_->phase = Phase::stopping;
+        draft.making_way = pending_->stopping;
+        if (!pending_->stopping.empty()) return true;
+    }
+    if (pending_->phase != Phase::stopping || !pending_->stepped.vote || !has_stopped_all(view)) return false;
+    pending_->phase = Phase::withdrawing_vote;
+    draft.transition.vote_suspended = true;
+    return true;
 }
 
 std::optional<QueuedCommand> Reconfiguration::finish(PlanView const& view, Decision& draft) {
     DecisionPtr const& base = node_.replication.base();
-    if (!pending_ || !base || lost_its_decision(*base) || !way_is_free(view, *base)) return {};
+    if (!pending_ || !base || lost_its_decision(*base) || !has_stopped_all(view)) return {};
+    if (pending_->stepped.vote && (pending_->phase != Phase::withdrawing_vote || !steps_.vote_is_withdrawn())) return {};
     put_configuration(pending_->request.command, view.now.wall_ms, draft);
     return abandon();
+}
+
+bool Reconfiguration::lost_its_decision(Decision const& base) const {
+    if (!pending_) return false;
+    if (pending_->stepped.any() && (!node_.joined() || pending_->term != node_.membership.term())) return true;
+    return pending_->phase != Phase::announced && base.making_way != pending_->stopping;
 }
 
 std::optional<QueuedCommand> Reconfiguration::abandon() {
@@ -202,7 +257,10 @@ bool Reconfiguration::undo_stale_change(Decision& draft) const {
     // A configuration that was found but never committed must not take away the quorum disk that gives this node its permit.
     if (!node_.joined() && node_.replication.base_unproven() && draft.config) {
         Spec const& found = draft.config->spec;
-        if (found.quorum_disk != node_.spec().quorum_disk || found.witness != node_.spec().witness) {
+        // After a suspension no disk has a vote, so the configuration can take none away.
+        bool const other_disk = found.quorum_disk != node_.spec().quorum_disk || found.witness != node_.spec().witness;
+        if (other_disk && !draft.transition.vote_suspended) {
+            LiveSteps::switch_to(node_.spec(), draft);
             draft.config = node_.config;
             return true;
         }
@@ -213,14 +271,17 @@ bool Reconfiguration::undo_stale_change(Decision& draft) const {
 }
 
 Reason Reconfiguration::obstacle(PlanView const& view, Decision const& base) const {
-    return pending_ ? obstacle_to_stopping(view, base, pending_->stopping) : Reason{};
+    if (!pending_) return {};
+    if (pending_->phase == Phase::announced && steps_.has_waited_too_long())
+        if (Reason unmet = steps_.unmet_condition(pending_->stepped, pending()->config->spec)) return unmet;
+    return obstacle_to_stopping(view, base, pending_->stopping);
 }
 
 // It picks the middle one. Whether the resources stop in the order of their names or in reverse, half have stopped by then.
 void Reconfiguration::pick_resource_to_wait_for(PlanView const& view) {
     if (!pending_) return;
     pending_->awaited.reset();
-    if (any_may_be_stuck(view, pending_->stopping)) return;
+    if (pending_->phase == Phase::announced || any_may_be_stuck(view, pending_->stopping)) return;
     std::vector<std::string const*> running;
     for (Report const* report : view.reports) {
         if (!report) continue;

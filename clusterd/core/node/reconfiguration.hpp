@@ -7,8 +7,11 @@
 //
 // Between the two, the new configuration exists only in the leader's memory. If the leader is lost, the next leader cancels the
 // change and the stopped resources start again. The leader also cancels it if a resource cannot be stopped.
+//
+// A change of the timing, the links or the third vote takes further decisions before and after these two (live_steps.hpp).
 #pragma once
 
+#include "clusterd/core/node/live_steps.hpp"
 #include "clusterd/core/node/node_view.hpp"
 #include "clusterd/core/placement/planner.hpp"
 
@@ -31,18 +34,24 @@ public:
         unchanged,  // The configuration is already active.
         decided,    // The draft has the new configuration, or the end of its trial.
         pending,    // The draft is the first of the two decisions.
+        announced,  // The draft is the first step of a change of the timing, the links or the third vote.
     };
     struct Verdict {
         Progress progress = Progress::refused;
         Reason reason = {};  // For `refused` and `unchanged`.
     };
 
-    explicit Reconfiguration(NodeView const& node) : node_(node) {}
+    explicit Reconfiguration(NodeView const& node) : node_(node), steps_(node) {}
 
     // The command whose change is between its two decisions, or null.
     Command const* pending() const { return pending_ ? &pending_->request.command : nullptr; }
 
     Verdict begin(PlanView const& view, QueuedCommand const& request, Decision& draft);
+    void note(event::ChangeFacts const& facts) { steps_.note(facts); }
+    // Call this whenever the leader may decide. Returns true if a change that is no longer pending has a step left that is due.
+    bool observe();
+    // Takes the next step before or after the decision that names the new configuration. Returns true if the draft changed.
+    bool take_step(PlanView const& view, Decision& draft);
     // Puts the new configuration into the draft if the way is free, and returns the command that is thereby done.
     std::optional<QueuedCommand> finish(PlanView const& view, Decision& draft);
     // Forgets the pending change, and returns its command for the caller to answer.
@@ -51,7 +60,7 @@ public:
     bool undo_stale_change(Decision& draft) const;
 
     // The first decision was lost with its term, and this node leads the next term too.
-    bool lost_its_decision(Decision const& base) const { return pending_ && base.making_way != pending_->stopping; }
+    bool lost_its_decision(Decision const& base) const;
     // Why the resources of the pending change cannot all be stopped, if there is a reason.
     Reason obstacle(PlanView const& view, Decision const& base) const;
 
@@ -61,21 +70,29 @@ public:
     bool is_still_waiting(PlanView const& view) const;
 
     BrokenInvariant broken_invariant() const {
-        CLUSTERD_INVARIANT(!pending_ || (pending_->request.command.config && !pending_->stopping.empty()));
+        CLUSTERD_INVARIANT(!pending_ || (pending_->request.command.config && (!pending_->stopping.empty() || pending_->stepped.any())));
         CLUSTERD_INVARIANT(!pending_ || !pending_->awaited || pending_->stopping.contains(*pending_->awaited));
         return nullptr;
     }
 
 private:
+    // The third vote is withdrawn last, so that the cluster is without it for as short a time as possible.
+    enum class Phase : std::uint8_t { announced, stopping, withdrawing_vote };
     struct Pending {
         QueuedCommand request;
         Resources stopping;
+        SteppedSettings stepped;
+        Phase phase = Phase::stopping;
+        Term term = 0;
         std::optional<std::string> awaited = {};
     };
 
     Reason refusal_before_comparing(PlanView const& view, Command const& command, Decision const& draft) const;
+    Transition settled(Transition transition) const;
+    bool has_stopped_all(PlanView const& view) const;
 
     NodeView const& node_;
+    LiveSteps steps_;
     std::optional<Pending> pending_;
 };
 

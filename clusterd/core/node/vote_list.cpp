@@ -27,6 +27,11 @@ bool disk_was_replaced(NodeView const& node, StoreId listed) {
 
 StoreId next_disk_vote(NodeView const& node, StoreId listed) {
     Membership const& membership = node.membership;
+    DecisionPtr const& base = node.replication.base();
+    // A node that is alone keeps the disk, because its permit depends on that disk.
+    if (base && base->transition.vote_suspended) return node.joined() ? 0 : listed;
+    // What this node knows may describe a disk that the configuration no longer names.
+    if (!node.spec().quorum_disk || (base && base->config->spec.quorum_disk != node.spec().quorum_disk)) return listed;
     if (!node.joined() && membership.only_vote() && !(membership.disk_fresh() && membership.disk_answers(node.now))) return 0;
     // A fresh disk is listed even if it is failing now. After the first decision it is no longer fresh, and never would be.
     if (listed == 0 && (membership.disk_fresh() || disk_may_vote_again(node))) return membership.disk_id();

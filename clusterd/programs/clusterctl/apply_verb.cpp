@@ -9,6 +9,7 @@
 #include "clusterd/programs/clusterctl/give.hpp"
 #include "clusterd/programs/clusterctl/new_quorum_disk.hpp"
 #include "clusterd/programs/clusterctl/own_addresses.hpp"
+#include "clusterd/programs/clusterctl/renumber_verb.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/wire/api.hpp"
@@ -61,6 +62,8 @@ struct How {
     bool yes = false;
     Duration confirm{};  // the configuration before comes back after that, unless it is confirmed; 0 = it stays
     std::optional<std::uint64_t> only_over;  // the revision that has to count now
+    bool init_quorum = false;  // a new quorum disk or witness is initialised for this cluster
+    std::string force = {};    // its path once more, if it may be overwritten
 };
 
 CheckedFile kept_revision(Options const& options, std::uint64_t number) {
@@ -102,17 +105,29 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (hash_config(file.xml) == base && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
-    else if (change.other_quorum) check_new_quorum_disk(options, file.spec);
+    std::optional<NewQuorumDisk> disk;
+    if (file.spec.quorum_disk && (file.spec.quorum_disk != counts.spec.quorum_disk || file.spec.witness != counts.spec.witness))
+        disk.emplace(options, counts.spec, file.spec, NewQuorumDisk::Wishes{how.init_quorum, how.force, how.confirm.count() != 0});
     if (!options.json) std::printf("Changes that %s makes to cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
+    if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
     warn_about_missing_names(options, counts.spec, file.spec);
     if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed()) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
+    if (disk) disk->prepare(file.xml.size());
     Command command;
     command.verb = Verb::apply;
     command.config = unread_config(std::move(file.xml));
     command.base = base;
     command.confirm_ms = to_ms(how.confirm);
-    return give_or_stop(options, std::move(command));
+    if (!disk) return give_or_stop(options, std::move(command));
+    try {
+        int const code = give_or_stop(options, std::move(command));
+        if (code == exit_refused) disk->undo();
+        return code == exit_done ? disk->await_vote() : code;
+    } catch (Stop const& stop) {
+        if (stop.code == exit_refused) disk->undo();  // after any other failure it may be decided yet
+        throw;
+    }
 }
 
 // A copy that is taken away again, unless it holds work that was not applied.
@@ -198,15 +213,17 @@ Duration confirm_time(std::string const& text) {
 
 void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     struct Asked {
-        std::string path, confirm;
+        std::string path, confirm, force;
         std::optional<std::uint64_t> revision;
-        bool yes = false;
-        How how() const { return {yes, confirm_time(confirm), path.empty() ? std::nullopt : revision}; }
+        bool yes = false, init_quorum = false;
+        How how() const { return {yes, confirm_time(confirm), path.empty() ? std::nullopt : revision, init_quorum, force}; }
     };
     auto const asked = std::make_shared<Asked>();
     auto const common = [asked](Syntax const& verb) {
         verb.add_flag("--yes", asked->yes, "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
         verb.add_option("--confirm", asked->confirm, "Roll back to the previous configuration after DURATION unless you run `clusterctl confirm`. Use this option if the change could cut your own access to the nodes").type_name("DURATION");
+        verb.add_flag("--init-quorum", asked->init_quorum, "If the configuration names a new quorum disk or witness, initialise it for this cluster first");
+        verb.add_option("--force", asked->force, "With --init-quorum: overwrite existing data. To confirm, give the path of the new quorum disk as the value").type_name("PATH");
     };
     auto const apply = app.add_subcommand("apply", "Apply a new configuration: show the differences, ask for confirmation, and change only the parts that differ");
     apply.add_option("FILE", asked->path, "The XML file; use - for standard input");
@@ -233,6 +250,7 @@ void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
             return give(options, command);
         };
     });
+    add_renumber(app, options, chosen);
 }
 
 }  // namespace clusterd::tool

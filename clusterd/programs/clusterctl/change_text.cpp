@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/change_text.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/clusterctl/live_change_text.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/values.hpp"
 
@@ -122,11 +123,12 @@ std::vector<Row> rows_of(ConfigChange const& change, Spec const& was, Spec const
         for (auto const& name : *names) {
             Found const &old = before.at(name), &now = after.at(name);
             std::string what = differences(*old.resource, *now.resource, is);
+            if (loses_its_link(*old.resource, was, is)) what += std::string(what.empty() ? "" : "; ") + "the addresses of its replication link change";
             if (old.group->name != now.group->name) what = fmt::format("group {} -> {}{}{}", old.group->name, now.group->name, what.empty() ? "" : "; ", what);
             rows.push_back({names == &change.replaced ? '*' : '~', name, std::move(what)});
         }
     if (change.other_networks) rows.push_back({'~', "network", "the public networks change"});
-    if (change.other_quorum) rows.push_back({'~', "quorum disk", was.quorum_disk == is.quorum_disk ? "its access settings change" : was.quorum_disk.value_or("none") + " -> " + is.quorum_disk.value_or("none")});
+    for (auto const& row : live_change_rows(was, is)) rows.push_back({row.sign, row.name, row.what});
     if (change.other_fences) {
         auto const names = [](Spec const& s) {
             std::string all;
@@ -171,6 +173,7 @@ std::string change_text(Configuration const& before, Configuration const& after,
         out += paint(tone, lead) + wrapped(printable(r.what), paint.width, static_cast<int>(lead.size())) + "\n";
     }
     out += "\n";
+    for (auto const& note : live_change_notes(was, is)) out += wrapped(printable(note), paint.width, 2) + "\n";
     auto const meanwhile = interrupted_by(change, was);
     if (!change.replaced.empty() || !meanwhile.empty()) {
         std::string line = "Will be stopped and started again: " + (change.replaced.empty() ? std::string() : listed(change.replaced));

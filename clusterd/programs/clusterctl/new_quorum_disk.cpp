@@ -92,24 +92,64 @@ std::string with_quorum_disk(std::string const& xml, std::string const& path) {
         if (word == "disk" || word == "url") return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), is_witness(path) ? "url" : "disk", escaped(path), xml.substr(end + 1));
         name = end + 1;
     }
-    throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add a quorum disk, see \"Change what is fixed\" in docs/tasks.md"};
+    throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add a quorum disk or a witness, put it into the <quorum> element of a file, and run: clusterctl apply FILE --init-quorum"};
 }
 
-void check_new_quorum_disk(Options const& options, Spec const& wanted) {
+NewQuorumDisk::NewQuorumDisk(Options const& options, Spec const& active, Spec const& wanted, Wishes wishes) : options_(options) {
     Daemon daemon(options.socket);
     QuorumVote const vote = vote_of(daemon);
     std::string const& path = *wanted.quorum_disk;
+    request_ = {path, wanted.cluster, std::move(wishes.force), vote.cluster, wanted.witness};
+    voting_ = vote.disk;
     auto const there = quorum_show(path, nullptr, wanted.witness);
     std::string why = there ? std::string() : there.error();
     if (there && there->header.uuid != vote.cluster) why = path + " was not initialised for this cluster";
-    // One that was in use before has missed what was decided since.
+    // One that was in use before has missed what was decided since. It can get its vote back only while no disk has one (vote_list.cpp).
     bool const used = there && std::any_of(there->decisions.begin(), there->decisions.end(), [](DecisionView const& d) { return d.state != DecisionView::State::none; });
-    if (used && there->header.disk != vote.disk) why = path + " is a former quorum disk of this cluster, and the data on that disk is outdated";
+    bool const swapped_directly = active.quorum_disk && !wishes.on_trial;
+    if (used && swapped_directly && there->header.disk != vote.disk) why = path + " is a former quorum disk of this cluster, and the data on that disk is outdated";
     if (why.empty()) {
-        if (there->header.disk != vote.disk && status_of(daemon).permit == PermitSource::joined) expect_both_to_read(daemon, {path, wanted.witness}, there->header.disk);
+        id_ = there->header.disk;
         return;
     }
-    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> the same as in the output of 'clusterctl show config'. To switch to that disk, run: clusterctl quorum replace {}", why, path)};
+    // The present disk may merely be unreadable with the new access settings.
+    needs_initialising_ = wishes.initialise && wanted.quorum_disk != active.quorum_disk;
+    if (needs_initialising_) return;
+    if (!swapped_directly) throw Stop{exit_refused, fmt::format("refused: {}. To initialise {} for this cluster, add the option --init-quorum", why, path)};
+    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> the same as in the output of 'clusterctl show config'. To switch to that disk, run: clusterctl quorum replace {}", why, request_.path)};
+}
+
+void NewQuorumDisk::prepare(std::size_t config_bytes) {
+    Daemon daemon(options_.socket);
+    bool const joined = status_of(daemon).permit == PermitSource::joined;
+    if (needs_initialising_) {
+        if (!joined) throw Stop{exit_refused, "refused: the third vote can change only while both nodes are up and joined. See 'clusterctl status'"};
+        auto made = quorum_init(request_);
+        if (!made) throw Stop{exit_failed, made.error()};
+        if (!made->warning.empty()) std::fprintf(stderr, "clusterctl: warning: %s\n", made->warning.c_str());
+        id_ = made->header.disk;
+        made_ = std::move(*made);
+    }
+    try {
+        if (std::uint64_t const room = made_ ? made_->header.geometry.config_area - area_header_bytes : config_bytes; config_bytes > room)
+            throw Stop{exit_refused, fmt::format("refused: the configuration has {} bytes, but {} has space for only {}. Use a device of at least 64 MiB", config_bytes, request_.path, room)};
+        if (joined && id_ != voting_) expect_both_to_read(daemon, {request_.path, request_.access}, id_);
+    } catch (Stop const&) {
+        undo();
+        throw;
+    }
+}
+
+void NewQuorumDisk::undo() const {
+    if (made_) quorum_undo(request_.path, *made_);
+}
+
+int NewQuorumDisk::await_vote() const {
+    Daemon daemon(options_.socket);
+    if (options_.no_wait || comes_to_count(daemon, id_)) return exit_done;
+    std::fflush(stdout);
+    fmt::print(stderr, "clusterctl: the configuration is active, but {} has no vote yet. Run 'clusterctl status' on both nodes\n", request_.path);
+    return exit_failed;
 }
 
 namespace {

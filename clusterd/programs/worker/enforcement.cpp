@@ -8,9 +8,6 @@
 namespace clusterd {
 namespace {
 
-// An address's lifetime is counted in seconds, and the kernel removes the address late (resources/network/lifetime.hpp).
-constexpr Duration shortest_permit_without_gate = std::chrono::seconds(3);
-
 GateOptions with_notices(GateOptions options, std::function<void(std::string const&)> notify) {
     options.notify = std::move(notify);
     return options;
@@ -45,6 +42,12 @@ void Enforcement::set_permit(Instant end) {
     callbacks_.permit_to_hosts(effect::Permit{end});
 }
 
+void Enforcement::follow_timing(Duration permit) {
+    gate_.set_renewal_interval(permit / 4);
+    port_gate_.set_renewal_interval(permit / 4);
+    if (shared_ != nullptr && has_permit(loop_.now().mono)) guard_.permit_began();
+}
+
 void Enforcement::revoke_permit_at_guard() {
     if (shared_ != nullptr) shared_->permit_end_ns.store(0);
 }
@@ -56,7 +59,10 @@ void Enforcement::set_addresses(std::vector<std::string> const& addresses, std::
 }
 
 void Enforcement::require_gate(Duration permit) {
-    if (protection_ == AddressProtection::not_needed) protection_ = install_gate(permit);
+    bool const possible_now = protection_ == AddressProtection::impossible && permit >= shortest_permit_without_gate;
+    if (protection_ != AddressProtection::not_needed && !possible_now) return;
+    address_refusal_.clear();
+    protection_ = install_gate(permit);
 }
 
 // Without the gate, only its lifetime blocks an address while all of clusterd is frozen. That needs a long permit.

@@ -39,13 +39,16 @@ public:
 
     void set_permit(Instant end);
     bool has_permit(Instant now) const { return permit_end_ > now; }
+    // The gates renew at the pace of this permit length, and the guard reads `kill` again from the shared memory.
+    void follow_timing(Duration permit);
     // For a worker that exits immediately afterwards.
     void revoke_permit_at_guard();
 
     // All floating addresses of the cluster, and their interfaces on this node.
     void set_addresses(std::vector<std::string> const& addresses, std::vector<std::string> const& interfaces);
-    // Installs the gate when the first floating address is configured. Later calls do nothing.
+    // Installs the gate when the first floating address is configured. Later calls matter only if the permit was too short.
     void require_gate(Duration permit);
+    bool relies_on_lifetimes() const { return protection_ == AddressProtection::lifetimes; }
     // Opens the gate before the driver adds the address. A failure is recorded later, by set_address_open().
     void open_for_start(std::string const& address);
     void set_address_open(std::string const& address, bool open);
@@ -69,7 +72,7 @@ public:
     Watchdog const& watchdog() const { return watchdog_; }
 
 private:
-    // require_gate() leaves `not_needed` for one of the other three, which are final.
+    // require_gate() leaves `not_needed` for one of the other three. Only `impossible` is not final.
     enum class AddressProtection { not_needed, gate, lifetimes, impossible };
     // begin_emergency_stop() goes to `requested`, and the first result that is passed to the core goes back.
     enum class Stop { none, requested };

@@ -12,17 +12,22 @@ Heartbeats::Heartbeats(NodeIndex self, Key const& key, Uses uses, std::function<
     : self_(self),
       uses_(uses),
       link_recovered_(std::move(link_recovered)),
-      last_received_(uses.node.spec().nodes[at(self)].links.size(), long_ago),
       links_(uses.loop, uses.node.spec(), self, key,
              {.heartbeat = [this](Heartbeat const& heartbeat, int link) { received(heartbeat, link); },
               .note = [this](Severity severity,
                              auto const& what) { uses_.recorder.record(severity, EventKind::link_problem, what); }}) {}
 
+void Heartbeats::use_links(LinkSet const& set) {
+    last_received_.clear();  // The links may have other numbers now.
+    links_.use_links(set);
+}
+
 void Heartbeats::received(Heartbeat const& heartbeat, int link) {
     Instant const now = uses_.loop.now().mono;
     auto const index = static_cast<std::size_t>(link);
-    Instant const previous = std::exchange(last_received_.at(index), now);
-    Timing const& timing = uses_.node.spec().timing;
+    if (index >= last_received_.size()) last_received_.resize(index + 1, long_ago);
+    Instant const previous = std::exchange(last_received_[index], now);
+    Timing const& timing = uses_.node.timing();
     if (previous != long_ago) {
         uses_.counts.heartbeat(index, now - previous, timing.heartbeat, timing.permit);
         if (now - previous > 2 * timing.suspect) link_recovered_();

@@ -27,6 +27,7 @@ public:
     // `link_recovered` is called when a heartbeat arrives on a link that was silent for a while.
     Heartbeats(NodeIndex self, Key const& key, Uses uses, std::function<void()> link_recovered);
 
+    void use_links(LinkSet const& set);
     Links& links() { return links_; }
     Links const& links() const { return links_; }
     std::string clock_rate_warning() const;  // Empty if the clocks run at nearly the same rate.

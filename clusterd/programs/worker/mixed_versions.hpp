@@ -22,6 +22,8 @@ public:
 
     // `spec` is the active configuration, and `xml` is the valid one that is to replace it.
     Result<Done> check_readable(Spec const& spec, std::string const& xml) const;
+    // An older leader would refuse such a change without saying that an upgrade helps.
+    Result<Done> check_live_change(Spec const& active, Spec const& next, bool on_trial) const;
     void add_warnings(Status& status) const;
 
 private:

@@ -17,6 +17,7 @@ QuorumAccess::QuorumAccess(NodeIndex self, std::string state_dir, Uuid const& cl
       cluster_(cluster),
       uses_(uses),
       callbacks_(std::move(callbacks)),
+      permit_(uses.node.spec().timing.permit),
       next_(uses.loop, uses.node.spec().nodes[at(self)].name, uses.node.spec().nodes[at(other(self))].name,
             {.open = [this](QuorumPlace const& place) { return open(place, callbacks_.keys(), Purpose::inspect); },
              .tell = [this](std::string const& line) { uses_.peer.send_line(line); },
@@ -24,9 +25,14 @@ QuorumAccess::QuorumAccess(NodeIndex self, std::string state_dir, Uuid const& cl
 
 void QuorumAccess::configure(KeyRing const& keys) {
     Spec const& spec = uses_.node.spec();
-    if (!spec.quorum_disk) return;
+    if (!spec.quorum_disk) {
+        if (auto const previous = std::exchange(disk_, nullptr)) previous->let_go();
+        return;
+    }
     QuorumPlace const place{*spec.quorum_disk, spec.witness};
-    if (disk_ && place_ == place) return;
+    // A disk's timeouts are set when the disk is opened, and depend on the permit.
+    bool const same_permit = std::exchange(permit_, spec.timing.permit) == spec.timing.permit;
+    if (disk_ && place_ == place && same_permit) return;
     place_ = place;
     auto replacement = next_.give(place);
     if (replacement)

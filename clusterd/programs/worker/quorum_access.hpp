@@ -50,6 +50,7 @@ private:
     Uses uses_;
     Callbacks callbacks_;
     QuorumPlace place_;
+    Duration permit_;  // When the disk was opened.
     std::unique_ptr<QuorumDisk> disk_;
     NextDisk next_;
 };
