@@ -118,6 +118,21 @@ TEST(LiveTiming, ThePermitGrowsOnlyWhenThePeerHasStoredTheLongerWait) {
     freeze_owner_until_takeover(pair);
 }
 
+TEST(LiveTiming, AFollowerThatIsOneStepBehindWaitsForTheNewPermit) {
+    LivePair pair;
+    ASSERT_EQ(pair.leader(), a);
+    pair.apply(a, timed(pair.first(), 1, "wan"), 0);
+    ASSERT_TRUE(pair.run_until([&] { return pair.transition(b).in_progress(); }));
+    pair.c.conditions.store[at(b)].failing = true;
+    ASSERT_TRUE(pair.run_until([&] { return pair.c.machine(a).permit_end - pair.c.clock(a) > std::chrono::seconds(10); }));
+    pair.c.freeze(a, true);
+    pair.cut_links(true);
+    pair.run(s / 3);
+    pair.c.conditions.store[at(b)].failing = false;
+    EXPECT_TRUE(pair.run_until([&] { return pair.web_on(b); }));
+    EXPECT_EQ(pair.c.machine(b).node->timing().permit, timing_of("default").permit);
+}
+
 TEST(LiveTiming, ANodeThatIsAloneNeitherBeginsNorFinishesAChange) {
     LivePair pair(timed(config(), 1, "wan"));
     EXPECT_EQ(pair.apply(a, config(), s), Outcome::done);
