@@ -68,6 +68,8 @@ def beta_takes_over(run):
         when = run.alpha.power_cut()
         probe.wait_served(by="beta", since=when)
         run.judge(probe)
+    run.alpha.power_on()
+    run.settled("beta")
 
 
 @scenario(fresh=True)
@@ -89,6 +91,8 @@ def timing_changed_while_it_runs(run):
     run.beta.terminate()
     wait_for("alpha to continue alone", lambda: run.permit(run.alpha) == "alone", limit=30)
     apply(run, run.alpha, xml(), code=5, says="beta is not joined")
+    run.beta.start()
+    run.settled("alpha")
 
 
 @scenario(fresh=True)
