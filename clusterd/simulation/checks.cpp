@@ -30,7 +30,7 @@ GroupSpec const& group_of(Spec const& spec, std::string const& resource) {
 }
 
 bool same(Decision const& x, Decision const& y) {
-    return x.id == y.id && x.groups == y.groups && x.paused == y.paused && x.stores == y.stores && x.cluster == y.cluster && x.making_way == y.making_way && x.origin == y.origin && x.unconfirmed == y.unconfirmed && x.config->hash == y.config->hash;
+    return x.id == y.id && x.groups == y.groups && x.paused == y.paused && x.stores == y.stores && x.cluster == y.cluster && x.making_way == y.making_way && x.transition == y.transition && x.origin == y.origin && x.unconfirmed == y.unconfirmed && x.config->hash == y.config->hash;
 }
 }  // namespace
 
@@ -62,7 +62,7 @@ void Cluster::check_permit(Machine& m, Instant end) {
     bool const keeps_it = has_tiebreaker() && permitted(m.self);
     if (role == Role::seeking && !keeps_it) throw Violation("2", who + " gets a permit while it seeks");
     if (role == Role::seeking) probe("a node kept its permit without its peer");
-    if (end - clock(m.self) > spec().timing.permit) throw Violation("2", who + " gets a permit longer than P");
+    if (end - clock(m.self) > m.timing.permit) throw Violation("2", who + " gets a permit longer than P");
     Machine const& o = machines[1 - mine];
     if (has_gateway() || !o.has_resume || !permitted(o.self) || stale(o.self) || stale(m.self)) return;
     if (role == Role::alone && o.resume.role == Role::alone) throw Violation("2", "both nodes are alone with a valid permit");
@@ -248,7 +248,7 @@ void Cluster::check_takeover(Machine& m, Decision const& before, Decision const&
 void Cluster::check_start(Machine& m, Running const& r) {
     std::string const what = std::string(name_of(m.self)) + " starts " + r.spec->name;
     if (clock(m.self) >= m.permit_end) throw Violation("4", what + " without a permit");
-    if (clock(m.self) >= m.permit_end - spec().timing.kill) throw Violation("4", what + " when its permit is about to end");
+    if (clock(m.self) >= m.permit_end - m.timing.kill) throw Violation("4", what + " when its permit is about to end");
     DecisionPtr const d = m.node->decision();
     if (!d) throw Violation("3", what + " without a decision");
     check_acted(m, true);

@@ -149,6 +149,7 @@ struct Machine {
     Instant permit_end = long_ago, latest_end = long_ago;  // latest: of all it was ever told, also when given back since
     Incarnation permit_incarnation = 0;  // that got it
     Instant inherited_end = long_ago;    // the permit that a worker goes on with: it may tell the guard once more
+    Timing timing;                       // in force, as the worker last told the guard
     ResumeState resume;
     bool has_resume = false;
     bool check_scheduled = false;
@@ -247,6 +248,7 @@ struct Memory {
     };
     std::map<std::string, Given> commands;
     std::map<std::string, std::deque<Ns>> failovers;  // by group: when one by failure was decided, in true time
+    Timing slowest;                                   // of all that a node has used, the timing with the longest permit
     Ns wall_stepped = -never;                         // last step of any wall clock
     std::uint64_t came_back = 0;                      // nodes that were started again after they had left
     std::array<Echo, 2> newest_arrived{};             // of each sender's heartbeats
@@ -331,7 +333,7 @@ struct Cluster {
     void note(std::string line);                     // into the log, when it is kept
     void probe(char const* rare) { ++memory.probes[rare]; }
     Ns draw(Range r) { return random.between(r.low, r.high); }
-    // The first configuration's: nodes, timing and networks are the same in every other.
+    // The first configuration's: nodes and networks are the same in every other. For the timing, see Machine::timing.
     Spec const& spec() const { return setup.config->spec; }
 
     Setup setup;
@@ -453,6 +455,7 @@ private:
 
     // configurations.cpp
     void configured(Machine& m, bool at_start);
+    void follow_timing(Machine& m);
     [[noreturn]] static void left_behind(Machine const& m);
     static std::string const& what_it_holds(ResourceSpec const& r);
     void check_held_once() const;

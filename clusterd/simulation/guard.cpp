@@ -19,7 +19,7 @@ void Cluster::set_permit(Machine& m, Instant end) {
     }
     if (m.check_scheduled && !cut_short) return;
     m.check_scheduled = true;
-    at(true_time(m.self, end - spec().timing.kill), [this, &m] { guard_check(m); });
+    at(true_time(m.self, end - m.timing.kill), [this, &m] { guard_check(m); });
 }
 
 // At permit end - K, whatever the worker does. A worker that is well has begun the emergency stop itself by then.
@@ -28,8 +28,8 @@ void Cluster::guard_check(Machine& m) {
     if (!m.powered || m.paused || m.permit_end == long_ago) return;  // paused: asked again when it wakes
     // A worker that is well is a moment earlier than its guard, which then finds nothing to do.
     bool const well = m.node && !m.frozen;
-    Duration const grace = well ? std::min<Duration>(Duration{conditions.scheduling.high + ms}, spec().timing.kill / 8) : Duration{0};
-    Instant const start = m.permit_end - spec().timing.kill + grace;
+    Duration const grace = well ? std::min<Duration>(Duration{conditions.scheduling.high + ms}, m.timing.kill / 8) : Duration{0};
+    Instant const start = m.permit_end - m.timing.kill + grace;
     if (clock(m.self) < start) {
         m.check_scheduled = true;
         return at(true_time(m.self, start), [this, &m] { guard_check(m); });
@@ -39,7 +39,7 @@ void Cluster::guard_check(Machine& m) {
         bool runs = false;
         for (auto const& [name, running] : m.running) runs = runs || running.truth != Truth::off;
         if (runs) {
-            bool const late = Duration{conditions.scheduling.high} >= spec().timing.kill / 8;
+            bool const late = Duration{conditions.scheduling.high} >= m.timing.kill / 8;
             probe(!well ? "guard stops for a dead or frozen worker" : late ? "guard stops before a worker whose timer is late" : "guard stops before the worker does");
             if (logging && well && !late) note(describe(m.self));
             start_emergency(m, true);

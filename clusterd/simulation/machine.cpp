@@ -198,7 +198,7 @@ void Cluster::thaw(NodeIndex n) {
     bool const guard_slept = m.guard_frozen;
     m.guard_frozen = false;
     m.frozen = false;
-    if (guard_slept && m.guard && clock(n) >= m.permit_end - spec().timing.kill) {
+    if (guard_slept && m.guard && clock(n) >= m.permit_end - m.timing.kill) {
         everything_off(m, true);  // the guard has the higher priority: it stops what still runs before anything else
         deliver(m, event::EmergencyStopped{});
     }
@@ -218,8 +218,8 @@ void Cluster::pause_machine(NodeIndex n) {
     m.clock_base = now;
     m.paused = m.frozen = m.guard_frozen = true;
     // What the links take hides as much of the time that it stood still.
-    Duration const hidden = 2 * spec().timing.heartbeat + Duration{3 * conditions.delay.high + 2 * conditions.scheduling.high};
-    bool const by_echo = m.permit_end - spec().timing.permit <= m.resume.last_grant_sent;  // its permit: one that the disk gave just before is left as it is
+    Duration const hidden = 2 * memory.slowest.heartbeat + Duration{3 * conditions.delay.high + 2 * conditions.scheduling.high};
+    bool const by_echo = m.permit_end - m.timing.permit <= m.resume.last_grant_sent;  // its permit: one that the disk gave just before is left as it is
     m.woke_by_peer = m.resume.role == Role::joined && by_echo && hidden < spec().timing.kill ? long_ago : forever;
     m.knew = m.resume.peer_incarnation;
 }
@@ -231,12 +231,12 @@ void Cluster::wake_machine(NodeIndex n) {
     m.clock_base = now;
     if (permitted(n)) probe("a paused machine woke with a permit");
     // One that it takes from what had reached it before, by an echo of its own old time, is as false as one that it woke with.
-    m.stale_until = m.runs_until = true_time(n, clock(n) + spec().timing.permit_with_drift());
+    m.stale_until = m.runs_until = true_time(n, clock(n) + memory.slowest.permit_with_drift());
     if (m.woke_by_peer != forever) m.woke_by_peer = machine(other(n)).incarnation == m.knew ? clock(other(n)) : forever;
     note(std::string(name_of(n)) + ": the machine goes on");
     if (m.permit_end != long_ago && !m.check_scheduled) {
         m.check_scheduled = true;
-        at(true_time(n, m.permit_end - spec().timing.kill), [this, &m] { guard_check(m); });
+        at(true_time(n, m.permit_end - m.timing.kill), [this, &m] { guard_check(m); });
     }
     for (auto& what : std::exchange(m.when_woken, {})) what();
     thaw(n);
@@ -290,6 +290,7 @@ void Cluster::step(Machine& m, Event const& event) {
     m.has_resume = true;
     Role const before = memory.role[at(m.self)];
     if (m.node->config() != m.config) configured(m, false);
+    follow_timing(m);
     after_step(m);
     perform(m, effects);
     m.in_step = false;

@@ -62,7 +62,7 @@ ResourceState ReplicatedService::probe(NodeIndex node) const {
 
 // Arming is refused without a permit.
 ResourceState ReplicatedService::promote(Machine& machine, Running& running) {
-    bool const permitted = cluster_.clock(machine.self) < machine.permit_end - cluster_.spec().timing.kill && !machine.emergency;
+    bool const permitted = cluster_.clock(machine.self) < machine.permit_end - machine.timing.kill && !machine.emergency;
     if (!permitted || servers[at(machine.self)].role != CopyRole::replica) return ResourceState::failed;
     cluster_.set_truth(machine, running, Truth::on);
     become_primary(machine.self);

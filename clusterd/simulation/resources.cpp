@@ -113,7 +113,7 @@ void Cluster::act_now(Machine& m, Running& r, Running::Queued const& q) {
             break;
         }
         if (r.truth == Truth::dying) throw Violation("resource", std::string(name_of(m.self)) + " starts " + name + " beside what can't be killed");
-        if (clock(m.self) >= m.permit_end - spec().timing.kill) {  // the guard starts nothing without a permit
+        if (clock(m.self) >= m.permit_end - m.timing.kill) {  // the guard starts nothing without a permit
             end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::failed, "refused: no permit"); });
         } else if (r.truth == Truth::on) {
             end(ms / 10, [this, &m, q](Running& x) { report(m, x, q, ResourceState::online, ""); });

@@ -134,6 +134,9 @@ std::uint64_t AddressWatch::watch(Watched watched) {
         std::lock_guard lock(mutex_);
         Instant const now = boot_now();
         id = ++last_;
+        // A driver that is replaced because the timing has changed ends in the background. It must not renew the lifetime meanwhile.
+        for (auto& [former_id, former] : entries_)
+            if (former.watched.address == watched.address && former.watched.link.index == watched.link.index) former.renewal = forever;
         int const announcements = watched.announcements;
         Instant const next = announcements > 0 ? now : forever, renewal = watched.lifetime.renew_every.count() > 0 ? now : forever;
         entries_.emplace(id, Entry{std::move(watched), now, next, renewal, 0, announcements});

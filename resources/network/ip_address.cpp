@@ -71,7 +71,12 @@ public:
         if (auto const wrong = misplaced(*stands, *link); !wrong.empty()) return {ResourceState::failed, wrong, true};
         // Known to the guard in any case: an emergency stop may have forgotten it, and whoever put it there may be gone.
         [[maybe_unused]] auto const owned = own(**link);
-        return watch(**link, 0, has_lifetime(stands->front()), stands->front().deprecated);
+        net::AddressOnLink const& found = stands->front();
+        DriverOutcome const outcome = watch(**link, 0, has_lifetime(found), found.deprecated);
+        // The permit has become too short for lifetimes, so nobody would renew the one that the address still has.
+        if (outcome.state == ResourceState::online && !found.lasts && lifetime_.renew_every.count() == 0)
+            if (auto const kept = net::set_lifetime(wanted_.address, wanted_.length, (*link)->index, 0, found.deprecated); !kept) return unknown(kept.error());
+        return outcome;
     }
 
     std::string obstacle(Instant) override {

@@ -1,5 +1,5 @@
 # Scripts and random scenarios for the simulated pair (clusterd/simulation), shared with traces and pairs; and the simulator that runs them from seeds.
-unity_sources(sources sim_cluster configurations.cpp draw.cpp liveness.cpp ordinary_days.cpp replicated.cpp run.cpp script.cpp tiebreakers.cpp trace.cpp)
+unity_sources(sources sim_cluster configurations.cpp draw.cpp live_changes.cpp liveness.cpp ordinary_days.cpp replicated.cpp run.cpp script.cpp tiebreakers.cpp trace.cpp)
 add_library(sim_cluster STATIC ${sources})
 target_include_directories(sim_cluster PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(sim_cluster PUBLIC simulation)
@@ -23,5 +23,10 @@ foreach(vote fence gateway)
   endif()
   set_tests_properties(sim/${vote} PROPERTIES LABELS sim TIMEOUT 900)
 endforeach()
+# These seeds also change the timing and the third vote (live_changes.hpp).
+if(NOT CLUSTERD_SANITIZE)
+  add_test(NAME sim/live-changes COMMAND nice -n 10 $<TARGET_FILE:sim_run> --from 700000000000 --seeds 100 --minutes 4 --no-probes)
+  set_tests_properties(sim/live-changes PROPERTIES LABELS sim TIMEOUT 900)
+endif()
 add_test(NAME sim/seeds COMMAND sim_run --replay ${PROJECT_SOURCE_DIR}/tests/traces/seeds)
 set_tests_properties(sim/seeds PROPERTIES LABELS traces TIMEOUT 300)

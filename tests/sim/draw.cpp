@@ -1,4 +1,5 @@
 // What a seed means: the configuration, the rates of trouble ("swarm": each seed has its own), and the faults of the safety phase.
+#include "tests/sim/live_changes.hpp"
 #include "tests/sim/ordinary_days.hpp"
 #include "tests/hand_built_types.hpp"
 
@@ -437,6 +438,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     draw_new_disks(s);
     draw_forces(s);
     draw_stores(s);
+    draw_live_changes(s);
     if (crowded) crowd(s);
     s.minutes = minutes;
     s.rest = draw_rest(r, s);

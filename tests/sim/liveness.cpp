@@ -136,7 +136,7 @@ Ns longest_stall(Scenario const& s) {
 
 // What the faults left behind: a worker that is about to be started again, and what was begun when the store or the disk was slow.
 void let_settle(Cluster& c, Scenario const& s) {
-    Ns const until = c.now + 2 * c.spec().timing.permit.count() + 2000 * ms;
+    Ns const until = c.now + 2 * c.memory.slowest.permit.count() + 2000 * ms;
     std::array<std::uint64_t, 2> writing{}, asking{};
     for (auto const& m : c.machines) {
         writing[clusterd::at(m.self)] = m.persisting ? m.persists.front().ticket : 0;
@@ -193,7 +193,7 @@ Ns starts_in_a_row(Spec const& spec) {
 void check_liveness(Cluster& c, Scenario const& s) {
     let_settle(c, s);  // first: a write that is under way may still be lost
     if (!serviceable(c, s)) return c.probe("liveness not asked: too little is left");
-    Timing const& t = c.spec().timing;
+    Timing const t = c.memory.slowest;
     Ns const cycle = 2 * c.conditions.disk[0].io.high, fsync = c.conditions.fsync.high;
     // A start or stop that hung in the safety phase is waited for until its own time-out.
     // What can't be stopped takes its own time-outs (3 s to stop, 10 s to kill), and 20 s for the rest to move away.

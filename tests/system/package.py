@@ -264,6 +264,9 @@ def tasks(world):
     served_all_along(probe.watch(3).stop(), "while the quorum disk is replaced")
     quorum = world["beta"].status()["quorum"]
     expect((quorum["disk"], quorum["state"]) == (ANOTHER, "ok"), f"the quorum disk {ANOTHER}, ok", quorum)
+    probe = Probe(world, SERVICE)
+    world.play("Change the timing", "tasks.md")
+    served_all_along(probe.watch(3).stop(), "while the timing changes")
     world.play("Change what is fixed", "tasks.md")
     both_up(world)
     probe = Probe(world, SERVICE)

@@ -552,6 +552,7 @@ Result<Done> Gate::allow(std::string const& address) { return impl_->change_allo
 Result<Done> Gate::disallow(std::string const& address) { return impl_->change_allowed(address, false); }
 void Gate::disallow_all() { impl_->disallow_all(); }
 void Gate::permit(Instant end) { impl_->permit(end); }
+void Gate::set_renewal_interval(Duration interval) { impl_->options.renew_every = interval; }
 Gate::State Gate::state() const { return impl_->state; }
 std::string const& Gate::reason() const { return impl_->reason; }
 std::uint64_t Gate::times_restored() const { return impl_->restored; }

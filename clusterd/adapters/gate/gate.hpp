@@ -71,6 +71,7 @@ public:
     // This node's permit ends at `end`. Cheap: the kernel is told every renew_every, at once where `end` is earlier than what it knows.
     // An end that has passed silences every address before this returns.
     void permit(Instant end);
+    void set_renewal_interval(Duration interval);
 
     State state() const;
     std::string const& reason() const;       // unavailable, or the last thing that went wrong; empty if nothing did

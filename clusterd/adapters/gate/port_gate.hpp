@@ -25,6 +25,7 @@ public:
     void disarm(std::string const& resource, std::uint16_t port);
     // Closes every armed port until its next arm() or disarm(), also those of an earlier worker.
     void close_all();
+    void set_renewal_interval(Duration interval) { options_.renew_every = interval; }
     void permit(Instant end);
 
     [[nodiscard]] bool is_installed() const { return state_ == State::installed; }
@@ -55,7 +56,7 @@ private:
     [[nodiscard]] bool is_open() const { return state_ == State::installing || state_ == State::installed; }
 
     Loop& loop_;
-    GateOptions const options_;
+    GateOptions options_;
     std::shared_ptr<gate::PortTable> const table_;  // The renewing thread may outlive the gate.
     State state_ = State::unused;
     std::string problem_;

@@ -1,6 +1,8 @@
 // Which resource lives in which agent host, and what their answers mean to the core. See hosts.hpp.
 #include "clusterd/adapters/hosts/hosts.hpp"
 
+#include "clusterd/core/model/change.hpp"
+
 #include "clusterd/adapters/hosts/connection.hpp"
 #include "config/address_lists.hpp"
 #include "config/attributes.hpp"
@@ -86,6 +88,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::map<std::string, std::unique_ptr<Connection>> connections;
     Instant permit_end = long_ago;
     Duration permit_length{0};
+    bool permit_length_is_given = false;  // by use_permit_length()
     bool gate = true;
     Instant told_at = long_ago;  // the permit, to hosts that need it all the time
 
@@ -338,12 +341,14 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     void configure(std::shared_ptr<Spec const> const& next) {
         Spec const& spec = *next;
         auto const before = std::exchange(configuration, next);  // until all is compared with it
-        bool const other_permit = std::exchange(permit_length, spec.timing.permit) != spec.timing.permit;
+        bool const other_permit = !permit_length_is_given && std::exchange(permit_length, spec.timing.permit) != spec.timing.permit;
         reservation_key = clusterd::reservation_key(spec, self, incarnation);  // of what can't change while the cluster runs
         node = spec.nodes[at(self)].name;
         peer = spec.nodes[at(other(self))].name;
         auto const addresses_before = std::exchange(ready_addresses, addresses_for_ready(spec));
+        bool const other_links = before && before->nodes != spec.nodes;
         auto const other_addresses = [&](std::string const& name) {
+            if (other_links && resources.contains(name) && loses_its_link(*resources.at(name).spec, *before, spec)) return true;
             auto const was = addresses_before.find(name);
             auto const is = ready_addresses.find(name);
             if (was == addresses_before.end() || is == ready_addresses.end()) return was != addresses_before.end() || is != ready_addresses.end();
@@ -485,6 +490,13 @@ Hosts::~Hosts() = default;
 void Hosts::identify(NodeIndex self, Incarnation incarnation) {
     impl_->self = self;
     impl_->incarnation = incarnation;
+}
+void Hosts::use_permit_length(Duration length) {
+    impl_->permit_length_is_given = true;
+    if (std::exchange(impl_->permit_length, length) == length) return;
+    // A driver computes its first lifetime at once, and must not use an old permit for that.
+    for (auto const& [name, connection] : impl_->connections) connection->send(host::Permit{impl_->permit_end});
+    impl_->tell_addresses_again();
 }
 void Hosts::configure(std::shared_ptr<Spec const> const& spec) {
     impl_->configure(spec);

@@ -39,6 +39,8 @@ public:
     void identify(NodeIndex self, Incarnation incarnation);
     // The configuration that counts now: starts the hosts it needs, tells them what changed, ends those that aren't needed.
     void configure(std::shared_ptr<Spec const> const& spec);
+    // From now on, addresses are renewed for a permit of this length, whatever a configuration says.
+    void use_permit_length(Duration length);
     void configure(Spec const& spec) { configure(std::make_shared<Spec const>(spec)); }
 
     void perform(effect::ResourceAction const& action);

@@ -57,7 +57,7 @@ void Fencing::observe(Now now, View const& v, Effects& out) {
     // A node without its storage still serves its addresses until its permit expires. No permit of the peer's outlasts this moment, so a
     // confirmation that comes after it shortens nothing. Disk cycles and heartbeats wake this node up in the meantime.
     bool const storage = cuts_only_storage(devices[device_]->device);
-    if (storage && now.mono <= v.alone_since + v.spec.timing.permit_with_drift()) return;
+    if (storage && now.mono <= v.alone_since + v.peer_permit) return;
     id_ = next_id_++;
     std::string const& peer = name_of(v.spec, v.peer);
     std::string const& name = devices[device_]->device.name;

@@ -17,6 +17,7 @@ public:
         Decision const* acting = nullptr;
         NodeIndex peer = NodeIndex::b;
         Instant alone_since = long_ago;  // long_ago: this node isn't alone, or has no permit
+        Duration peer_permit = spec.timing.permit_with_drift();  // longer while the timing changes
         bool certain = false;            // the peer is off, or has stopped everything by its own word: nothing is to be asked
         bool lost = false;               // this process was joined with it, and it went without a word: else it may have been stopped, or be off for repair
         bool leaving = false;            // this node is being stopped itself: it takes nothing over

@@ -161,7 +161,7 @@ void Membership::notice_standstill(Now now, Heartbeat const& h, Effects& out) {
     if (lost == Duration{0}) return;
     heartbeat_owed_ = true;
     if (!permitted(now)) return;
-    if (permit_end_ - P() > std::max(peer_view_.last_echo(), newest_echoed_)) {
+    if (permit_end_ - around.timing.longest_permit() > std::max(peer_view_.last_echo(), newest_echoed_)) {
         doubted_at_ = now.mono;
         return;
     }

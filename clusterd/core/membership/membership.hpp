@@ -56,7 +56,10 @@ public:
     Membership(Self self, Terms stored, Now now);
     Membership(Self self, Terms stored, ResumeState const& resume, Now now);
 
-    void observe(Surroundings const& surroundings) { around = surroundings; }
+    void observe(Surroundings const& surroundings) {
+        if (surroundings.timing.heartbeat < around.timing.heartbeat && last_sent_ != long_ago) next_heartbeat_ = last_sent_ + surroundings.timing.heartbeat;
+        around = surroundings;
+    }
     Surroundings const& surroundings() const { return around; }
 
     // ---- events; each may append to `out`
@@ -88,6 +91,13 @@ public:
     bool by_itself() const { return role_ == Role::alone && (forced_ || only_vote() || tiebreaker_.peer_off() || on_gateway_vote()); }
     // The quorum disk is another one from now on: it is read before anything is written to it.
     void disk_elsewhere(Now now);
+    void set_has_disk(bool has_disk) { self_.has_disk = has_disk; }
+    // The permit was taken by another timing than the present one.
+    void limit_permit_to_last_grant(Effects& out) {
+        if (newest_echoed_ == long_ago || permit_end_ <= newest_echoed_ + P()) return;
+        permit_end_ = newest_echoed_ + P();
+        out.push_back(effect::Permit{permit_end_});
+    }
     // A fence device, or an operator, has made sure that the peer is off. Counts only for the time as alone in which that was asked for.
     void peer_is_off(Now now, Instant asked_as_alone_since);
     // Nothing of the peer runs, also not what doesn't end by itself: by its own word, a device's or an operator's.
@@ -206,7 +216,7 @@ private:
     void renew_permit(Now now, Instant end, Effects& out);
     void void_permit(Effects& out);
     void notice_standstill(Now now, Heartbeat const& h, Effects& out);
-    bool permit_is_doubted(Now now) const { return permitted(now) && permit_end_ - P() <= doubted_at_; }
+    bool permit_is_doubted(Now now) const { return permitted(now) && permit_end_ - around.timing.longest_permit() <= doubted_at_; }
     void give_up_false_permit(Effects& out);
     void heard_while_joined(Now now, Heartbeat const& h, bool newer, Effects& out);
     void consider_offer_to_me(Now now, Heartbeat const& h);

@@ -14,6 +14,7 @@ constexpr Duration disk_retry = std::chrono::milliseconds(100);
 // It begins what only another decision ends: a move, making way for a configuration, another quorum disk.
 bool needs_another(Decision const& d, Decision const& before) {
     Spec const &is = d.config->spec, &was = before.config->spec;
+    if (d.transition.vote_suspended) return true;
     if (!d.making_way.empty() || is.quorum_disk != was.quorum_disk || is.witness != was.witness) return true;
     return std::any_of(d.groups.begin(), d.groups.end(), [](auto const& g) { return g.second.draining_to.has_value(); });
 }

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/ids.hpp"
 #include "clusterd/core/model/spec.hpp"
+#include "clusterd/core/model/transition.hpp"
 
 #include <set>
 
@@ -72,6 +73,7 @@ struct Decision {
     Unconfirmed unconfirmed;
     std::map<std::string, OldCopy> old_copies;  // by DRBD's name, which outlives any change of the configuration, or by a replicated resource's name
     std::map<std::string, CopyRecord> copies;   // by a replicated resource's name
+    Transition transition;
     ConfigPtr config;  // on the wire and on disk by its hash
 };
 using DecisionPtr = std::shared_ptr<Decision const>;

@@ -131,6 +131,13 @@ struct EmergencyStopped { bool proven = true; std::string message; };  // everyt
 struct LeaveRequested {};                     // SIGTERM
 // `quorum force`: an operator has made sure that the peer runs nothing and can't come back by itself, and says: go on alone.
 struct Forced { std::string user; };
+// What the leader must know before it changes the timing, the links or the third vote. The shell reports every change of it.
+struct ChangeFacts {
+    bool peer_can_change = true;               // False if the peer runs version 0.1.0.
+    std::array<bool, 2> lacks_gate{};          // By node: the address gate could not be installed.
+    std::vector<LinkEnds> working_links = {};  // They are tested only while the links change.
+    bool operator==(ChangeFacts const&) const = default;
+};
 struct Measured { std::uint32_t scheduling_delay_us = 0; };
 struct FenceDone { std::uint64_t id = 0; std::string device; bool ok = false; std::string message; };  // ok: the node is certainly off
 struct GatewayAnswered { Instant sent; };  // The gateway has answered the ping that was sent then.
@@ -142,7 +149,7 @@ struct FenceOrdered { bool confirmed = false; std::string user; };
 using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp, event::SyncDown, event::PeerLetsGo, event::PeerSays, event::SyncReceived, event::Persisted,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
-                           event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured,
+                           event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------

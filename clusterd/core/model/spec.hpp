@@ -40,8 +40,10 @@ struct Timing {
     Duration permit = std::chrono::milliseconds(1000);
     Duration kill = std::chrono::milliseconds(250);
     int rho_permille = 10;  // relative clock drift allowed for
+    Duration wait{0};       // Set only while the timing changes: a permit of either node may last this long (transition.hpp).
+    Duration longest_permit() const { return wait > permit ? wait : permit; }
     // P(1+rho): how long the other side's permit can last on my clock.
-    Duration permit_with_drift() const { return permit + permit * rho_permille / 1000; }
+    Duration permit_with_drift() const { return longest_permit() + longest_permit() * rho_permille / 1000; }
     bool operator==(Timing const&) const = default;
 };
 

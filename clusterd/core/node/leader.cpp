@@ -118,7 +118,8 @@ void Leader::decide(Effects& out) {
     PlanView const view = plan_view(node_.now);
     DecisionPtr const base = replication_.base();
     bool const must_seed_disk = node_.joined() && node_.membership.surroundings().seed_disk && !node_.membership.seeded();
-    bool const nothing_asked = base && !replication_.base_unproven() && queue_.empty() && !must_seed_disk &&
+    bool const step_is_due = change_.observe();
+    bool const nothing_asked = !step_is_due && base && !replication_.base_unproven() && queue_.empty() && !must_seed_disk &&
                                next_votes(node_, leave_.requested(), base->stores) == base->stores;
     if (nothing_asked && change_.is_still_waiting(view) && settled_.is(view, base)) return;
     cancel_change_if_stuck(view, out);
@@ -127,7 +128,12 @@ void Leader::decide(Effects& out) {
 
     Draft draft = needs_draft ? begin_draft() : Draft{};
     draft.changed = draft.changed || must_seed_disk;
-    finish_change(view, draft);
+    // The new configuration must build on a committed step, so it never shares a decision with one.
+    if (needs_draft && change_.take_step(view, draft.decision)) {
+        draft.changed = true;
+    } else {
+        finish_change(view, draft);
+    }
     for (QueuedCommand const& request : std::exchange(queue_, {})) {
         if (request.command.verb == Verb::apply) {
             decide_apply(view, request, draft, out);
@@ -216,6 +222,7 @@ void Leader::decide_apply(PlanView const& view, QueuedCommand const& request, Dr
     draft.changed = true;
     if (progress == Progress::decided) return accept(view, request.command, answer_to(request, true));
     // finish_change() answers the command.
+    if (progress == Progress::announced) return;
     plan_event(Severity::info, EventKind::command, apply_began_event(request.command, draft.decision.making_way));
 }
 

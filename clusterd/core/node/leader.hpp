@@ -39,6 +39,7 @@ public:
     // A report says something new about a resource. `adopted` is the decision that the node last adopted, or null.
     void note_resource_news(Report const& report, std::string const& group, std::string const& resource, Decision const* adopted);
     void plan_again() { settled_.forget(); }
+    void note(event::ChangeFacts const& facts) { change_.note(facts); }
 
     BrokenInvariant broken_invariant() const {
         CLUSTERD_INVARIANT((answers_.empty() && events_.empty()) || proposal_.exists());

@@ -66,7 +66,7 @@ Rights Node::Impl::rights(Now now) const {
 void Node::Impl::surround() {
     Membership::Surroundings a;
     a.scheduling_delay_us = scheduling_delay_us;
-    a.timing = spec().timing;
+    a.timing = timing_in_force(replication.stored().get(), spec());
     DecisionPtr const& stored = replication.stored();
     a.newest = id_of(stored);
     a.cluster = stored ? stored->cluster : start.cluster;
@@ -97,7 +97,7 @@ void Node::Impl::surround() {
 void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     emergency.notice_orders(out, from);
     Instant const end = membership.permit_end();
-    bool const due = end > long_ago && now.mono >= end - spec().timing.kill && reconciler.anything_running() && !emergency.was_ordered_for(end);
+    bool const due = end > long_ago && now.mono >= end - membership.surroundings().timing.kill && reconciler.anything_running() && !emergency.was_ordered_for(end);
     if (emergency.in_progress() || !due) return;
     emergency.order_for(end, reasons::permit_is_expiring(), out);
     Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.why_permit_ends();
@@ -195,13 +195,14 @@ void Node::Impl::fence_if_needed(Now now, Effects& out) {
     Fencing::View v{spec()};
     v.acting = replication.acting().get();
     v.peer = peer();
+    v.peer_permit = membership.surroundings().timing.permit_with_drift();
     if (membership.role() == Role::alone && membership.permitted(now)) v.alone_since = membership.alone_since();
     v.certain = membership.peer_certainly_stopped(now);
     v.lost = peer_loss.unfenced() && !view.peer_left();
     v.leaving = leave.requested() || emergency.leftovers();
     v.released = &handover.released_here();
     // Whoever is heard stops by itself, and says so on the disk: there is no power to be cut before it had the time.
-    if (membership.peer_heard(now)) v.patient_until = membership.alone_since() + 2 * spec().timing.permit;
+    if (membership.peer_heard(now)) v.patient_until = membership.alone_since() + 2 * membership.surroundings().timing.longest_permit();
     tiebreak.ask_for_fencing(v);
     fencing.observe(now, v, out);
 }
@@ -410,7 +411,7 @@ Instant Node::next_wakeup() const {
     };
     later(i.replication.next_wakeup());
     later(i.copies.next_wakeup(i.last));
-    if (i.reconciler.anything_running()) later(i.membership.permit_end() - i.spec().timing.kill);
+    if (i.reconciler.anything_running()) later(i.membership.permit_end() - timing().kill);
     later(i.leader.next_wakeup());
     later(i.fencing.next_wakeup());
     // Or the plan of each second (Settled) would be made in the step that sends the next heartbeat, and hold that up.
@@ -427,6 +428,8 @@ ResumeState Node::resume_state() const {
     return r;
 }
 Spec const& Node::spec() const { return impl_->spec(); }
+Timing const& Node::timing() const { return impl_->membership.surroundings().timing; }
+DecisionPtr const& Node::stored() const { return impl_->replication.stored(); }
 ConfigPtr Node::config() const { return impl_->config; }
 Instant Node::permit_end() const { return impl_->membership.permit_end(); }
 bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress(); }

@@ -47,6 +47,8 @@ public:
     ForecastInput forecast_input(Now now) const;  // for "what would happen if" (forecast.hpp), of what this node knows now
     Spec const& spec() const;      // of the configuration that counts now
     ConfigPtr config() const;
+    Timing const& timing() const;  // in force; it differs from spec().timing while the timing changes
+    DecisionPtr const& stored() const;  // the newest decision in this node's store; null = none
     RoleFacts role_facts() const;  // for hooks (placement/group_role.hpp); valid until the next step
     Instant permit_end() const;    // long_ago: none
     bool idle() const;             // no resource does, or may do, anything here

@@ -61,6 +61,7 @@ struct Node::Impl {
         std::set<std::string> groups;
     } told;
     std::set<std::string> making_way;   // what is offline here for a new configuration: for one to be decided, or for the one decided
+    bool uses_seed_timing = !start.stored || (start.resume && !start.resume->newest.exists());
     std::optional<Role> told_role;
     std::int64_t role_since_wall_ms = 0;
     bool permit_told = true;            // false: a predecessor's permit, or its end, which it may not have told guard and gate of any more
@@ -85,6 +86,7 @@ struct Node::Impl {
     void stop_what_a_dead_worker_left(Effects& out);
     void stop_what_was_taken_over(Decision const* was, Decision const* is, Effects& out);
     void go_over(Now now, Effects& out);
+    void drop_permit_of_seed_timing(Effects& out);
     void reported(Report const& report, std::string const& group, std::string const& resource);
     void hear(Report const& whole);
     void hear(ReportChange const& change);
@@ -120,6 +122,7 @@ struct Node::Impl {
     void on(Now now, event::LeaveRequested const&, Effects& out);
     void on(Now now, event::Forced const& e, Effects& out);
     void on(Now now, event::Measured const& e, Effects& out);
+    void on(Now, event::ChangeFacts const& e, Effects&) { leader.note(e); }
     void on(Now now, event::FenceDone const& e, Effects& out);
     void on(Now now, event::GatewayAnswered const& e, Effects& out) { membership.on_gateway_answer(now, e.sent, out); }
     void on(Now, event::AddressesProbed const& e, Effects&) {

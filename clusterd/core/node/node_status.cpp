@@ -214,6 +214,7 @@ Status Node::status(Now now) const {
                                            std::to_string(to_ms(spec.timing.suspect)) + " ms, the other node suspects that the delayed node is lost.");
         for (auto const& l : spec.nodes[at(i)].links) node.links.push_back({l.address, false, -1});
     }
+    warn_of_unfinished_change(n.view, s);
     s.quorum.disk = spec.quorum_disk.value_or("");
     s.quorum.state = quorum_state(m, spec, now, acting.get());
     if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();

@@ -7,7 +7,7 @@
 namespace clusterd {
 
 bool NodeView::may_run() const {
-    return !emergency.in_progress() && now.mono < membership.permit_end() - spec().timing.kill;
+    return !emergency.in_progress() && now.mono < membership.permit_end() - membership.surroundings().timing.kill;
 }
 
 bool NodeView::may_start() const {

@@ -28,6 +28,8 @@ public:
     Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks);
 
     void configure(Spec const& spec);
+    // While the timing changes, a permit of the peer may last longer than the configuration says.
+    void set_peer_permit(Duration with_drift) { permit_ = with_drift; }
     void perform(effect::Fence const& e);
     bool holds_back(effect::ResourceAction const& e) { return unfencing_.holds_back(e); }  // until this node is unfenced
     void emergency_stop() { unfencing_.emergency_stop(); }

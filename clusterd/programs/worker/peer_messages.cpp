@@ -34,6 +34,7 @@ constexpr auto peer_keywords = std::to_array<PeerKeyword>({
     {PeerMessage::new_key, "new-key", PeerPayload::follows},
     {PeerMessage::quorum_disk_request, "quorum-disk?", PeerPayload::follows},
     {PeerMessage::quorum_disk_result, "quorum-disk", PeerPayload::follows},
+    {PeerMessage::change_facts, "change-facts", PeerPayload::follows},
     {PeerMessage::client_answer, "client-answer", PeerPayload::follows},
     {PeerMessage::revisions_known, "revisions-known", PeerPayload::follows},
     {PeerMessage::revisions_more, "revisions-more", PeerPayload::none},

@@ -27,6 +27,7 @@ enum class PeerMessage {
     new_key,
     quorum_disk_request,  // See next_disk.hpp.
     quorum_disk_result,
+    change_facts,     // See live_links.hpp. Version 0.1.0 never sends it.
     client_answer,    // See client_watch.hpp.
     revisions_known,  // See revisions.hpp.
     revisions_more,

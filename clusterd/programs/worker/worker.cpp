@@ -34,6 +34,7 @@ void Worker::step(Event const& event) {
     };
     breathe();
     if (node_.config() != active_config_) activate_configuration();  // The effects may be about resources that it adds.
+    live_timing_->follow();
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > now.mono);  // Before a driver acts.
     for (Effect const& effect : effects) {
         breathe();
@@ -44,6 +45,7 @@ void Worker::step(Event const& event) {
     addresses_->after_step(now.mono);
     hooks_->after_step(event);
     quorum_->after_step();
+    live_links_->after_step();
 }
 
 // Shows an event to the parts that follow it, before the core gets it.
@@ -79,7 +81,7 @@ void Worker::activate_configuration() {
     addresses_->configure();
     if (!addresses_->empty()) enforcement_->require_gate(spec.timing.permit);
     enforcement_->configure_ports(spec, self_);
-    guard_state_->publish_timing(spec.timing);
+    live_timing_->follow();
     enforcement_->watchdog().configure(spec.watchdog);
     quorum_->configure(key_change_->ring());
     counts_.forget_all_but(spec);
@@ -91,7 +93,7 @@ void Worker::activate_configuration() {
 }
 
 // A node without stored state starts from its own file, which may be outdated in a setting that cannot change at run time, such as
-// the timing that its permit depends on. Nothing is online yet, and the decision is stored, so the next worker starts from that.
+// a node's name. Nothing is online yet, and the decision is stored, so the next worker starts from that.
 void Worker::restart_if_fixed_settings_differ(Spec const& before, Spec const& after) {
     auto const fixed = compare(before, after).fixed;
     if (fixed.empty() || !guard_state_->is_shared()) return;
@@ -135,6 +137,7 @@ void Worker::on_stray_resource(std::string const& resource, std::string const& m
 
 void Worker::on_peer_connected() {
     versions_.peer_connected();
+    live_links_->peer_connected();
     addresses_->peer_connected();
     connections_.peer_connected();
     recorder_.send_own_history();
@@ -151,6 +154,7 @@ void Worker::route_peer_messages() {
     peer_.on(PeerMessage::lets_go, [this](Line) { queue_.dispatch(event::PeerLetsGo{}); });
     peer_.on(PeerMessage::do_you_store, [this](Line) { queue_.dispatch(event::PeerSays{Word::do_you_store}); });
     peer_.on(PeerMessage::this_is_stored, [this](Line) { queue_.dispatch(event::PeerSays{Word::this_is_stored}); });
+    peer_.on(PeerMessage::change_facts, [this](Line line) { live_links_->take_peer_facts(line.payload); });
     peer_.on(PeerMessage::macs, [this](Line line) { addresses_->take_peer_macs(line.payload); });
     peer_.on(PeerMessage::own_addresses, [this](Line line) { addresses_->take_peer_addresses(line.payload); });
     peer_.on(PeerMessage::readiness_request, [this](Line) { standby_->look(); });
@@ -290,6 +294,10 @@ void Worker::create_peer_parts(WorkerStart const& start) {
     sync.note = [this](Severity severity, auto const& what) { recorder_.record(severity, EventKind::sync_problem, what); };
     sync.link_up = [this](int link) { return heartbeats_->links().up(link); };
     replica_ = std::make_unique<Replica>(loop_, node_.spec(), self_, start.node.incarnation, start.keys.key, std::move(sync));
+    live_timing_ = std::make_unique<LiveTiming>(
+        LiveTiming::Uses{node_, *guard_state_, *enforcement_, *hosts_, *fences_, heartbeats_->links(), *replica_});
+    live_links_ = std::make_unique<LiveLinks>(
+        self_, options_.state_dir, LiveLinks::Uses{loop_, node_, queue_, recorder_, peer_, *enforcement_, *heartbeats_, *replica_});
 }
 
 void Worker::create_quorum_and_keys(KeyRing const& keys) {

@@ -7,6 +7,8 @@
 
 #include "clusterd/programs/worker/client_connections.hpp"
 #include "clusterd/programs/worker/effect_runner.hpp"
+#include "clusterd/programs/worker/live_links.hpp"
+#include "clusterd/programs/worker/live_timing.hpp"
 #include "clusterd/programs/worker/managed_mounts.hpp"
 #include "clusterd/programs/worker/managed_units.hpp"
 #include "clusterd/programs/worker/worker_api.hpp"
@@ -99,6 +101,8 @@ private:
     std::unique_ptr<ConfigFileWatch> config_file_;
     std::unique_ptr<Heartbeats> heartbeats_;
     std::unique_ptr<Replica> replica_;
+    std::unique_ptr<LiveTiming> live_timing_;
+    std::unique_ptr<LiveLinks> live_links_;
     std::unique_ptr<NetworkWatch> networks_;
     std::unique_ptr<QuorumAccess> quorum_;
     std::unique_ptr<KeyChange> key_change_;

@@ -70,7 +70,7 @@ AgentActions::AgentActions(ResourceSpec const& resource, DriverContext context, 
       program_(resource),
       tool_directory_(StateFile::usual_path("ocf", resource.name)) {}
 
-AgentResult AgentActions::act(char const* action, Transition const& transition, Instant deadline, Pointless pointless) {
+AgentResult AgentActions::act(char const* action, OcfTransition const& transition, Instant deadline, Pointless pointless) {
     return explained({.action = action,
                       .deadline = deadline,
                       .environment = transition_environment(transition, board_.refresh().names),

@@ -25,7 +25,7 @@ public:
 
     AgentActions(ResourceSpec const& resource, DriverContext context, AgentBoard& board);
 
-    AgentResult act(char const* action, Transition const& transition, Instant deadline, Pointless pointless = {});
+    AgentResult act(char const* action, OcfTransition const& transition, Instant deadline, Pointless pointless = {});
     // As in Pacemaker, the result of a notification is ignored.
     void notify(Notification const& notification, Instant deadline, Pointless pointless = {});
     // `every` is 0 for a probe. Agents treat a probe differently: pgsql, for example, resets the score of a replica.

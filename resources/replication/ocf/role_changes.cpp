@@ -91,7 +91,7 @@ Result<Done> RoleChanges::start(Instant deadline) {
     auto const peer_has_let_go = [](CrmCluster const& cluster) { return !cluster.view.peer || !cluster.view.peer->following; };
     board_.wait_until(peer_has_let_go, serving_peer_until(side_step_deadline(deadline)));
 
-    Transition transition = present_roles(board_.refresh());
+    OcfTransition transition = present_roles(board_.refresh());
     transition.start = only_self;
     if (auto started = start_server(deadline); !started) {
         board_.change([](CopyState& state) { state.cannot_start = true; });
@@ -114,11 +114,11 @@ Result<Done> RoleChanges::start_server(Instant deadline) {
     AgentResult const found = agent_.monitor(Duration{0}, side_step_deadline(deadline));
     if (found.is_unpromoted()) return Done{};
     if (found.code == ocf_exit::failed_promoted && recover_primary(deadline)) return Done{};
-    Transition transition = present_roles(board_.refresh());
+    OcfTransition transition = present_roles(board_.refresh());
     transition.start = only_self;
     if (found.code != ocf_exit::not_running && !ocf_exit::lasting(found.code)) {
         // The agent pgsqlms runs the crash recovery of a replica when it learns that the replica is to be restarted.
-        Transition restart = transition;
+        OcfTransition restart = transition;
         restart.stop = only_self;
         (found.is_promoted() || found.code == ocf_exit::failed_promoted ? restart.promoted : restart.unpromoted).self = true;
         agent_.notify({"pre", "stop", restart}, deadline);
@@ -137,7 +137,7 @@ bool RoleChanges::recover_primary(Instant deadline) {
         return cluster.view.owner && peer_is_not_primary(cluster) && !(cluster.view.peer && cluster.view.peer->id != 0);
     };
     if (!is_allowed(board_.refresh())) return false;
-    Transition transition = present_roles(board_.refresh());
+    OcfTransition transition = present_roles(board_.refresh());
     transition.promoted = transition.demote = transition.promote = only_self;
     board_.change([](CopyState& state) { state.attributes[recovery_key] = "yes"; });
     bool recovered = false;
@@ -163,9 +163,9 @@ Result<Done> RoleChanges::await_peer_before_promotion(Instant deadline) {
 }
 
 // Pacemaker does the demotion and the promotion in one transition, and pgsqlms recognizes a switchover or a recovery by that.
-Transition RoleChanges::promotion_transition() {
+OcfTransition RoleChanges::promotion_transition() {
     CrmCluster const cluster = board_.refresh();
-    Transition transition = present_roles(cluster);
+    OcfTransition transition = present_roles(cluster);
     transition.promote = only_self;
     auto const peer_attributes = cluster.view.peer ? cluster.view.peer->attributes : std::map<std::string, std::string>();
     // In an election, pgsqlms underrates a restarted primary, because that server has received no log.
@@ -181,7 +181,7 @@ Transition RoleChanges::promotion_transition() {
 
 Result<Done> RoleChanges::promote(Instant deadline) {
     if (auto ready = await_peer_before_promotion(deadline); !ready) return ready;
-    Transition transition = promotion_transition();
+    OcfTransition transition = promotion_transition();
     board_.keep_peer_attributes(true);
     if (transition.promoted.peer || transition.unpromoted.peer) {
         auto const told = board_.notify_peer({"pre", "promote", transition}, serving_peer_until(side_step_deadline(deadline)));
@@ -198,7 +198,7 @@ Result<Done> RoleChanges::promote(Instant deadline) {
     return Done{};
 }
 
-Result<Done> RoleChanges::run_promote_action(Transition const& transition, Instant deadline) {
+Result<Done> RoleChanges::run_promote_action(OcfTransition const& transition, Instant deadline) {
     CrmCluster cluster = board_.refresh();
     if (cluster.view.properties[last_primary_key] != cluster.names.node) {
         CrmReply const committed = board_.commit(last_primary_key, "?", serving_peer_until(side_step_deadline(deadline)));
@@ -213,7 +213,7 @@ Result<Done> RoleChanges::run_promote_action(Transition const& transition, Insta
 Result<Done> RoleChanges::demote(bool has_failed, Instant deadline) {
     CrmCluster const cluster = board_.refresh();
     bool const was_primary = cluster.own.role == CopyRole::primary;
-    Transition transition = present_roles(cluster);
+    OcfTransition transition = present_roles(cluster);
     transition.promoted.self = true;
     transition.unpromoted.self = false;
     transition.demote = only_self;
@@ -237,7 +237,7 @@ Result<Done> RoleChanges::demote(bool has_failed, Instant deadline) {
 }
 
 Result<Done> RoleChanges::stop(Instant deadline) {
-    Transition transition = present_roles(board_.refresh());
+    OcfTransition transition = present_roles(board_.refresh());
     transition.stop = only_self;
     agent_.notify({"pre", "stop", transition}, side_step_deadline(deadline));
     if (auto stopped = stop_server(transition, deadline); !stopped) return stopped;
@@ -246,7 +246,7 @@ Result<Done> RoleChanges::stop(Instant deadline) {
 }
 
 // A server whose processes were killed counts as stopped, even if its agent refuses to stop a crashed server.
-Result<Done> RoleChanges::stop_server(Transition const& transition, Instant deadline) {
+Result<Done> RoleChanges::stop_server(OcfTransition const& transition, Instant deadline) {
     Instant const kill_at = deadline - std::min<Duration>(std::chrono::seconds(5), (deadline - boot_now()) / 4);
     AgentResult const stopped = agent_.act("stop", transition, kill_at);
     auto const say = [this](std::string const& what) { return agent_.program().say(what); };
@@ -262,7 +262,7 @@ Result<Done> RoleChanges::stop_server(Transition const& transition, Instant dead
 Result<Done> RoleChanges::kill(std::string const& cause, Instant deadline) {
     CrmCluster const cluster = board_.refresh();
     if (auto const left = context_.guard.kill_all(cluster.names.resource); !left) return left.failure();
-    Transition transition = present_roles(cluster);
+    OcfTransition transition = present_roles(cluster);
     transition.stop = only_self;
     if (auto stopped = stop_server(transition, deadline); !stopped) return stopped;
     note_death(cause);
@@ -279,14 +279,14 @@ void RoleChanges::follow(Instant deadline) {
 // A failover does not spend time on telling the agent about a lost peer.
 void RoleChanges::unfollow(Instant deadline) {
     if (CrmCluster const cluster = board_.refresh(); cluster.view.peer && peer_is_not_primary(cluster)) {
-        Transition const demotion{.promoted = only_peer, .unpromoted = only_self, .demote = only_peer};
+        OcfTransition const demotion{.promoted = only_peer, .unpromoted = only_self, .demote = only_peer};
         agent_.notify({"post", "demote", demotion}, side_step_deadline(deadline));
     }
     board_.change([](CopyState& state) { state.following = false; });
 }
 
 void RoleChanges::peer_has_stopped() {
-    Transition const stop{.promoted = only_self, .unpromoted = only_peer, .stop = only_peer};
+    OcfTransition const stop{.promoted = only_self, .unpromoted = only_peer, .stop = only_peer};
     agent_.notify({"post", "stop", stop}, boot_now() + longest_wait_for_peer);
 }
 

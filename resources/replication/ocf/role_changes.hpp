@@ -34,10 +34,10 @@ public:
 private:
     Result<Done> start_server(Instant deadline);
     bool recover_primary(Instant deadline);
-    Result<Done> stop_server(Transition const& transition, Instant deadline);
+    Result<Done> stop_server(OcfTransition const& transition, Instant deadline);
     Result<Done> await_peer_before_promotion(Instant deadline);
-    Transition promotion_transition();
-    Result<Done> run_promote_action(Transition const& transition, Instant deadline);
+    OcfTransition promotion_transition();
+    Result<Done> run_promote_action(OcfTransition const& transition, Instant deadline);
     AgentResult monitor_after_change(Instant deadline);
     void enter_role(CopyRole role, char const* demotion = nullptr);
     KeepWaiting serving_peer_until(Instant deadline);

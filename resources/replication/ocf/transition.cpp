@@ -5,8 +5,8 @@
 namespace clusterd {
 namespace {
 
-constexpr std::array transition_lists{&Transition::promoted, &Transition::unpromoted, &Transition::start,
-                                      &Transition::stop,     &Transition::promote,    &Transition::demote};
+constexpr std::array transition_lists{&OcfTransition::promoted, &OcfTransition::unpromoted, &OcfTransition::start,
+                                      &OcfTransition::stop,     &OcfTransition::promote,    &OcfTransition::demote};
 
 // Pacemaker writes an empty list as one space, and the agent pgsql relies on that.
 std::string transition_list(NodeSet nodes, std::string const& own, std::string const& peer) {
@@ -17,14 +17,14 @@ std::string transition_list(NodeSet nodes, std::string const& own, std::string c
 
 }  // namespace
 
-Transition present_roles(CrmCluster const& cluster) {
+OcfTransition present_roles(CrmCluster const& cluster) {
     CopyRole const own = cluster.own.role;
     CopyRole const peer = cluster.view.peer ? cluster.view.peer->role : CopyRole::stopped;
     return {.promoted = {own == CopyRole::primary, peer == CopyRole::primary},
             .unpromoted = {own == CopyRole::replica, peer == CopyRole::replica}};
 }
 
-std::vector<std::string> transition_environment(Transition const& transition, CrmNames const& names) {
+std::vector<std::string> transition_environment(OcfTransition const& transition, CrmNames const& names) {
     NodeSet const active{transition.promoted.self || transition.unpromoted.self,
                          transition.promoted.peer || transition.unpromoted.peer};
     std::pair<char const*, NodeSet> const lists[] = {

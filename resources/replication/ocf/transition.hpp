@@ -13,7 +13,7 @@ struct NodeSet {
 inline constexpr NodeSet only_self{true, false};
 inline constexpr NodeSet only_peer{false, true};
 
-struct Transition {
+struct OcfTransition {
     // The roles before the change.
     NodeSet promoted = {};
     NodeSet unpromoted = {};
@@ -22,17 +22,17 @@ struct Transition {
     NodeSet stop = {};
     NodeSet promote = {};
     NodeSet demote = {};
-    bool operator==(Transition const&) const = default;
+    bool operator==(OcfTransition const&) const = default;
 };
 
 // The present roles of both nodes, without any action.
-Transition present_roles(CrmCluster const& cluster);
-std::vector<std::string> transition_environment(Transition const& transition, CrmNames const& names);
+OcfTransition present_roles(CrmCluster const& cluster);
+std::vector<std::string> transition_environment(OcfTransition const& transition, CrmNames const& names);
 
 struct Notification {
     std::string type;       // "pre" or "post"
     std::string operation;  // "start", "stop", "promote" or "demote"
-    Transition transition;
+    OcfTransition transition;
     bool operator==(Notification const&) const = default;
 };
 

@@ -69,7 +69,7 @@ def applied_while_it_runs(run):
     run.step("what can't be changed, and a broken file")
     with run.watching() as probe:
         before = run.alpha.ctl("show", "config", check=True).stdout
-        apply(run, run.alpha, moved.replace('profile="default"', 'profile="wan"'), code=5, says="the timing")
+        apply(run, run.alpha, moved.replace('name="lab"', 'name="other"'), code=5, says="the cluster's name")
         apply(run, run.alpha, moved.replace("<timing", "<timming"), code=1, says="did you mean")
         run.expect(run.alpha.ctl("show", "config", check=True).stdout == before, "the configuration isn't what it was")
         run.judge(probe, lost=0, only_by="alpha")
@@ -104,7 +104,7 @@ def applied_while_it_runs(run):
 
 @scenario(fresh=True)
 def blank_node_with_another_file(run):
-    """A node whose state is gone comes back with a file of long ago: another timing, and no quorum disk. What can't change while clusterd runs is the cluster's there, too, so
+    """A node whose state is gone comes back with a file of long ago: another timing, and no quorum disk. It uses the cluster's settings instead, so
     that it can take over in time."""
     run.start_both()
     run.expect(run.beta.terminate() == 0, "clusterd didn't end with 0")

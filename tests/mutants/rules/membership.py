@@ -12,7 +12,7 @@ DISK = "disk_view.cpp"
 # ---- the permit ----------------------------------------------------------------------------------------------------------------
 
 mutant("no-rho", "A node waits P instead of P(1+rho).",
-       ("spec.hpp", "return «permit + permit * rho_permille / 1000»;", "permit"))
+       ("spec.hpp", "return «longest_permit() + longest_permit() * rho_permille / 1000»;", "longest_permit()"))
 mutant("permit-from-receipt", "The permit from a grant is counted from the grant's arrival, not from the echoed send time.",
        (MEMBERSHIP, "renew_permit(now, «h.echo.sent» + P(), out);", "now.mono"))
 mutant("echo-counts-while-not-joined", "A late grant renews the permit of a seeking node.",
@@ -262,7 +262,7 @@ mutant("fences-for-nothing", "A lost node is fenced for a group that the survivi
        ("fencing.cpp", "return «!v.leaving && !v.acting->paused[at(other(v.peer))]» && d !=", "true"))
 mutant("storage-fence-shortens-the-permit",
        "A fence device that cuts only storage is called and trusted while the peer's permit may still be valid.",
-       ("fencing.cpp", "if («storage && now.mono <= v.alone_since + v.spec.timing.permit_with_drift()») return;", "false"))
+       ("fencing.cpp", "if («storage && now.mono <= v.alone_since + v.peer_permit») return;", "false"))
 mutant("forced-for-good", "Forced quorum continues after the node was frozen until its permit expired.",
        (MEMBERSHIP, "heartbeat_owed_ = true;\n    «forcing_ = forced_ = false;»", "forcing_ = false;"))
 
@@ -321,7 +321,7 @@ mutant("rest-of-a-standstill-untold",
        ("peer_clock.hpp", "else if («known_ && !awake_» && least", "false"))
 mutant("standstill-of-long-ago-counts",
        "A pause that is detected only when heartbeats return ends a permit that the disk gave after the pause.",
-       (MEMBERSHIP, "if («permit_end_ - P() > std::max(peer_view_.last_echo(), newest_echoed_)») { doubted_at_", "false"))
+       (MEMBERSHIP, "if («permit_end_ - around.timing.longest_permit() > std::max(peer_view_.last_echo(), newest_echoed_)») { doubted_at_", "false"))
 mutant("echo-of-before-a-standstill-grants", "A grant that echoes a heartbeat from before a pause renews the permit.",
        (MEMBERSHIP, "h.echo.sent > now.mono || «h.echo.sent <= peer_view_.clock().asleep()») return;", "false"))
 mutant("joins-with-what-was-taken-over",

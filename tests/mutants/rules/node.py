@@ -17,7 +17,7 @@ STRANDED = "stranded_groups.cpp"
 mutant("worker-doesn't-stop-anything", "The worker does not order the emergency stop K before the permit expires.",
        (NODE, "bool const due = «end > long_ago» && now.mono", "false"))
 mutant("runs-until-the-very-end", "Resources are still started less than K before the permit expires.",
-       (VIEW, "now.mono < «membership.permit_end() - spec().timing.kill»;", "membership.permit_end()"))
+       (VIEW, "now.mono < «membership.permit_end() - membership.surroundings().timing.kill»;", "membership.permit_end()"))
 
 # ---- the stop mark -----------------------------------------------------------------------------------------------------------------
 
@@ -98,7 +98,7 @@ mutant("offline-does-not-last", "The next leader's decision forgets that an oper
 # ---- another configuration while the cluster runs -------------------------------------------------------------------------------
 
 mutant("way-not-waited-for", "A new configuration is committed before the resources that it removes or replaces are offline.",
-       (CHANGE, "|| «!way_is_free(view, *base)») return", "false"))
+       (CHANGE, "|| «way_is_free(view, *node_.replication.base())»);", "true"))
 mutant("way-free-by-an-older-report",
        "A report under an older decision is accepted as proof that removed or replaced resources have stopped.",
        (CHANGE, "if (!report || «report->under != base.id») return false;", "false"))

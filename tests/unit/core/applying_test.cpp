@@ -55,8 +55,8 @@ TEST(Applying, IsRefusedWithAReasonAndChangesNothing) {
     };
     Hash other_base{};
     other_base[5] = 5;
-    EXPECT_EQ(p.apply(a, changed(p.first(), 1, [](Spec& spec) { spec.timing.permit *= 2; })), Outcome::refused);
-    EXPECT_TRUE(says("can't be changed while the cluster runs: the timing"));
+    EXPECT_EQ(p.apply(a, changed(p.first(), 1, [](Spec& spec) { spec.cluster = "other"; })), Outcome::refused);
+    EXPECT_TRUE(says("can't be changed while the cluster runs: the cluster's name"));
     EXPECT_EQ(p.apply(a, other_data(p.first()), 5 * s, other_base), Outcome::refused);
     EXPECT_TRUE(says("changed by someone else in the meantime"));
     EXPECT_EQ(p.apply(p.leader(), nullptr), Outcome::refused);

@@ -78,7 +78,8 @@ TEST(Change, WhatThePairIsBuiltOnIsFixed) {
     is.nodes[0].links[0].port = 1;
     is.quorum_disk = "/dev/sdc";
     is.timing.permit *= 2;
-    EXPECT_THAT(compare(was, is).fixed, ElementsAre("the cluster's name", "the links of node alpha", "the name of node beta", "whether there is a quorum disk", "the timing"));
+    EXPECT_THAT(compare(was, is).fixed, ElementsAre("the cluster's name", "the name of node beta"));
+    EXPECT_TRUE(compare(was, is).other_links && compare(was, is).other_quorum && compare(was, is).other_timing);
     EXPECT_TRUE(compare(was, was).fixed.empty());
 }
 

@@ -21,6 +21,7 @@ void expect_same(Decision const& a, Decision const& b) {
     EXPECT_EQ(a.origin, b.origin);
     EXPECT_EQ(a.unconfirmed, b.unconfirmed);
     EXPECT_EQ(a.old_copies, b.old_copies);
+    EXPECT_EQ(a.transition, b.transition);
 }
 
 TEST(DecisionBytes, ComeBackAsTheyWere) {
@@ -78,6 +79,20 @@ TEST(DecisionBytes, CopiesThatAreOldAreOfVersion4) {
     ASSERT_TRUE(back) << back.error();
     expect_same(back->decision, d);
     for (std::size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(decode_decision(bytes.substr(0, n))) << n;
+}
+
+TEST(DecisionBytes, AChangeInProgressIsOfVersion6) {
+    using std::chrono::milliseconds;
+    Decision d = sample_decision();
+    d.transition = {milliseconds(4), milliseconds(1), milliseconds(2), milliseconds(3), {{LinkSpec{"10.0.0.1", 1}, LinkSpec{"10.0.0.2", 2}}}, true};
+    std::string const bytes = encode_decision(d);
+    EXPECT_EQ(bytes[4], 6);
+    auto const back = decode_decision(bytes);
+    ASSERT_TRUE(back) << back.error();
+    expect_same(back->decision, d);
+    for (std::size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(decode_decision(bytes.substr(0, n))) << n;
+    d.transition.wait = milliseconds(-1);
+    EXPECT_FALSE(decode_decision(encode_decision(d)));
 }
 
 // Found by the fuzzer: it was refused for being shorter than a group can be.
