@@ -296,6 +296,23 @@ Result<HttpStore::Answer> HttpStore::put(std::string const& name, std::string co
     return answer_to(*one->front());
 }
 
+Result<HttpStore::Reply> HttpStore::post(std::string const& name, std::string const& json, char const* header, std::size_t most_bytes, Instant until) {
+    auto const make = [&] {
+        Requests made;
+        Request& one = *made.emplace_back(request(name, most_bytes, json));
+        if (!one.easy) return made;
+        for (char const* const line : {"Content-Type: application/json", "Expect:", header}) one.header(line);
+        curl().easy_setopt(one.easy.get(), CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(json.size()));
+        curl().easy_setopt(one.easy.get(), CURLOPT_POSTFIELDS, json.data());
+        return made;
+    };
+    Duration const usual = std::exchange(patience_, until - boot_now());
+    auto const done = run_with_retries(make, false);
+    patience_ = usual;
+    if (!done) return done.failure();
+    return Reply{done->front()->status, std::move(done->front()->answer.body())};
+}
+
 Result<std::array<HttpStore::Answer, 2>> HttpStore::put_both(std::string const& name, std::array<std::string, 2> const& bytes, std::string const& condition) {
     if (auto const ready = prepare(); !ready) return error_of(reasons::witness_client_unusable(ready.error()));
     Requests both;

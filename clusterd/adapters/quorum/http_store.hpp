@@ -2,6 +2,7 @@
 // (If-Match). What the HTTP witness is kept in; knows nothing of what they mean. Blocks, but never for longer than `patience`.
 #pragma once
 
+#include "clusterd/adapters/quorum/object_store.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/core/model/time.hpp"
@@ -14,40 +15,28 @@
 
 namespace clusterd {
 
-struct StoredObject {
-    bool exists = false;
-    std::string bytes;
-    std::string etag;     // empty: the server gave none that can be relied on
-    bool weak = false;    // it gave a weak one
-    bool cached = false;  // something between answered for the server
-};
-
-// What must be so for a write to be taken.
-struct Unless {
-    static std::string changed(std::string const& etag) { return "If-Match: " + etag; }
-    static std::string there() { return "If-None-Match: *"; }
-    static std::string nothing() { return ""; }  // it is taken anyhow
-};
-
-class HttpStore {
+class HttpStore : public ObjectStore {
 public:
     HttpStore(std::string url, WitnessSpec access, Duration patience);
-    ~HttpStore();
+    ~HttpStore() override;
 
     // All at once, each over a connection of its own. Not there is no error.
-    Result<std::vector<StoredObject>> get(std::vector<std::string> const& names, std::size_t most_bytes);
+    Result<std::vector<StoredObject>> get(std::vector<std::string> const& names, std::size_t most_bytes) override;
 
-    struct Answer {
-        bool taken = false;   // else refused, since the condition didn't hold
-        long status = 0;
-        std::string etag;     // of what was written; empty: not told
-    };
     // An error says nothing of whether it was written, or will be.
-    Result<Answer> put(std::string const& name, std::string const& bytes, std::string const& condition);
+    Result<Answer> put(std::string const& name, std::string const& bytes, std::string const& condition) override;
     // Two writes of one object, each of which begins before the other one ends.
     Result<std::array<Answer, 2>> put_both(std::string const& name, std::array<std::string, 2> const& bytes, std::string const& condition);
 
-    std::string const& url() const { return url_; }
+    struct Reply {
+        long status = 0;
+        std::string body;
+    };
+    // Sends a JSON document with one more header, and returns the response, whatever its status is.
+    Result<Reply> post(std::string const& name, std::string const& json, char const* header, std::size_t most_bytes, Instant until);
+    bool timed_out() const { return !gave_up_.empty(); }
+
+    std::string const& url() const override { return url_; }
 
 private:
     struct Request;

@@ -135,14 +135,19 @@ Error refusal_to_overwrite(InitRequest const& request, std::string const& conten
     if (!header && header.failure().code == ReasonCode::newer_format)
         return {path + " is a quorum disk of a newer clusterd, so nothing was written: " + header.error(), ReasonCode::newer_format};
     if (header && header->cluster == request.cluster && !request.uuid) return error_of(reasons::quorum_init_repeated(path, content));
-    std::string const command = request.uuid ? "replace " + path : "init " + path + " --cluster " + request.cluster;
-    return error_of(reasons::quorum_init_has_data(path, content, "clusterctl quorum " + command + " --force " + path));
+    std::string const word = is_etcd_witness(path) ? '"' + path + '"' : path;
+    std::string const command = request.uuid ? "replace " + word : "init " + word + " --cluster " + request.cluster;
+    Error refusal = error_of(reasons::quorum_init_has_data(path, content, "clusterctl quorum " + command + " --force " + word));
+    if (is_etcd_witness(path)) refusal.message += "\nTo share one etcd between clusters, end each URL with a path that no other cluster uses, such as /" + request.cluster;
+    return refusal;
 }
 
 // The server is tried on an object of its own before anything that counts is written there.
 Result<InitReport> witness_init(InitRequest const& request) {
     std::string const& url = request.path;
-    HttpStore store(url, request.access, std::chrono::seconds(10));
+    auto const opened = open_object_store(url, request.access, std::chrono::seconds(10));
+    if (!opened) return opened.failure();
+    ObjectStore& store = **opened;
     InitReport report;
     auto const there = store.get({"header"}, 2 * disk_block);
     if (!there) return there.failure();
@@ -155,7 +160,7 @@ Result<InitReport> witness_init(InitRequest const& request) {
     }
     std::string const probe = "probe-0";
     if (auto const written = store.put(probe, object_of("tried by clusterctl quorum init\n"), Unless::nothing()); !written) return written.failure();
-    if (auto const good = prove_server(store, probe); !good) return good.failure();
+    if (auto const good = prove_store(store, probe); !good) return good.failure();
     report.bytes = min_disk_bytes;
     report.header = new_header(request, report.bytes);
     if (auto const done = lay_out_witness(store, encode_disk_header(report.header)); !done) return done.failure();

@@ -138,7 +138,7 @@ Result<DiskView> quorum_show(std::string const& path, KeyRing const* keys, Witne
 
 std::string to_text(DiskView const& view) {
     std::string const kind = view.block_device ? "block device" : "file";
-    std::string text = view.path + (is_witness(view.path) ? ": HTTP witness of the cluster '" + view.header.cluster + "'\n"
+    std::string text = view.path + (is_witness(view.path) ? std::string(is_etcd_witness(view.path) ? ": " : ": HTTP ") + "witness of the cluster '" + view.header.cluster + "'\n"
                                                           : ": quorum disk of the cluster '" + view.header.cluster + "', " + std::to_string(view.bytes >> 20) + " MiB, " + kind + "\n");
     text += "  cluster uuid " + uuid_text(view.header.uuid) + ", disk id " + hex_text(view.header.disk) + ", created " + time_text(view.header.created_wall_ms) + "\n";
     for (auto const node : both_nodes) {

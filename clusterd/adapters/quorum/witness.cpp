@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/witness.hpp"
 
+#include "clusterd/adapters/quorum/etcd/etcd_store.hpp"
 #include "clusterd/adapters/quorum/http_store.hpp"
 #include "clusterd/wire/disk.hpp"
 
@@ -43,7 +44,7 @@ std::vector<Place> places() {
 class Witness : public DiskFile {
 public:
     // `self`: who writes; none: it is only looked at.
-    Witness(std::string const& url, WitnessUse const& use, std::optional<NodeIndex> self) : store_(url, use.access, use.patience), self_(self) { facts_.bytes = min_disk_bytes; }
+    Witness(std::unique_ptr<ObjectStore> store, std::optional<NodeIndex> self) : store_(std::move(store)), self_(self) { facts_.bytes = min_disk_bytes; }
 
     Result<Done> read(std::uint64_t offset, BlockBuffer& into) override {
         std::vector<Place const*> wanted;
@@ -56,7 +57,7 @@ public:
             names.push_back(p.name);
             most = std::max<std::size_t>(most, p.size + lengths);
         }
-        auto objects = store_.get(names, most);
+        auto objects = store_->get(names, most);
         if (!objects) return objects.failure();
         std::fill(into.data(), into.data() + into.size(), '\0');
         bool const nothing_there = offset == 0 && !objects->front().exists;
@@ -82,7 +83,7 @@ public:
         std::string image(from.view());
         if (before.bytes.size() > image.size()) image += before.bytes.substr(image.size(), place->size - image.size());
         image = object_of(image);
-        auto const answer = store_.put(place->name, image, Unless::changed(before.etag));
+        auto const answer = store_->put(place->name, image, Unless::changed(before.etag));
         if (!answer) return answer.failure();
         settled_.insert(place->name);
         if (answer->taken) {
@@ -105,7 +106,7 @@ public:
             seen_.erase(p.name);
             std::string again = object_of(object.bytes);
             while (again == object.bytes) again = object_of(object.bytes);  // the same bytes may have the same ETag, and refuse nobody
-            auto const answer = store_.put(p.name, again, Unless::changed(object.etag));
+            auto const answer = store_->put(p.name, again, Unless::changed(object.etag));
             if (!answer) return answer.failure();
             if (!answer->taken) continue;
             settled_.insert(p.name);
@@ -114,13 +115,13 @@ public:
         return Error{p.name + " is repeatedly changed by another writer. Check whether a second clusterd is running as this node"};
     }
 
-    HttpStore& store() { return store_; }
+    ObjectStore& store() { return *store_; }
 
 private:
     Error missing(Place const& p) const { return Error{"its object " + p.name + " is missing: the server lost the object, or somebody removed the object"}; }
 
     Result<Done> look(Place const& p) {
-        auto object = store_.get({p.name}, p.size + lengths);
+        auto object = store_->get({p.name}, p.size + lengths);
         if (!object) return object.failure();
         if (!object->front().exists) return missing(p);
         if (object->front().etag.empty()) return Error{"the server sends no strong ETag for " + p.name};
@@ -128,7 +129,7 @@ private:
         return Done{};
     }
 
-    HttpStore store_;
+    std::unique_ptr<ObjectStore> store_;
     std::optional<NodeIndex> const self_;
     std::vector<Place> const places_ = places();
     std::map<std::string, StoredObject> seen_;  // as read or written last: what the next write replaces
@@ -145,7 +146,7 @@ std::string object_of(std::string_view content) {
     return bytes;
 }
 
-Result<Done> lay_out_witness(HttpStore& store, std::string const& header) {
+Result<Done> lay_out_witness(ObjectStore& store, std::string const& header) {
     auto const put = [&store](std::string const& name, std::string const& content) -> Result<Done> {
         auto const answer = store.put(name, object_of(content), Unless::nothing());
         if (!answer) return answer.failure();
@@ -160,13 +161,25 @@ Result<Done> lay_out_witness(HttpStore& store, std::string const& header) {
     return put("header", header);
 }
 
+Result<std::unique_ptr<ObjectStore>> open_object_store(std::string const& url, WitnessSpec const& access, Duration patience) {
+    if (is_etcd_witness(url)) return open_etcd_store(url, access, patience);
+    return std::unique_ptr<ObjectStore>(std::make_unique<HttpStore>(url, access, patience));
+}
+
+Result<Done> prove_store(ObjectStore& store, std::string const& name) {
+    auto* const web_server = dynamic_cast<HttpStore*>(&store);
+    return web_server != nullptr ? prove_server(*web_server, name) : Done{};
+}
+
 Result<std::unique_ptr<DiskFile>> open_witness(std::string const& url, DiskAccess access, WitnessUse const& use) {
-    auto witness = std::make_unique<Witness>(url, use, access == DiskAccess::read ? std::nullopt : std::optional(use.self));
+    auto store = open_object_store(url, use.access, use.patience);
+    if (!store) return store.failure();
+    auto witness = std::make_unique<Witness>(std::move(*store), access == DiskAccess::read ? std::nullopt : std::optional(use.self));
     if (access == DiskAccess::read) return std::unique_ptr<DiskFile>(std::move(witness));
     BlockBuffer header(disk_block);
     if (auto const got = witness->read(0, header); !got) return got.failure();
     if (looks_like_disk_header(header.view()))  // else whoever asked sees that, and writes nothing
-        if (auto const good = prove_server(witness->store(), "probe-" + node_number(use.self)); !good) return good.failure();
+        if (auto const good = prove_store(witness->store(), "probe-" + node_number(use.self)); !good) return good.failure();
     return std::unique_ptr<DiskFile>(std::move(witness));
 }
 

@@ -15,12 +15,16 @@
 namespace clusterd {
 
 class HttpStore;
+class ObjectStore;
 
 struct WitnessUse {
     WitnessSpec access;
     NodeIndex self = NodeIndex::a;
     Duration patience = std::chrono::seconds(5);  // for one request's answer
 };
+
+// A web server's directory, or the keys in etcd for a name that begins with "etcd:".
+Result<std::unique_ptr<ObjectStore>> open_object_store(std::string const& url, WitnessSpec const& access, Duration patience);
 
 // For reading only, it looks at nothing but what is asked for.
 Result<std::unique_ptr<DiskFile>> open_witness(std::string const& url, DiskAccess access, WitnessUse const& use);
@@ -31,8 +35,11 @@ DiskOpener disk_or_witness(WitnessUse use);
 // Whether the server does what the promises above rest on, tried on the object `name`; else what it does instead. witness_proof.cpp.
 Result<Done> prove_server(HttpStore& store, std::string const& name);
 
+// The same for any store. etcd needs no proof, because its transactions are atomic by definition.
+Result<Done> prove_store(ObjectStore& store, std::string const& name);
+
 // Makes everything of a quorum disk there, the header last. Only for a server that passed prove_server().
-Result<Done> lay_out_witness(HttpStore& store, std::string const& header);
+Result<Done> lay_out_witness(ObjectStore& store, std::string const& header);
 
 // The bytes of an object that holds `content`. Many servers make an object's ETag of its inode, its length and the clock's tick: so no
 // two in a row have the same length. What ends in zeros and what doesn't read the same.

@@ -127,7 +127,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const make =
         quorum.add_subcommand("init", "Initialise a device, a file or a witness URL as the quorum disk of a new cluster. Run this command once, on one node only");
     auto const request = std::make_shared<InitRequest>();
-    make.add_option("PATH", request->path, "A block device, a file, or the URL of a witness").required();
+    make.add_option("PATH", request->path, "A block device, a file, the URL of a witness, or \"etcd:URL URL URL\" as one argument").required();
     make.add_option("--cluster", request->cluster, "The cluster's name, as in cluster.xml").required().type_name("NAME");
     make.add_option("--force", request->force, "Overwrite existing data. To confirm, give the same path again as the value of this option").type_name("PATH");
     add_access(make, request->access);
@@ -142,7 +142,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const look = quorum.add_subcommand("show", "Print the contents of a quorum disk");
     auto const path = std::make_shared<std::string>();
     auto const key = std::make_shared<std::string>("/etc/clusterd/key");
-    look.add_option("PATH", *path, "A block device, a file, or the URL of a witness").required();
+    look.add_option("PATH", *path, "A block device, a file, the URL of a witness, or \"etcd:URL URL URL\" as one argument").required();
     auto const key_option =
         look.add_option("--key", *key, "The cluster's key file, used to verify the contents of the quorum disk").capture_default_str().type_name("FILE");
     auto const access = std::make_shared<WitnessSpec>();
