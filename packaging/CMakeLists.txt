@@ -36,7 +36,7 @@ install(FILES completion/clusterctl.bash DESTINATION share/bash-completion/compl
 install(FILES completion/clusterctl.zsh DESTINATION share/zsh/vendor-completions RENAME _clusterctl)
 
 # A unit names its program by the full path. Which one that is is known when it is installed (--prefix), not before.
-foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-login@)
+foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-witness clusterd-login@)
   set(UNIT_SOURCE ${CMAKE_CURRENT_SOURCE_DIR}/${unit}.service)
   set(UNIT_DRAFT ${CMAKE_CURRENT_BINARY_DIR}/${unit}.service)
   string(CONFIGURE [[

@@ -19,6 +19,8 @@ struct HttpRequest {
     std::string content_type;
     std::string authorization;
     std::string accept_encoding;
+    std::string if_match;
+    std::string if_none_match;
     std::string body;
 
     std::string client_address;
@@ -59,6 +61,11 @@ public:
 
     // The largest body that is read for a request with these headers. It must not block.
     virtual std::size_t body_limit(HttpRequest const& head) = 0;
+    // A service that is shared by several parties names the party whose credentials the request has. Each such tenant gets its own
+    // share of the server (ServerLimits). It must not block.
+    virtual std::string tenant_of(HttpRequest const& /*head*/) { return {}; }
+    // A response that needs no thread, or no value if respond() has to be called. It must not block.
+    virtual std::optional<HttpResponse> respond_at_once(HttpRequest const& /*request*/) { return std::nullopt; }
     // Each call has its own thread and may block.
     virtual HttpResponse respond(HttpRequest const& request) = 0;
 };

@@ -28,6 +28,7 @@
 #include <cstdlib>
 #include <limits>
 #include <list>
+#include <map>
 #include <stdexcept>
 #include <thread>
 
@@ -43,34 +44,44 @@ using Parser = http::request_parser<http::string_body>;
 using namespace std::chrono_literals;
 
 constexpr std::size_t most_clients = 128;
-constexpr std::size_t most_strangers = 64;
-constexpr int most_threads = 40;  // Each may hold one of the daemon's 64 connections.
 constexpr auto handshake_time = 10s;
 constexpr auto idle_time = 60s;
 constexpr auto stream_idle_time = 500ms;
+constexpr std::string_view interim_response = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr std::uint32_t largest_header = 8U << 10U;
 constexpr std::uint64_t largest_daemon_response = 16U << 20U;
 
 struct Connection;
 
-struct Shared {
-    HttpService* service = nullptr;
-    std::size_t clients = 0;
-    // Anybody who reaches the port is a stranger until a certificate or a session is shown. The oldest makes way for a new one.
-    std::list<Connection*> strangers;
+// One party's share of the server. All requests without a tenant count as the tenant with the empty name.
+struct Tenant {
+    std::list<Connection*> connections;  // The connection that was idle longest is first.
     int threads = 0;
     int large_bodies = 0;  // They are kept in memory, so only a few may arrive at once.
+};
+
+struct Shared {
+    ServerLimits limits;
+    HttpService* service = nullptr;
+    std::size_t clients = 0;
+    // Anybody who reaches the port is a stranger until a certificate or a session is shown.
+    std::list<Connection*> strangers;
+    int threads = 0;
+    std::map<std::string, Tenant> tenants;
 };
 
 // A TCP connection with or without TLS. One type serves both, so that Beast's templates are compiled only once.
 struct Connection {
     Connection(asio::ip::tcp::socket socket, ssl::context* context, Shared* owner) : tcp(std::move(socket)), shared(owner) {
         if (context != nullptr) tls.emplace(tcp, *context);
+        error_code ignored;
+        address = tcp.socket().remote_endpoint(ignored).address().to_string();
         shared->strangers.push_back(this);
     }
     ~Connection() {
         shared->strangers.remove(this);
         if (trusted) --shared->clients;
+        if (tenant != nullptr) tenant->connections.remove(this);
     }
     Connection(Connection const&) = delete;
     Connection& operator=(Connection const&) = delete;
@@ -80,6 +91,14 @@ struct Connection {
         trusted = true;
         ++shared->clients;
         shared->strangers.remove(this);
+    }
+    void used_by(Tenant& user) {
+        (tenant != nullptr ? tenant->connections : shared->strangers).remove(this);
+        tenant = &user;
+        user.connections.push_back(this);
+        if (user.connections.size() <= shared->limits.connections_per_tenant) return;
+        user.connections.front()->tcp.close();
+        user.connections.pop_front();
     }
     asio::awaitable<std::size_t> read_some(asio::mutable_buffer buffer) {
         return tls ? tls->async_read_some(buffer, asio::use_awaitable) : tcp.async_read_some(buffer, asio::use_awaitable);
@@ -93,6 +112,8 @@ struct Connection {
     std::optional<ssl::stream<beast::tcp_stream&>> tls;
     beast::flat_buffer received;
     Shared* shared;
+    std::string address;
+    Tenant* tenant = nullptr;
     bool trusted = false;
 };
 
@@ -143,7 +164,9 @@ HttpRequest head_of(Parser const& parser, Connection& connection) {
     head.content_type = message[http::field::content_type];
     head.authorization = message[http::field::authorization];
     head.accept_encoding = message[http::field::accept_encoding];
-    head.client_address = connection.tcp.socket().remote_endpoint().address().to_string();
+    head.if_match = message[http::field::if_match];
+    head.if_none_match = message[http::field::if_none_match];
+    head.client_address = connection.address;
     if (!connection.tls) return head;
     SSL* const session = connection.tls->native_handle();
     std::string const name = host_name_of(head.host);
@@ -187,18 +210,20 @@ HttpResponse response_or_error(HttpService& service, HttpRequest const& request)
     }
 }
 
-asio::awaitable<HttpResponse> respond_on_thread(Shared* shared, HttpRequest request) {
-    if (shared->threads >= most_threads) co_return error_response(503, "busy", "the server is busy. Try again in a moment");
+asio::awaitable<HttpResponse> respond_on_thread(Shared* shared, Tenant* tenant, HttpRequest request) {
+    if (auto quick = shared->service->respond_at_once(request)) co_return std::move(*quick);
+    if (shared->threads >= shared->limits.threads || tenant->threads >= shared->limits.threads_per_tenant)
+        co_return error_response(503, "busy", "the server is busy. Try again in a moment");
     auto const done = std::make_shared<Wakeup>(co_await asio::this_coro::executor);
     HttpResponse response;
     std::thread worker([&response, &request, shared, wake = waker_of(done)] {
         response = response_or_error(*shared->service, request);
         wake();
     });
-    ++shared->threads;
+    Counted const of_all(shared->threads, true);
+    Counted const of_tenant(tenant->threads, true);
     for (bool finished = false; !finished;) finished = co_await wait_for_wakeup(done, 1h);
     worker.join();
-    --shared->threads;
     co_return response;
 }
 
@@ -218,6 +243,13 @@ HttpResponse refusal_of_malformed(error_code error, std::size_t body_limit) {
     return error_response(413, "too-large", "the request's body is larger than " + std::to_string(body_limit >> 10U) + " KiB");
 }
 
+Tenant& admit(Connection& connection, HttpRequest const& head) {
+    std::string const name = connection.shared->service->tenant_of(head);
+    Tenant& tenant = connection.shared->tenants[name];
+    if (!name.empty()) connection.used_by(tenant);
+    return tenant;
+}
+
 // Returns whether the connection stays open.
 asio::awaitable<bool> serve_request(Connection* connection) {
     Parser parser;
@@ -234,9 +266,12 @@ asio::awaitable<bool> serve_request(Connection* connection) {
         if (parser.content_length().value_or(0) > limit) error = http::error::body_limit;
     }
     bool const large = !error && parser.content_length().value_or(parser.chunked() ? limit : 0) > (64U << 10U);
-    Counted const body(connection->shared->large_bodies, large);
+    Tenant& tenant = admit(*connection, request);
+    Counted const body(tenant.large_bodies, large);
     bool const busy = body.exceeds(4);
     if (busy) error = asio::error::no_buffer_space;
+    if (!error && !parser.is_done() && beast::iequals(parser.get()[http::field::expect], "100-continue"))
+        co_await connection->write(asio::buffer(interim_response));
     if (!error) error = co_await read_into(&parser, connection, true);
     bool const wants_body = request.method != "HEAD";
     HttpResponse response;
@@ -245,7 +280,7 @@ asio::awaitable<bool> serve_request(Connection* connection) {
             busy ? error_response(503, "busy", "the server is busy. Try again in a moment") : refusal_of_malformed(error, limit);
     } else {
         request.body = std::move(parser.get().body());
-        response = co_await respond_on_thread(connection->shared, std::move(request));
+        response = co_await respond_on_thread(connection->shared, &tenant, std::move(request));
     }
     if (response.authenticated) connection->trust();
     bool const again = !error && !response.stream && parser.keep_alive() && parser.get().version() == 11;
@@ -275,6 +310,16 @@ asio::awaitable<void> serve(std::unique_ptr<Connection> connection) {
     co_await close_gracefully(connection.get());
 }
 
+// Closes the oldest connection of the address that has the most, so that one host cannot displace the others.
+void close_one_stranger(std::list<Connection*>& strangers) {
+    std::map<std::string_view, int> counts;
+    for (Connection const* each : strangers) ++counts[each->address];
+    auto const closed =
+        std::ranges::max_element(strangers, {}, [&counts](Connection const* each) { return counts[each->address]; });
+    (*closed)->tcp.close();
+    strangers.erase(closed);
+}
+
 asio::awaitable<void> accept_all(asio::ip::tcp::acceptor* acceptor, ssl::context* context, Shared* shared) {
     auto const executor = co_await asio::this_coro::executor;
     asio::steady_timer pause(executor);
@@ -285,10 +330,7 @@ asio::awaitable<void> accept_all(asio::ip::tcp::acceptor* acceptor, ssl::context
             co_await pause.async_wait(asio::use_awaitable);
             continue;
         }
-        if (shared->strangers.size() >= most_strangers) {
-            shared->strangers.front()->tcp.close();
-            shared->strangers.pop_front();
-        }
+        if (shared->strangers.size() >= shared->limits.strangers) close_one_stranger(shared->strangers);
         asio::co_spawn(executor, serve(std::make_unique<Connection>(std::move(socket), context, shared)), asio::detached);
     }
 }
@@ -348,8 +390,10 @@ struct HttpServer::Impl {
     Shared shared;
 };
 
-HttpServer::HttpServer(std::string const& address, std::uint16_t port, std::optional<TlsSettings> const& tls)
+HttpServer::HttpServer(std::string const& address, std::uint16_t port, std::optional<TlsSettings> const& tls,
+                       ServerLimits const& limits)
     : impl_(std::make_unique<Impl>()) {
+    impl_->shared.limits = limits;
     if (tls) impl_->context.emplace(tls_context(*tls));
     error_code error;
     auto const parsed = asio::ip::make_address(address, error);

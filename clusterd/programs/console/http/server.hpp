@@ -20,10 +20,18 @@ struct TlsSettings {
     bool require_client_certificate = true;
 };
 
+struct ServerLimits {
+    std::size_t strangers = 64;  // Connections that have not shown any credentials yet.
+    int threads = 40;            // Each thread of the console may hold one of the daemon's 64 connections.
+    int threads_per_tenant = 40;
+    std::size_t connections_per_tenant = 16;  // A further connection replaces the one that was idle longest.
+};
+
 class HttpServer {
 public:
     // Starts to listen. Port 0 selects a free port. Throws std::runtime_error, which names the file or the address.
-    HttpServer(std::string const& address, std::uint16_t port, std::optional<TlsSettings> const& tls);
+    HttpServer(std::string const& address, std::uint16_t port, std::optional<TlsSettings> const& tls,
+               ServerLimits const& limits = {});
     ~HttpServer();
     HttpServer(HttpServer const&) = delete;
     HttpServer& operator=(HttpServer const&) = delete;
