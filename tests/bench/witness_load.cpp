@@ -79,7 +79,7 @@ int main(int argc, char** argv) {
     access.ca_file = argv[2];
     for (std::size_t pair = 0; list >> url >> access.header_file; ++pair) {
         expect(quorum_init({.path = url, .cluster = "bench", .force = {}, .uuid = {}, .access = access}));
-        for (NodeIndex const self : both_nodes) {
+        for (NodeIndex const self : {NodeIndex::a, NodeIndex::b}) {
             WitnessUse const use{access, self, 10s};
             auto witness = expect(open_witness(url, DiskAccess::read_write, use));
             BlockBuffer front(disk_front_bytes);

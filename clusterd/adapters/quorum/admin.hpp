@@ -27,12 +27,14 @@ struct InitReport {
     bool grown = false;      // the file was shorter than 8 MiB
     std::string overwritten; // what it carried; empty: nothing
     std::string warning;     // no O_DIRECT
+    WitnessSpec access;      // as in the request, for quorum_undo()
 };
 // Refuses without `force`: a filesystem, partition table or other known content, unknown data, a quorum disk (of another cluster or
 // this one). Refuses always: a device that is mounted or in use, one shorter than 8 MiB, anything but a device or regular file; a web
 // server that can't be a witness (witness.hpp).
 Result<InitReport> quorum_init(InitRequest const& request);
-// Undoes it, as far as nobody takes what is left for a quorum disk: a file that was made is removed, another's header is blanked. A witness's stays.
+// Undoes it, as far as nobody takes what is left for a quorum disk: a file that was made is removed, another's header is blanked. The keys in etcd
+// are deleted. The objects on a web server stay.
 void quorum_undo(std::string const& path, InitReport const& made);
 // Its error says that it could have been done, and wasn't: something is there that may be needed.
 bool was_refused(Error const& error);

@@ -162,6 +162,7 @@ Result<InitReport> witness_init(InitRequest const& request) {
     if (auto const written = store.put(probe, object_of("tried by clusterctl quorum init\n"), Unless::nothing()); !written) return written.failure();
     if (auto const good = prove_store(store, probe); !good) return good.failure();
     report.bytes = min_disk_bytes;
+    report.access = request.access;
     report.header = new_header(request, report.bytes);
     if (auto const done = lay_out_witness(store, encode_disk_header(report.header)); !done) return done.failure();
     return report;
@@ -220,6 +221,8 @@ Result<InitReport> quorum_init(InitRequest const& request) {
 }
 
 void quorum_undo(std::string const& path, InitReport const& made) {
+    if (is_etcd_witness(path))
+        if (auto const store = open_object_store(path, made.access, std::chrono::seconds(10))) [[maybe_unused]] auto const erased = erase_witness(**store, made.header.disk);
     if (is_witness(path)) return;
     if (made.created) {
         ::unlink(path.c_str());

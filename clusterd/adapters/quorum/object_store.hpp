@@ -41,6 +41,8 @@ public:
     virtual Result<std::vector<StoredObject>> get(std::vector<std::string> const& names, std::size_t most_bytes) = 0;
     // After an error, the write may have been performed, or may still be performed later.
     virtual Result<Answer> put(std::string const& name, std::string const& bytes, std::string const& condition) = 0;
+    // Deletes all these objects in one step, but only if the first one still has this version. A web server keeps its objects.
+    virtual Result<Done> erase(std::vector<std::string> const& /*names*/, std::string const& /*etag*/) { return Done{}; }
     virtual std::string const& url() const = 0;
 };
 

@@ -161,6 +161,18 @@ Result<Done> lay_out_witness(ObjectStore& store, std::string const& header) {
     return put("header", header);
 }
 
+Result<Done> erase_witness(ObjectStore& store, StoreId disk) {
+    auto found = store.get({"header"}, 2 * disk_block);
+    if (!found) return found.failure();
+    found->front().bytes.resize(disk_block);
+    auto const header = decode_disk_header(found->front().bytes);
+    if (!header || header->disk != disk) return Done{};
+    std::vector<std::string> names;
+    for (auto const& place : places()) names.push_back(place.name);
+    names.insert(names.end(), {"probe-0", "probe-1", "probe-2"});
+    return store.erase(names, found->front().etag);
+}
+
 Result<std::unique_ptr<ObjectStore>> open_object_store(std::string const& url, WitnessSpec const& access, Duration patience) {
     if (is_etcd_witness(url)) return open_etcd_store(url, access, patience);
     return std::unique_ptr<ObjectStore>(std::make_unique<HttpStore>(url, access, patience));

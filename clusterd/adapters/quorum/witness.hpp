@@ -41,6 +41,9 @@ Result<Done> prove_store(ObjectStore& store, std::string const& name);
 // Makes everything of a quorum disk there, the header last. Only for a server that passed prove_server().
 Result<Done> lay_out_witness(ObjectStore& store, std::string const& header);
 
+// Undoes lay_out_witness() if the store can delete objects, and if the header is still that of `disk`.
+Result<Done> erase_witness(ObjectStore& store, StoreId disk);
+
 // The bytes of an object that holds `content`. Many servers make an object's ETag of its inode, its length and the clock's tick: so no
 // two in a row have the same length. What ends in zeros and what doesn't read the same.
 std::string object_of(std::string_view content);

@@ -28,9 +28,7 @@ public:
     }
 
     Result<std::vector<StoredObject>> get(std::vector<std::string> const& names, std::size_t most_bytes) override {
-        std::vector<std::string> keys;
-        keys.reserve(names.size());
-        for (std::string const& name : names) keys.push_back(key_prefix_ + name);
+        std::vector<std::string> const keys = keys_of(names);
         return transact<std::vector<StoredObject>>(
             etcd::read_request(keys), [&](std::string_view body) { return etcd::parse_read_response(body, keys, most_bytes); });
     }
@@ -38,6 +36,10 @@ public:
     Result<Answer> put(std::string const& name, std::string const& bytes, std::string const& condition) override {
         if (condition == Unless::nothing()) return overwrite(name, bytes);
         return swap(name, bytes, condition == Unless::there() ? "0" : condition.substr(Unless::changed("").size()));
+    }
+
+    Result<Done> erase(std::vector<std::string> const& names, std::string const& etag) override {
+        return transact<Done>(etcd::delete_request(keys_of(names), etag), [](std::string_view) { return Done{}; });
     }
 
     std::string const& url() const override { return name_; }
@@ -48,6 +50,13 @@ private:
         std::unique_ptr<HttpStore> connection;
         std::string failure;
     };
+
+    std::vector<std::string> keys_of(std::vector<std::string> const& names) const {
+        std::vector<std::string> keys;
+        keys.reserve(names.size());
+        for (std::string const& name : names) keys.push_back(key_prefix_ + name);
+        return keys;
+    }
 
     Result<Answer> swap(std::string const& name, std::string const& bytes, std::string const& revision) {
         return transact<Answer>(etcd::write_request(key_prefix_ + name, bytes, revision), etcd::parse_write_response);
@@ -70,7 +79,6 @@ private:
         auto reply = member.connection->post("v3/kv/txn", request, "Grpc-Metadata-Hasleader: true", etcd::largest_response, until);
         if (!reply) {
             transient |= member.connection->timed_out();
-            member.connection.reset();
             return reply.failure();
         }
         if (reply->status == 200) return std::move(reply->body);
@@ -92,6 +100,7 @@ private:
                 auto value = body ? parse(*body) : Result<Value>(body.failure());
                 if (value) return value;
                 member.failure = body ? member.url + ": " + value.error() : value.error();
+                member.connection.reset();
                 current_ = (current_ + 1) % members_.size();
                 next_etcd_member = current_;
             }

@@ -79,21 +79,34 @@ Result<StoredObject> object_in(json::value const& range, std::string const& key,
     return StoredObject{.exists = true, .bytes = std::move(*bytes), .etag = std::move(revision)};
 }
 
+// The member "success" of a transaction, with one operation for each key.
+std::string operations_on(std::vector<std::string> const& keys, std::string const& operation) {
+    std::string list;
+    for (std::string const& key : keys) {
+        list += list.empty() ? "{\"" : ",{\"";
+        list += operation;
+        list += R"(":{"key":")" + to_base64(key) + R"("}})";
+    }
+    return R"("success":[)" + list + "]";
+}
+
+std::string comparison_of(std::string const& key, std::string const& revision) {
+    return R"("compare":[{"key":")" + to_base64(key) + R"(","target":"MOD","result":"EQUAL","mod_revision":")" + revision + "\"}]";
+}
+
 }  // namespace
 
 std::string read_request(std::vector<std::string> const& keys) {
-    std::string reads;
-    for (std::string const& key : keys) {
-        reads += reads.empty() ? "" : ",";
-        reads += R"({"request_range":{"key":")" + to_base64(key) + R"("}})";
-    }
-    return R"({"success":[)" + reads + "]}";
+    return "{" + operations_on(keys, "request_range") + "}";
 }
 
 std::string write_request(std::string const& key, std::string_view value, std::string const& revision) {
-    std::string const named = R"("key":")" + to_base64(key) + '"';
-    return R"({"compare":[{)" + named + R"(,"target":"MOD","result":"EQUAL","mod_revision":")" + revision + R"("}],)" +
-           R"("success":[{"request_put":{)" + named + R"(,"value":")" + to_base64(value) + R"("}}]})";
+    return "{" + comparison_of(key, revision) + R"(,"success":[{"request_put":{"key":")" + to_base64(key) + R"(","value":")" +
+           to_base64(value) + R"("}}]})";
+}
+
+std::string delete_request(std::vector<std::string> const& keys, std::string const& revision) {
+    return "{" + comparison_of(keys.at(0), revision) + "," + operations_on(keys, "request_delete_range") + "}";
 }
 
 Result<std::vector<StoredObject>> parse_read_response(std::string_view body, std::vector<std::string> const& keys,

@@ -16,6 +16,8 @@ inline constexpr std::size_t largest_response = 4U << 20U;
 std::string read_request(std::vector<std::string> const& keys);
 // Writes the key only if its last change was at `revision`. Revision "0" means that the key does not exist.
 std::string write_request(std::string const& key, std::string_view value, std::string const& revision);
+// Deletes all keys only if the last change of the first key was at `revision`.
+std::string delete_request(std::vector<std::string> const& keys, std::string const& revision);
 
 // One object for each key. An object's `etag` is the revision of its last change, in decimal digits.
 Result<std::vector<StoredObject>> parse_read_response(std::string_view body, std::vector<std::string> const& keys,

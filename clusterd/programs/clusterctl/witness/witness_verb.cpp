@@ -83,6 +83,19 @@ void control_witness_unit(std::vector<std::string> arguments) {
                                             arguments[1], witness_unit, result.failure)};
 }
 
+// A new witness that cannot start is erased again, so that a failed command leaves nothing behind.
+void start_witness_unit(WitnessRequest const& request, boost::json::value const& result) {
+    try {
+        control_witness_unit({flag_member(result, "changed") ? "restart" : "start"});
+        control_witness_unit({"enable"});
+    } catch (Stop const&) {
+        if (!flag_member(result, "created")) throw;
+        run_program({"systemctl", "stop", witness_unit}, std::chrono::minutes(2));
+        run_witness_action("erase", request);
+        throw;
+    }
+}
+
 void confirm_deletion(WitnessRequest const& request, std::string const& question) {
     if (request.yes) return;
     if (isatty(STDIN_FILENO) != 1) throw Stop{exit_refused, "refused: this command deletes data. To confirm, add --yes"};
@@ -114,8 +127,7 @@ int init_witness(Options const& options, WitnessRequest const& request) {
     boost::json::value result = run_witness_action("init", request, arguments);
     bool outdated = flag_member(result, "changed") && flag_member(result, "running");
     if (!request.no_start && has_witness_unit(request)) {
-        control_witness_unit({flag_member(result, "changed") ? "restart" : "start"});
-        control_witness_unit({"enable"});
+        start_witness_unit(request, result);
         result.as_object()["running"] = true;
         outdated = false;
     }
