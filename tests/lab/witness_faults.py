@@ -14,7 +14,7 @@ WITNESS_FAULTS = ("none", "kill_one", "freeze_one", "kill_majority", "freeze_maj
 
 def wait_until_usable(run):
     for node in (run.alpha, run.beta):
-        wait_for(f"{node.name} to use the witness", lambda: run.view(node)["quorum"]["state"] in ("ok", "slow"), limit=60, every=0.1)
+        wait_for(f"{node.name} to use the witness", lambda: run.view(node)["quorum"]["state"] in ("ok", "slow"), 60, every=0.1)
 
 
 def break_pair(run, kind, victim, other):

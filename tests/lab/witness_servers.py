@@ -115,7 +115,8 @@ class Etcd(ThirdVote):
                 "--listen-client-urls", self.urls[number], "--advertise-client-urls", self.urls[number],
                 "--listen-peer-urls", peers[number], "--initial-advertise-peer-urls", peers[number],
                 "--initial-cluster", ",".join(f"m{each}={url}" for each, url in enumerate(peers)),
-                "--cert-file", self.certificate, "--key-file", self.key, "--trusted-ca-file", self.certificate, "--client-cert-auth"]
+                "--cert-file", self.certificate, "--key-file", self.key, "--trusted-ca-file", self.certificate,
+                "--client-cert-auth"]
 
     def _leader(self):
         for server, url in zip(self.servers, self.urls):

@@ -145,7 +145,7 @@ class Witness(unittest.TestCase):
     def test_a_pair_reaches_only_its_own_objects(self):
         self.ask("/mail/header", b"mail", pair="mail")
         for body in (None, b"x"):
-            for path, pair in (("/mail/header", "shop"), ("/mail/header", None), ("/nobody/header", "shop"), ("/../ca.crt", "shop")):
+            for path, pair in (("/mail/header", "shop"), ("/mail/header", None), ("/none/header", "shop"), ("/../ca.crt", "shop")):
                 self.assertEqual(self.ask(path, body, pair=pair)[0], 401)
             for path in ("/shop/secret", "/shop/../mail/header", "/shop/%2e%2e/mail/header", "/shop/other", "/shop/"):
                 self.assertEqual(self.ask(path, body)[0], 404)
