@@ -19,15 +19,22 @@ def administer(run, etcd):
     wait_until_usable(run)
     run.alpha.ctl("quorum", "replace", etcd.name, check=True, timeout=120)
     run.expect(run.view(run.alpha)["quorum"]["disk"] == etcd.name, "the new keys are not the third vote")
+
+
+def rotate_key(run, etcd):
+    """A joined pair writes no slots, so beta must have run alone before."""
+    run.settled()
+    wait_until_usable(run)
     wait_for("the key to be rotated", lambda: run.alpha.ctl("key", "rotate", check=True), limit=60, every=0.2)
     slots = [slot["state"] for slot in etcd.show(run.alpha)["slots"]]
-    run.expect("ok" in slots and "bad" not in slots, f"with the new key, the slots are {slots}")
+    run.expect(slots[1] == "ok" and slots[0] != "bad", f"with the new key, the slots are {slots}")
 
 
 @scenario(disk="none", fresh=True, permit="3s")
 def etcd_loses_leader_and_majority(run):
-    """The keys are replaced and the cluster key is rotated. Then etcd's leader hangs and the active node loses power: the other
-    node takes over through the remaining members. When etcd loses its majority too, that node stops until a member returns."""
+    """The third vote moves to other keys. Then etcd's leader hangs and the active node loses power: the other node takes over
+    through the remaining members. When etcd loses its majority too, that node stops until a member returns. Finally, a rotation
+    of the cluster key rewrites the data in etcd."""
     etcd = Etcd(run.lab)
     run.start_both()
     wait_until_usable(run)
@@ -48,6 +55,7 @@ def etcd_loses_leader_and_majority(run):
         run.judge(probe)
     etcd.repair()
     run.alpha.power_on()
+    rotate_key(run, etcd)
 
 
 @scenario(disk="none", fresh=True, permit="2s")
