@@ -125,6 +125,8 @@ if(NOT CLUSTERD_CORE_ONLY)
     target_compile_options(console PRIVATE -O1)
     target_compile_options(clusterd-remote PRIVATE -O1)
   endif()
+  room(witness clusterd/programs/witness console config)
+  program(clusterd-witness clusterd/programs/witness libexec/clusterd witness PkgConfig::SYSTEMD)   # only `clusterctl witness` starts it
   room(sentinel clusterd/programs/sentinel wire Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
   room(clusterctlverbs clusterd/programs/clusterctl wire config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)

@@ -16,7 +16,7 @@ bool both_nodes_are_new(Findings const& found) {
 }
 
 std::string init_command(Status const& status, bool overwrite) {
-    std::string const& path = status.quorum.disk;
+    std::string const path = is_etcd_witness(status.quorum.disk) ? '"' + status.quorum.disk + '"' : status.quorum.disk;
     return fmt::format("clusterctl quorum init {} --cluster {}{}{}", path, status.cluster, overwrite ? " --force " + path : "",
                        is_witness(path) ? " (add the options for the files that <quorum> names)" : "");
 }
@@ -64,6 +64,8 @@ std::string advice_for_failed_disk(Findings const& found) {
     std::string const& path = found.status.quorum.disk;
     switch (found.facts.disk_fault) {
         case DiskFault::unreachable:
+            if (is_etcd_witness(path))
+                return "Check that a majority of etcd's members is running, and that this node can reach the URLs in <quorum>.";
             if (is_witness(path))
                 return "Check that the witness's web server is running, and that this node can reach the URL in <quorum>.";
             if (found.facts.has_state) return "Check that the disk is attached to this node, and see the kernel's log.";

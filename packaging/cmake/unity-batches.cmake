@@ -59,6 +59,7 @@ unity_batch(tests/unit/core planner_failover_test planner_test reconciler_recove
 unity_batch(tests/unit/core called_off_test pace_test peer_clock_test protection_test purity_test replication_test)
 unity_batch(tests/unit/core replicated_test)
 unity_batch(tests/unit/api report_test restart_test typed_commands_test)
+unity_batch(tests/unit/quorum etcd_messages_test)
 unity_batch(tests/unit/link sync_channel_test)
 unity_batch(tests/unit/resources nfs_export_test ocf_test)
 unity_batch(tests/unit/resources promotable_ocf_test)

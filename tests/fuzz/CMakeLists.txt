@@ -16,7 +16,8 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
-      clusterd/adapters/quorum/s3_error clusterd/adapters/store/record clusterd/platform/net/dns_answer
+      clusterd/adapters/quorum/s3_error clusterd/adapters/quorum/etcd/messages clusterd/adapters/store/record clusterd/platform/net/dns_answer
+      clusterd/programs/clusterctl/editing/addition clusterd/programs/clusterctl/editing/removal clusterd/programs/clusterctl/editing/xml_text
       resources/replication/redis/info resources/replication/redis/records
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
@@ -44,6 +45,9 @@ list(TRANSFORM targets REPLACE "_fuzz\\.cpp$" "")
 foreach(name IN LISTS targets)
   add_library(${name}_fuzz OBJECT ${name}_fuzz.cpp)
   target_link_libraries(${name}_fuzz PUBLIC parsers)
+  if(name STREQUAL "config_edit" AND NOT CLUSTERD_CORE_ONLY)
+    target_link_libraries(${name}_fuzz PUBLIC clusterctlverbs)
+  endif()
   target_compile_options(${name}_fuzz PRIVATE -O0)
 
   add_executable(replay_${name})

@@ -35,7 +35,7 @@ set_target_properties(worker_to_come PROPERTIES OUTPUT_NAME clusterd-worker RUNT
 # Everything that lab.py wants to find: what packaging/demo builds. A whole build can't show that something is missing in it, so a test does.
 add_custom_target(lab-programs)
 add_dependencies(lab-programs console-assets)   # the demo shows the web console
-add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-console lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
+add_dependencies(lab-programs clusterd clusterd-worker clusterd-disk cluster-agent cluster-crm clusterctl clusterd-console clusterd-witness lab-probe lab-faultdisk lab-wallclock lab-harm guard_fake_watchdog)
 if(CMAKE_GENERATOR STREQUAL "Ninja")
   add_test(NAME lab-programs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/programs_test.py ${CMAKE_MAKE_PROGRAM} ${PROJECT_BINARY_DIR})
   set_tests_properties(lab-programs PROPERTIES LABELS unit)
@@ -62,6 +62,7 @@ set_tests_properties(lab/links lab/hostile lab/isolation lab/reservations lab/ad
 # Database servers need much processor time, so these files run apart from the scenarios that count lost requests.
 set_tests_properties(lab/copies lab/mariadb lab/ocf_promotable lab/postgres lab/postgres_faults lab/redis_faults lab/redis_pair
                      lab/redis_recipes lab/sentinel PROPERTIES LABELS servers TIMEOUT 1500)
+set_tests_properties(lab/witness_etcd PROPERTIES LABELS servers)
 set_tests_properties(lab/mariadb lab/postgres PROPERTIES COST 100)
 set_tests_properties(lab/group_checks lab/api_address PROPERTIES LABELS servers)
 set_tests_properties(lab/load PROPERTIES RUN_SERIAL TRUE)   # takes all of both cores

@@ -22,7 +22,7 @@ LAYERS = [
     ["resources"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name
-     for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "worker")],
+     for name in ("agent", "clusterctl", "crm", "disk", "guard", "login", "remote", "sentinel", "witness", "worker")],
 ]
 LEVELS = {module: level for level, row in enumerate(LAYERS) for module in row}
 EVERYWHERE = "clusterd/revision.hpp"

@@ -64,6 +64,7 @@ struct How {
     std::optional<std::uint64_t> only_over;  // the revision that has to count now
     bool init_quorum = false;  // a new quorum disk or witness is initialised for this cluster
     std::string force = {};    // its path once more, if it may be overwritten
+    std::optional<Hash> edited_from = {};  // The configuration that has to be active now.
 };
 
 CheckedFile kept_revision(Options const& options, std::uint64_t number) {
@@ -102,6 +103,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (how.only_over) expect_revision(options, *how.only_over);
     Counts const counts = what_counts(options);
     Hash const base = hash_config(counts.xml);
+    if (how.edited_from && *how.edited_from != base) throw Stop{exit_refused, "refused: the configuration has just been changed by another command. Run your command again"};
     if (hash_config(file.xml) == base && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
@@ -210,6 +212,15 @@ Duration confirm_time(std::string const& text) {
 }
 
 }  // namespace
+
+int apply_edit(Options const& options, std::string const& original, CheckedFile file, ApplyChoices const& choices) {
+    How how;
+    how.yes = choices.yes;
+    how.confirm = confirm_time(choices.confirm);
+    how.only_over = choices.revision;
+    how.edited_from = hash_config(original);
+    return apply_checked(options, std::move(file), "this command", how);
+}
 
 void add_apply(Syntax const& app, Options const& options, Chosen& chosen) {
     struct Asked {

@@ -179,9 +179,12 @@ CheckedFile reported(CheckedFile file, ParseResult result, std::string const& pa
 }  // namespace
 
 CheckedFile checked_file(std::string const& given_path, MachineChecks machine) {
-    std::string const path = input_name(given_path);
+    return checked_text(standard_text(read_input(given_path)), input_name(given_path), machine);
+}
+
+CheckedFile checked_text(std::string xml, std::string const& path, MachineChecks machine) {
     CheckedFile file;
-    file.xml = standard_text(read_input(given_path));
+    file.xml = std::move(xml);
     auto result = parse_config(file.xml, path);
     if (!result.rewritten.empty()) file.xml = std::move(result.rewritten);
     if (result.spec) std::ranges::move(advice_on(*result.spec), std::back_inserter(result.problems));

@@ -2,12 +2,14 @@
 // complete by it (complete.cpp).
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/editing/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/exporting/export_verb.hpp"
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/name_advice.hpp"
 #include "clusterd/programs/clusterctl/output.hpp"
 #include "clusterd/programs/clusterctl/tool.hpp"
 #include "clusterd/programs/clusterctl/usage.hpp"
+#include "clusterd/programs/clusterctl/witness/witness_verb.hpp"
 #include "clusterd/revision.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/spelling.hpp"
@@ -166,6 +168,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_why(verbs, options, chosen);
     add_explain(verbs, options, chosen);
     add_apply(verbs, options, chosen);
+    add_editing(verbs, options, chosen);
     add_plan(verbs, options, chosen);
     add_check(verbs, options, chosen);
     add_rehearse(verbs, options, chosen);
@@ -174,6 +177,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_drill(verbs, options, chosen);
     add_fence(verbs, options, chosen);
     add_quorum(verbs, options, chosen);
+    add_witness(verbs, options, chosen);
     add_mirror(verbs, options, chosen);
     add_copy(verbs, options, chosen);
     add_key(verbs, options, chosen);

@@ -16,5 +16,7 @@ struct CheckedFile : Configuration {
 enum class MachineChecks : std::uint8_t { included, skipped };
 // Prints each problem on stderr. Throws Stop where the file can't be read or isn't valid.
 CheckedFile checked_file(std::string const& path, MachineChecks machine = MachineChecks::included);
+// The same for a text, which the messages call `path`.
+CheckedFile checked_text(std::string xml, std::string const& path, MachineChecks machine = MachineChecks::included);
 
 }  // namespace clusterd::tool

@@ -51,7 +51,9 @@ constexpr Habit known_habits[] = {
     {"history", "Use 'clusterctl events', 'clusterctl failovers' or 'clusterctl show config --history'."},
     {"cat|dump|cib|cluster cib|config|config show|configure show|resource config|list-dependencies|export",
      "Use 'clusterctl show config'."},
-    {"configure|config edit|cluster edit|create|add|delete|remove|set|update|property|constraint|resource create|resource delete|"
+    {"create|resource create", "Use 'clusterctl add'. For other types of resources, use 'clusterctl edit'."},
+    {"delete|rm|resource delete|resource remove", "Use 'clusterctl remove {}'."},
+    {"configure|config edit|cluster edit|set|update|property|constraint|"
      "resource update|resource meta|resource group|stonith create",
      "The configuration is one XML file. Change the file with 'clusterctl edit', or with 'clusterctl apply FILE'."},
     {"reload|daemon-reload|cluster sync|sync",

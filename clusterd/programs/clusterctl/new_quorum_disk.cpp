@@ -89,7 +89,10 @@ std::string with_quorum_disk(std::string const& xml, std::string const& path) {
         std::size_t const end = xml.find(xml[quote], quote + 1);
         if (end == none) break;
         std::string_view const word = std::string_view(xml).substr(name, xml.find_first_of(" \t\r\n=", name) - name);
-        if (word == "disk" || word == "url") return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), is_witness(path) ? "url" : "disk", escaped(path), xml.substr(end + 1));
+        bool const in_etcd = is_etcd_witness(path);
+        if (word == "disk" || word == "url" || word == "etcd")
+            return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), in_etcd ? "etcd" : is_witness(path) ? "url" : "disk",
+                               escaped(path.substr(in_etcd ? etcd_witness_prefix.size() : 0)), xml.substr(end + 1));
         name = end + 1;
     }
     throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add a quorum disk or a witness, put it into the <quorum> element of a file, and run: clusterctl apply FILE --init-quorum"};
