@@ -26,6 +26,13 @@ std::string of(std::map<std::string, std::string> const& attributes, std::string
     return it == attributes.end() ? std::string() : it->second;
 }
 
+Result<std::string> check_key_file(std::string const& path) {
+    struct stat status {};
+    if (stat(path.c_str(), &status) != 0) return Error{path + " can't be opened: " + std::strerror(errno)};
+    if (status.st_uid != 0 || (status.st_mode & 077) != 0) return Error{path + " can be read or changed by other users"};
+    return std::string();
+}
+
 class Look {
 public:
     Look(ResourceSpec const& r, InspectionRequest const& request, DriverContext const* context) : r_(r), request_(request), check_{r, request, context, found_} {}
@@ -59,7 +66,8 @@ private:
             if (a.kind == AttributeKind::command) command(value, where);
             if (a.kind == AttributeKind::interface) interface(value);
             if (a.secret_file) {
-                if (auto const read = read_secret_file(value); !read) lack(where + read.error(), "the file must exist on both nodes, owned by root with mode 0600");
+                // A LUKS key is not text.
+                if (auto const read = r_.type == "luks" ? check_key_file(value) : read_secret_file(value); !read) lack(where + read.error(), "the file must exist on both nodes, owned by root with mode 0600");
             }
             if (a.name == "working-directory") check_.require_directory(value, where + "the working directory");
             if (a.name == "ca-file" && access(value.c_str(), R_OK) != 0) lack(fmt::format("{}{} can't be read: {}", where, value, std::strerror(errno)), "copy the file from the other node");

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/attributes.hpp"
+#include "config/storage_rules.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"
@@ -12,6 +13,7 @@
 #include "resources/common/patience.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/storage/stray_mount.hpp"
+#include "resources/volumes/plain_mount.hpp"
 
 #include <fmt/format.h>
 
@@ -247,7 +249,7 @@ private:
     // offline: it may be mounted.
     DriverOutcome check(Instant until) const {
         std::string const policy = attributes_.text("fsck", "auto");
-        if (policy == "never" || attributes_.text("type") != "ext4") return {ResourceState::offline, {}, true};
+        if (policy == "never" || !attributes_.text("type").starts_with("ext")) return {ResourceState::offline, {}, true};
         std::vector<std::string> argv = {"e2fsck", "-p"};
         if (policy == "always") argv.emplace_back("-f");
         argv.push_back(path_);
@@ -390,6 +392,7 @@ private:
 }  // namespace
 
 DriverPtr make_filesystem_driver(ResourceSpec const& resource, DriverContext context) {
+    if (!can_be_shut_down(Attributes(resource.attributes).text("type"))) return make_plain_mount_driver(resource, std::move(context));
     return std::make_unique<Filesystem>(resource, std::move(context));
 }
 

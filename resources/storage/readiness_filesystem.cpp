@@ -1,5 +1,6 @@
 // On the standby: everything that could keep a filesystem from being mounted. On the owner: its UUID, and who owns its files.
 #include "config/attributes.hpp"
+#include "config/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/storage/block_reader.hpp"
@@ -78,7 +79,7 @@ public:
           device_(attributes_.text("device")),
           point_(plain_path(attributes_.text("mount"))),
           type_(attributes_.text("type")),
-          is_block_device_(stat(device_.c_str(), &node_) == 0 && S_ISBLK(node_.st_mode)) {}
+          is_block_device_(type_ != "bind" && !is_network_filesystem(type_) && stat(device_.c_str(), &node_) == 0 && S_ISBLK(node_.st_mode)) {}
 
     void on_owner() {
         struct stat root{};
@@ -90,7 +91,7 @@ public:
     void on_standby() {
         if (is_block_device_) check_device();
         check_mount_point();
-        check_kernel();
+        if (type_ != "bind") check_kernel();
         for (FstabEntry const& entry : read_fstab()) check_fstab(entry);
     }
 
@@ -123,10 +124,16 @@ private:
         if (!error && read_inspected_file(sysfs / "ro") == "1\n" && !is_read_only())
             lack(device_ + " is read-only on this node",
                  "check how the storage exports the device; see blockdev --getro " + device_);
+        if (type_ == "btrfs") return check_btrfs_signature();
         auto const identity = read_identity();
         if (identity && identity->kind != (type_ == "xfs" ? "xfs" : "ext"))
             lack(fmt::format("{} holds no {} filesystem", device_, type_),
                  "check the device's name and the type with blkid " + device_);
+    }
+    void check_btrfs_signature() {
+        InspectionOutput const found = run_for_inspection({"blkid", "--probe", "--match-types", "btrfs", device_});
+        if (found.exit_code == 2)  // blkid has found nothing of that type.
+            lack(device_ + " holds no btrfs filesystem", "check the device's name and the type with blkid " + device_);
     }
     bool is_held(std::filesystem::path const& sysfs) const {
         std::error_code error;
@@ -165,7 +172,7 @@ private:
 
     void check_fstab(FstabEntry const& entry) {
         struct stat other{};
-        bool const same_device = entry.device == device_ || (is_block_device_ && stat(entry.device.c_str(), &other) == 0 &&
+        bool const same_device = (entry.device == device_ && type_ != "bind" && !is_network_filesystem(type_)) || (is_block_device_ && stat(entry.device.c_str(), &other) == 0 &&
                                                              S_ISBLK(other.st_mode) && other.st_rdev == node_.st_rdev);
         if (entry.at_boot && (same_device || entry.point == point_))
             lack(fmt::format("/etc/fstab mounts {} at {} at boot, outside the cluster", entry.device, entry.point),

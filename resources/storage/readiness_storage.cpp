@@ -1,5 +1,6 @@
 // The readiness checks of <disk>, <filesystem> and <mirror>.
 #include "clusterd/platform/os/unique_fd.hpp"
+#include "config/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/readiness_parts.hpp"
@@ -7,6 +8,7 @@
 #include "resources/storage/mirror_words.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/reservation_device.hpp"
+#include "resources/volumes/plain_mount.hpp"
 
 #include <fmt/format.h>
 
@@ -96,9 +98,13 @@ void check_disk_readiness(ReadinessCheck& check) {
 
 void check_filesystem_readiness(ReadinessCheck& check) {
     if (check.request.runs_here) return inspect_filesystem(check.resource, check.request, check.found);
-    check_block_device(check);
+    std::string const type = check.attribute("type");
+    if (type == "bind" || is_network_filesystem(type))
+        check_mount_source(check);
+    else
+        check_block_device(check);
     inspect_filesystem(check.resource, check.request, check.found);
-    if (check.attribute("type") == "ext4" && check.attribute("fsck") != "never") check.require_program("e2fsck", "e2fsprogs");
+    if (type.starts_with("ext") && check.attribute("fsck") != "never") check.require_program("e2fsck", "e2fsprogs");
 }
 
 void check_mirror_readiness(ReadinessCheck& check) {

@@ -381,6 +381,24 @@ Result<Done> GuardClient::disown_mount(std::string const& resource) {
     return done_or_error(impl_->ask(Message::disown_mount, [&](Packer& p) { p.text(resource.c_str()); }));
 }
 
+Result<guard::ObjectStatus> GuardClient::track_object(std::string const& resource, guard::ObjectAction action, guard::ObjectKind kind,
+                                                      std::string const& name) {
+    Answer const answer = impl_->ask(Message::track_object, [&](Packer& p) {
+        p.text(resource.c_str());
+        p.number(static_cast<std::uint32_t>(action));
+        p.number(static_cast<std::uint32_t>(kind));
+        p.text(name.c_str());
+    });
+    if (answer.failed && answer.from_guard) return guard::ObjectStatus{.supported = false};
+    if (answer.failed) return Error{answer.error};
+    Unpacker u{answer.payload.data(), answer.payload.size()};
+    std::string const refusal = u.text();
+    guard::ObjectStatus const status{u.number() != 0, u.number() != 0, u.number() != 0};
+    if (!u.complete()) return Error{"the response of the main clusterd process is malformed"};
+    if (!refusal.empty()) return Error{refusal};
+    return status;
+}
+
 Result<Done> GuardClient::set_armed(std::string const& resource, bool armed) {
     Answer const answer = impl_->ask(Message::set_armed, [&](Packer& p) {
         p.text(resource.c_str());

@@ -6,6 +6,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/platform/guard/objects.hpp"
 
 #include <sys/types.h>
 #include <functional>
@@ -75,6 +76,11 @@ public:
     // A filesystem on that device: shut down and unmounted by an emergency stop and by the next start's sweep, wherever it is mounted.
     virtual Result<Done> own_mount(std::string const& resource, std::string const& point, unsigned major, unsigned minor, bool to_start);
     virtual Result<Done> disown_mount(std::string const& resource);
+
+    // A container, virtual machine, device-mapper device or mount that the guard ends with the permit. A running guest is counted and
+    // killed with the resource's processes. Only `start` and `found` use the kind and the name.
+    virtual Result<guard::ObjectStatus> track_object(std::string const& resource, guard::ObjectAction action, guard::ObjectKind kind,
+                                                     std::string const& name);
 
     // A process of the role "server" and all its descendants need no permit and survive an emergency stop, unless the resource is
     // armed. Arming is refused without a permit. The guard remembers it until the resource is disarmed, even if the server ends.

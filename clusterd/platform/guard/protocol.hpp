@@ -32,6 +32,7 @@ enum class Message : std::uint16_t {
     disown_mount,    // resource                                                              -> (nothing)
     set_armed,       // resource armed(u32)                                                   -> why it is refused, or ""
     is_armed,        // resource                                                              -> armed(u32)
+    track_object,    // resource action(u32) kind(u32) name (objects.hpp)                     -> why it is refused, or ""; recorded present banned
     // of the worker
     host = 32,       // name                                                                  -> (nothing) + fd
     kill_host,       // name                                                                  -> (nothing)

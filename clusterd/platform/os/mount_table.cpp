@@ -16,8 +16,8 @@ struct MountTableDeleter {
     void operator()(std::FILE* stream) const { std::fclose(stream); }
 };
 
-// libmount resolves the source "/dev/root" while it parses, and may probe block devices to do so. The entries do not include the
-// source, so it is replaced.
+// libmount resolves the source "/dev/root" while it parses, and may probe block devices to do so. That source is therefore
+// replaced.
 std::string without_root_source(std::string_view mountinfo) {
     constexpr std::string_view root_source = " /dev/root ";
     std::string text;
@@ -33,7 +33,8 @@ std::string without_root_source(std::string_view mountinfo) {
 MountEntry mount_entry_of(libmnt_fs* mount) {
     auto const text = [](char const* field) { return std::string(field != nullptr ? field : ""); };
     return {mnt_fs_get_devno(mount), text(mnt_fs_get_target(mount)), text(mnt_fs_get_fstype(mount)),
-            text(mnt_fs_get_vfs_options(mount)), text(mnt_fs_get_fs_options(mount))};
+            text(mnt_fs_get_vfs_options(mount)), text(mnt_fs_get_fs_options(mount)), text(mnt_fs_get_source(mount)),
+            text(mnt_fs_get_root(mount))};
 }
 
 Result<std::vector<MountEntry>> read_mountinfo_file(std::string const& path) {

@@ -19,6 +19,8 @@ struct MountEntry {
     std::string type;                // Such as "ext4" or "nfs4".
     std::string mount_options;       // The options of this mount, such as "rw,noatime".
     std::string filesystem_options;  // The options of the filesystem, such as "rw,vers=4.2,hard".
+    std::string source = {};         // Such as "/dev/sdb1" or "server:/export". It is "none" for /dev/root.
+    std::string root = {};           // The directory of the filesystem that is mounted. It is "/" except in bind mounts.
 };
 
 // The entries are in the kernel's order, with the newest last.

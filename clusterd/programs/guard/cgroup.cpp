@@ -92,6 +92,12 @@ void remove_below(char const* path, int depth) {
 
 }  // namespace
 
+char const* cgroup2_mount() {
+    static Path mount, root;
+    static bool const known = find_mount(mount, root);
+    return known ? mount.s : nullptr;
+}
+
 bool unit_cgroup(char const* group, Path& path, Line& why) {
     static Path mount, root, ours;  // they stay what they are
     static bool const known = find_mount(mount, root) && own_group(ours);

@@ -13,6 +13,8 @@ inline constexpr char server_cgroup[] = "server";
 // Finds our own cgroup and makes `base` in it, named after the node and `id`. False: none (the reason is put into `why`).
 bool make_cgroup_base(char const* node, std::uint64_t id, Path& base, Line& why);
 
+char const* cgroup2_mount();  // Null if no cgroup v2 is mounted.
+
 // All of these take the path of a group; one that doesn't exist is empty.
 // Makes base/KIND-NAME; a directory fd, or -1 (errno). `fresh`: it is new, nothing was ever killed in it.
 int open_cgroup(Path const& base, char const* kind, char const* name, bool& fresh);

@@ -300,6 +300,7 @@ void reap_children() {
         for (Process& process : g.processes)
             if (process.pid == pid && process.running) process_died(process, status);
         mount_child_died(pid);
+        object_child_died(pid);
         // Anything else was left to us by a child of ours: a subreaper buries it.
     }
 }
@@ -342,7 +343,8 @@ bool record(char const* resource) {
     char const* cgroup = nullptr;
     for (OwnedCgroup const& owned : g.cgroups)
         if (owned.resource == resource) cgroup = owned.path.s;
-    bool const ok = write_owned(g.options.run_dir.s, resource, {processes, n_processes, addresses, n_addresses, mounts, n_mounts, cgroup});
+    ObjectLine const object = object_record_of(resource);
+    bool const ok = write_owned(g.options.run_dir.s, resource, {processes, n_processes, addresses, n_addresses, mounts, n_mounts, cgroup, object.s});
     if (!ok)
         log(Level::error, "resource %s: can't record the resource's processes and addresses in %s/owned: %s", resource, g.options.run_dir.s, strerror(errno));
     return ok;
@@ -381,7 +383,7 @@ int alive_of(char const* resource) {
     for (Process const& process : g.processes)
         if (process.pid && process.running && process.resource == resource) ++known;
     Path unit;
-    int const in_unit = unit_of(resource, unit) ? cgroup_count(unit.s) : 0;
+    int const in_unit = (unit_of(resource, unit) ? cgroup_count(unit.s) : 0) + count_guests_of(resource);
     if (g.cgroup.empty()) return known + in_unit + marked_of(resource, false);
     int const inside = cgroup_count(cgroup_path(g.cgroup, "res", resource).s) +
                        cgroup_count(cgroup_path(g.cgroup, server_cgroup, resource).s);
@@ -392,6 +394,7 @@ void kill_resource(char const* resource) {
     if (!g.cgroup.empty()) kill_cgroup(cgroup_path(g.cgroup, "res", resource).s);
     if (!g.cgroup.empty()) kill_cgroup(cgroup_path(g.cgroup, server_cgroup, resource).s);
     if (Path unit; unit_of(resource, unit) && cgroup_populated(unit.s)) kill_cgroup(unit.s);
+    kill_guest_of(resource);
     for (Process const& process : g.processes) {
         if (process.pid == 0 || !process.running || !(process.resource == resource)) continue;
         if (g.cgroup.empty() && role_is_server(process.role.s)) kill_server_tree(process);

@@ -52,7 +52,7 @@ int kill_descendants() {
         getpid(), g.worker.pid,
         [](Running const& process, void* context) {
             bool const ends_mounts = ends_a_mount(process.pid) || ends_a_mount(process.parent);  // and who looks for users on its behalf
-            if (ends_mounts || may_wait_for_a_device(process.pid)) return;
+            if (ends_mounts || ends_an_object(process.pid) || may_wait_for_a_device(process.pid)) return;
             signal_exactly(process, SIGKILL);
             ++*static_cast<int*>(context);
         },
@@ -96,6 +96,7 @@ Line what_is_left() {
     // After the processes: one of them may just have mounted it. It leaves mountinfo before the kernel is done with it: the child tells.
     for (OwnedMount const& owned : g.mounts)
         if (!owned.point.empty() && (owned.child != 0 || is_mounted(owned.device))) left.add("%sfilesystem %s", left.empty() ? "" : ", ", owned.point.s);
+    name_remaining_objects(left);
     for (OwnedAddress const& owned : g.addresses)
         if (!owned.address.empty()) left.add("%saddress %s on %s", left.empty() ? "" : ", ", owned.address.s, owned.interface.s);
     return left;
@@ -131,6 +132,7 @@ void stop_is_done(std::int64_t now) {
     for (Process const& process : g.processes)
         if (process.pid) record(process.resource.s);
     forget_ended(nullptr);
+    forget_ended_objects();
     if (g.finishing) forget_mounts();  // no driver comes any more to say that they are offline
     g.stop.reason.add("; all resources were stopped in %ld.%03ld ms", took_us / 1000, took_us % 1000);
     answer_stop(nullptr);
@@ -140,7 +142,7 @@ void stop_is_done(std::int64_t now) {
 // A standby's permit ends each time its peer dies, just before it is to take over: its agent hosts, which have looked ahead, must
 // not be killed then, nor what only looks. Only where both the worker and our own records say that nothing was ever begun.
 bool nothing_to_stop() {
-    if (g.shared->idle.load(std::memory_order_acquire) != 1 || any_armed()) return false;
+    if (g.shared->idle.load(std::memory_order_acquire) != 1 || any_armed() || any_object_may_run()) return false;
     for (Process const& process : g.processes)
         if (process.pid && role_needs_permit(process.role.s)) return false;
     for (OwnedAddress const& owned : g.addresses)
@@ -190,6 +192,7 @@ void begin_stop(char const* reason) {
     g.shared->emergency_begun_ns.store(now);
     kill_everything();
     end_mounts();
+    end_objects();
     if (!g.finishing && g.permit_end == 0)
         log(Level::warning, "emergency stop: %s; killing all resources", reason);
     else if (!g.finishing) {
@@ -216,6 +219,7 @@ void look_at_stop(std::int64_t now) {
     if (now < g.stop.look_again) return;
     kill_everything();
     end_mounts();
+    end_objects();
     drop_addresses();
     kill_descendants();
     if (!g.stop.reported && now - g.stop.begun > kill_limit) report_unproven(left);

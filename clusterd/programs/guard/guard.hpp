@@ -9,6 +9,7 @@
 // The one exception is the server of a replicated resource that is not armed (servers.cpp).
 #pragma once
 
+#include "clusterd/programs/guard/objects.hpp"
 #include "clusterd/programs/guard/options.hpp"
 #include "clusterd/programs/guard/owned.hpp"
 #include "clusterd/programs/guard/proctree.hpp"
@@ -196,6 +197,10 @@ void end_mounts();  // a child for each that is mounted; returns at once
 bool ends_a_mount(pid_t pid);
 void mount_child_died(pid_t pid);
 void forget_mounts();
+// These are for the children that end mounts and objects.
+void close_inherited_descriptors();
+void kill_who_seems_to_hold(char const* point);
+void let_go_below(char const* point);
 
 // ---- answers.cpp
 ClientRef ref(int slot);

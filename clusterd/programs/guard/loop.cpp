@@ -118,6 +118,7 @@ void try_to_start_worker(std::int64_t now) {
 
 void do_what_is_due(std::int64_t now) {
     end_late_units(now);
+    kill_banned_guests(now);
     look_at_stop(now);
     tend_watchdog(now);
     pay_owed(now);
@@ -154,6 +155,7 @@ std::int64_t next_look(std::int64_t now) {
     if (g.permit_seen) by(g.permit_end - kill_budget());
     if (g.stop.active) by(g.stop.look_again);
     by(next_feeding(at));
+    by(next_guest_search());
     if (any_owed() || g.reload_wanted) by(now + look_for_answers);
     if (g.worker.pid == 0 && !g.finishing) by(g.worker.start_at);
     if (g.watchdog) by(g.watchdog_at);

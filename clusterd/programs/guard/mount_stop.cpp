@@ -99,6 +99,8 @@ pid_t start_killing_holders(char const* point, DeviceNumber device) {
     _exit(0);
 }
 
+}  // namespace
+
 void kill_who_seems_to_hold(char const* point) {
     for_each_process([point](int pid) {
         if (seems_to_hold(pid, point)) kill(pid, SIGKILL);
@@ -115,7 +117,7 @@ void let_go_below(char const* point) {
         last[0] = 0;
         while (std::fgets(line, sizeof line, file)) {
             if (std::sscanf(line, "%*d %*d %*s %*s %4095s", at) != 1 || std::strncmp(at, point, length) != 0 || at[length] != '/') continue;
-            bool owned = false;
+            bool owned = is_object_mount_point(at);
             for (OwnedMount const& other : g.mounts) owned = owned || other.point == at;
             if (!owned) std::strcpy(last, at);
         }
@@ -123,6 +125,8 @@ void let_go_below(char const* point) {
         if (last[0] == 0 || umount2(last, MNT_DETACH | UMOUNT_NOFOLLOW) != 0) return;
     }
 }
+
+namespace {
 
 // Users first, but not for long: whether they are gone or not, nothing may be written any more. `killer`: who looks for them; 0: nobody does.
 void end_mount(char const* point, DeviceNumber device, pid_t& killer) {
@@ -139,13 +143,17 @@ void end_mount(char const* point, DeviceNumber device, pid_t& killer) {
 
 }  // namespace
 
+void close_inherited_descriptors() {
+    // A socket that the guard closes stays in its epoll set as long as a copy of it is open here: it would be told of it for ever.
+    if (syscall(SYS_close_range, 3u, ~0u, 0u) != 0)
+        for (int fd = 3; fd < 1024; ++fd) close(fd);
+}
+
 pid_t start_ending(char const* point, DeviceNumber device) {
     pid_t const child = fork();
     if (child != 0) return child;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    // A socket that the guard closes stays in its epoll set as long as a copy of it is open here: it would be told of it for ever.
-    if (syscall(SYS_close_range, 3u, ~0u, 0u) != 0)
-        for (int fd = 3; fd < 1024; ++fd) close(fd);
+    close_inherited_descriptors();
     pid_t killer = 0;
     for (int tries = 0; tries < 200 && is_mounted(device); ++tries) {
         end_mount(point, device, killer);

@@ -71,6 +71,7 @@ void read_record(char const* path, char const* boot_id) {
             owned.address.set(a);
             owned.interface.set(b);
         }
+        if (this_boot) read_object(line);
         char point[512];
         DeviceNumber device;
         if (this_boot && swept.n_mounts < 128 && std::sscanf(line, "mount %511s %u %u", point, &device.major, &device.minor) == 3) {
@@ -190,7 +191,7 @@ bool write_owned(char const* run_dir, char const* resource, Belongings const& al
     Path path, draft;
     path.add("%s/owned/res-%s", run_dir, resource);
     draft.add("%s/owned/.res-%s", run_dir, resource);
-    if (all.n_processes == 0 && all.n_addresses == 0 && all.n_mounts == 0 && !all.cgroup) return unlink(path.s) == 0 || errno == ENOENT;
+    if (all.n_processes == 0 && all.n_addresses == 0 && all.n_mounts == 0 && !all.cgroup && all.object[0] == 0) return unlink(path.s) == 0 || errno == ENOENT;
     FILE* file = std::fopen(draft.s, "we");
     if (!file) return false;
     Text<64> boot_id;
@@ -203,6 +204,7 @@ bool write_owned(char const* run_dir, char const* resource, Belongings const& al
     for (int i = 0; i < all.n_mounts; ++i)
         std::fprintf(file, "mount %s %u %u\n", all.mounts[i].point.s, all.mounts[i].device.major, all.mounts[i].device.minor);
     if (all.cgroup) std::fprintf(file, "cgroup %s\n", all.cgroup);
+    std::fputs(all.object, file);
     bool const written = std::fclose(file) == 0;  // outlives the guard in the page cache; a reboot ends what it names anyway
     return written && rename(draft.s, path.s) == 0;
 }
@@ -217,6 +219,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     swept = {};
     swept.mark = mark;
     for_each_record(run_dir, read_record);
+    end_objects();  // Nothing below may delay this.
     bool const ended = end_processes(cgroup_base);
     if (!ended)
         log(Level::error, "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; clusterd was not started", swept.names.s);
@@ -232,6 +235,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
             owned.address.s, owned.interface.s, strerror(errno), owned.address.s, owned.interface.s);
         clean = false;
     }
+    clean = sweep_objects() && clean;
     if (swept.killed || removed || swept.unmounted)
         log(Level::warning, "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d filesystems and %d addresses", swept.killed,
             swept.unmounted, removed);

@@ -40,6 +40,7 @@ struct Belongings {
     OwnedMount const* mounts = nullptr;
     int n_mounts = 0;
     char const* cgroup = nullptr;
+    char const* object = "";  // A whole line (objects.hpp).
 };
 // Replaces the resource's file (removes it where nothing is owned). False: could not be written (errno).
 bool write_owned(char const* run_dir, char const* resource, Belongings const& all);

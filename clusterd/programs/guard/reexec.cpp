@@ -55,6 +55,7 @@ bool write_state(FILE* file) {
         if (!m.point.empty()) std::fprintf(file, "mount %s %s %u %u\n", m.resource.s, m.point.s, m.device.major, m.device.minor);
     for (Name const& resource : g.armed)
         if (!resource.empty()) std::fprintf(file, "armed %s\n", resource.s);
+    write_objects(file);
     std::fputs("end\n", file);
     return std::fflush(file) == 0;
 }
@@ -144,6 +145,7 @@ bool read_line(char const* line, Read& r) {
     if (std::strncmp(line, "address ", 8) == 0) return read_address(line, r);
     if (std::strncmp(line, "cgroup ", 7) == 0) return read_cgroup(line, r);
     if (std::strncmp(line, "mount ", 6) == 0) return read_mount(line, r);
+    if (std::strncmp(line, "object ", 7) == 0) return read_object(line);
     if (std::strncmp(line, "armed ", 6) == 0) {
         char resource[128];
         return std::sscanf(line, "armed %127s", resource) == 1 && arm(resource);

@@ -388,6 +388,9 @@ void handle_request(int slot, Header const& header, Unpacker& u, int fd) {
         case Message::disown_mount:
             do_disown_mount(slot, header.id, u);
             return;
+        case Message::track_object:
+            do_track_object(slot, header.id, u);
+            return;
         case Message::set_armed:
             do_set_armed(slot, header.id, u);
             return;

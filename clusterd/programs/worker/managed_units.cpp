@@ -20,6 +20,11 @@ bool has_unit_condition(ResourceSpec const& resource) {
     return resource.type == "service" && !is_warm(resource);
 }
 
+// The guard kills a container or a virtual machine that is started manually, unless the resource has a maintenance marker.
+bool is_guest_resource(ResourceSpec const& resource) {
+    return resource.type == "container" || resource.type == "vm";
+}
+
 std::vector<std::filesystem::path> installed_unit_conditions() {
     std::vector<std::filesystem::path> files;
     for (auto const& root : unit_files::unit_directories())
@@ -103,7 +108,7 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
         auto const group = std::find_if(groups.begin(), groups.end(), [&key = name](auto const& g) { return g.name == key; });
         if (group == groups.end()) continue;
         for (ResourceSpec const& resource : group->resources)
-            if (has_unit_condition(resource)) names.insert(resource.name);
+            if (has_unit_condition(resource) || is_guest_resource(resource)) names.insert(resource.name);
     }
     return names;
 }

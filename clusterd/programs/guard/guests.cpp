@@ -1,0 +1,84 @@
+// Finds and kills containers and virtual machines without asking the daemons that started them. See objects.hpp.
+#include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/objects.hpp"
+
+#include <sys/stat.h>
+#include <csignal>
+#include <initializer_list>
+
+namespace clusterd::guard {
+namespace {
+
+constexpr int deepest_container_cgroup = 6;
+constexpr std::size_t container_id_length = 64;
+
+struct GuestSearch {
+    OwnedObject* begin;
+    OwnedObject* end;
+    bool (*must_die)(OwnedObject& guest);
+};
+
+// The engines name a container's cgroup ID, docker-ID.scope, libpod-ID or libpod-ID.scope. The group libpod-conmon-ID.scope holds
+// podman's monitor, which must survive to record the exit. The result is null for any other name.
+char const* container_id_in(char const* group) {
+    for (char const* prefix : {"docker-", "libpod-"})
+        if (std::strncmp(group, prefix, std::strlen(prefix)) == 0) group += std::strlen(prefix);
+    if (std::strspn(group, "0123456789abcdef") != container_id_length) return nullptr;
+    char const* const suffix = group + container_id_length;
+    return *suffix == 0 || std::strcmp(suffix, ".scope") == 0 ? group : nullptr;
+}
+
+void visit_container_cgroup(char const* path, char const* id, GuestSearch const& search) {
+    for (OwnedObject* guest = search.begin; guest != search.end; ++guest) {
+        if (guest->resource.empty() || guest->kind != ObjectKind::container) continue;
+        if (std::strncmp(guest->name.s, id, container_id_length) != 0 || !cgroup_populated(path)) continue;
+        guest->present = true;
+        if (search.must_die(*guest)) kill_cgroup(path);
+    }
+}
+
+// The parent of a container's cgroup depends on the settings of the engine and of the container, so the whole tree is searched.
+void search_cgroups(char const* directory, int depth, GuestSearch const& search) {
+    DIR* const listing = opendir(directory);
+    if (listing == nullptr) return;
+    while (dirent const* const entry = readdir(listing)) {
+        if (entry->d_type != DT_DIR || entry->d_name[0] == '.') continue;
+        Path path;
+        path.add("%s/%s", directory, entry->d_name);
+        if (path.cut) continue;
+        struct stat status{};
+        if (char const* const id = container_id_in(entry->d_name))
+            visit_container_cgroup(path.s, id, search);
+        else if (depth < deepest_container_cgroup && fstatat(dirfd(listing), entry->d_name, &status, 0) == 0 && status.st_nlink > 2)
+            search_cgroups(path.s, depth + 1, search);  // A directory with only two links has no subdirectory.
+    }
+    closedir(listing);
+}
+
+// libvirt locks the pid file before it executes QEMU, and QEMU inherits the lock. Unlike the number in the file, the lock cannot
+// outlive the process. The result is 0 if there is no lock.
+pid_t holder_of_pid_file(char const* path) {
+    int const file = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY);
+    if (file < 0) return 0;
+    struct flock lock{};
+    lock.l_type = F_WRLCK;
+    bool const locked = fcntl(file, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    close(file);
+    return locked && lock.l_pid > 1 ? lock.l_pid : 0;
+}
+
+}  // namespace
+
+void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedObject& guest)) {
+    bool any_container = false;
+    for (OwnedObject* guest = begin; guest != end; ++guest) {
+        if (guest->resource.empty() || !is_guest(guest->kind)) continue;
+        any_container = any_container || guest->kind == ObjectKind::container;
+        pid_t const process = guest->kind == ObjectKind::machine ? holder_of_pid_file(guest->name.s) : 0;
+        guest->present = process != 0;
+        if (guest->present && must_die(*guest)) kill(process, SIGKILL);
+    }
+    if (char const* const root = any_container ? cgroup2_mount() : nullptr) search_cgroups(root, 1, {begin, end, must_die});
+}
+
+}  // namespace clusterd::guard

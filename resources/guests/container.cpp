@@ -1,0 +1,139 @@
+// The driver and the readiness check of <container>. podman and Docker take the same commands. See docs/types/container.md.
+#include "config/words.hpp"
+#include "resources/common/readiness_check.hpp"
+#include "resources/common/tool_records.hpp"
+#include "resources/guests/guest_driver.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd {
+namespace {
+
+// The guard can kill only a container on this node, whatever context root has chosen for the docker command.
+std::vector<std::string> engine_environment() {
+    return {"DOCKER_HOST=unix:///var/run/docker.sock"};
+}
+
+std::string container_name(ResourceSpec const& resource) {
+    return Attributes(resource.attributes).text("container", "clusterd-" + resource.name);
+}
+
+// The id is empty if there is no such container. An error means that the engine does not work.
+Result<std::string> read_container_id(ToolRunner const& tool, std::string const& engine, std::string const& name) {
+    auto const output = tool({engine, "ps", "--all", "--no-trunc", "--filter", "name=" + name, "--format", "{{.Names}}|{{.ID}}"});
+    if (!output) return output.failure();
+    auto const rows = tool_records(*output, '|', name, 2);
+    return rows.empty() ? std::string() : rows.front()[1];
+}
+
+// The engine would start such a container at boot, or again after the guard has killed it.
+std::optional<Lack> autostart_problem(ToolRunner const& tool, std::string const& engine, std::string const& name) {
+    auto const output = tool({engine, "container", "inspect", "--format",
+                              "settings|{{.HostConfig.RestartPolicy.Name}}|{{.HostConfig.AutoRemove}}", name});
+    if (!output) return Lack{output.error(), "see " + engine + " container inspect " + name};
+    auto const rows = tool_records(*output, '|', "settings", 3);
+    if (rows.empty()) return Lack{engine + " did not report the container's restart policy", "see " + engine + " inspect " + name};
+    std::string const& policy = rows.front()[1];
+    if (!policy.empty() && policy != "no" && policy != "never")
+        return Lack{fmt::format("the container {} has the restart policy {}, so {} would start the container outside the cluster",
+                                name, policy, engine),
+                    engine == "docker" ? "on both nodes, run: docker update --restart=no " + name
+                                       : "on both nodes, create the container again without --restart"};
+    if (rows.front()[2] == "true")
+        return Lack{"the container " + name + " would be deleted when it stops", "create the container again without --rm"};
+    return std::nullopt;
+}
+
+Lack missing_container(std::string const& engine, std::string const& name) {
+    return {fmt::format("{} has no container {} on this node", engine, name),
+            fmt::format("create the container on both nodes with {} create --name {}", engine, name)};
+}
+
+class ContainerDriver final : public GuestDriver {
+public:
+    ContainerDriver(ResourceSpec const& spec, DriverContext context)
+        : GuestDriver(spec, std::move(context), guard::ObjectKind::container,
+                      fmt::format("the container has exited; see {} logs {}", Attributes(spec.attributes).text("engine"),
+                                  container_name(spec))),
+          engine_(attributes().text("engine")),
+          name_(container_name(spec)) {
+        set_environment(engine_environment());
+    }
+
+    // Docker's daemon may start later than clusterd.
+    std::string obstacle(Instant deadline) override {
+        std::string old_guard = ToolDriver::obstacle(deadline);
+        if (!old_guard.empty() || engine_ != "docker" || is_running()) return old_guard;
+        auto const id = identify(std::min(deadline, boot_now() + readiness_query_timeout));
+        return id ? "" : "Docker is not available; install docker.io and start docker.service. " + id.error();
+    }
+
+private:
+    Result<std::string> identify(Instant deadline) override { return read_container_id(status_tools(deadline), engine_, name_); }
+
+    Result<std::string> create(Instant deadline) override {
+        auto id = identify(deadline);
+        if (!id) return id;
+        if (attributes().text("image").empty()) {
+            auto const problem = id->empty() ? missing_container(engine_, name_) : autostart_problem(status_tools(deadline), engine_, name_);
+            return problem ? Error{problem->what + "; " + problem->todo} : id;
+        }
+        if (!id->empty())
+            if (auto removed = run("start", {engine_, "rm", "--force", "--volumes", *id}, deadline); !removed) return removed;
+        if (auto created = run("start", create_command(), deadline); !created) return created;
+        return identify(deadline);
+    }
+
+    // Validation has refused the attributes that cannot be split.
+    std::vector<std::string> create_command() const {
+        std::vector<std::string> argv{engine_, "create", "--name", name_, "--restart=no"};
+        auto const add_words = [&](char const* attribute) {
+            if (auto const words = split_words(attributes().text(attribute))) argv.insert(argv.end(), words->begin(), words->end());
+        };
+        add_words("options");
+        argv.insert(argv.end(), {"--", attributes().text("image")});
+        add_words("command");
+        return argv;
+    }
+
+    Result<Done> launch(std::string const& identity, Instant deadline) override {
+        auto const started = run("start", {engine_, "start", identity}, deadline);
+        return started ? Result<Done>(Done{}) : started.failure();
+    }
+
+    void shut_down(Instant until, Instant deadline) override {
+        std::string const seconds = std::to_string((ms_left(until) + 500) / 1000);
+        [[maybe_unused]] auto const stopped = run("stop", {engine_, "stop", "-t", seconds, name_}, deadline);
+    }
+
+    std::string const engine_;
+    std::string const name_;
+};
+
+}  // namespace
+
+DriverPtr make_container_driver(ResourceSpec const& resource, DriverContext context) {
+    return std::make_unique<ContainerDriver>(resource, std::move(context));
+}
+
+void check_container_readiness(ReadinessCheck& check) {
+    std::string const engine = check.attribute("engine");
+    std::string const image = check.attribute("image");
+    std::string const name = container_name(check.resource);
+    std::size_t const problems_before = check.found.lacks.size();
+    check.require_program(engine, engine == "docker" ? "docker.io" : "podman");
+    if (check.found.lacks.size() > problems_before) return;
+    ToolRunner const tool = inspecting_tools(engine_environment());
+    auto const id = read_container_id(tool, engine, name);
+    if (!id) return check.fail(id.error(), engine == "docker" ? "systemctl enable --now docker" : "see podman info");
+    if (image.empty()) {
+        if (auto problem = id->empty() ? missing_container(engine, name) : autostart_problem(tool, engine, name))
+            check.found.lacks.push_back(std::move(*problem));
+    } else if (!tool({engine, "image", "inspect", "--format", "{{.Id}}", image})) {
+        check.fail("the image " + image + " is not on this node, so a failover would depend on the registry", engine + " pull " + image);
+    }
+}
+
+}  // namespace clusterd
