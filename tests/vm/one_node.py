@@ -1,0 +1,138 @@
+"""A cluster of which only the node alpha runs, for the tests that need a real kernel, engine or hypervisor but no peer.
+
+It uses the machine's default paths, so it must run in a virtual machine or a container that the test has made.
+"""
+import json
+import os
+import signal
+import subprocess
+import sys
+import time
+import traceback
+
+SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "../.."))
+CONFIG = "/run/one-node/cluster.xml"
+LOG = "/run/one-node/log"
+
+
+def shell(command, check=True):
+    done = subprocess.run(["bash", "-eo", "pipefail", "-c", command], text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, timeout=600)
+    assert done.returncode == 0 or not check, f"{command}: exit status {done.returncode}\n{done.stdout}"
+    return done.stdout.strip()
+
+
+def wait_for(what, condition, limit=120, every=0.5):
+    end = time.monotonic() + limit
+    while not (value := condition()):
+        assert time.monotonic() < end, f"timed out while waiting for {what}"
+        time.sleep(every)
+    return value
+
+
+def read(path):
+    try:
+        with open(path) as file:
+            return file.read()
+    except OSError:
+        return ""
+
+
+def write(path, text):
+    os.makedirs(os.path.dirname(path), exist_ok=True)
+    with open(path, "w") as file:
+        file.write(text)
+
+
+def pids_named(*names):
+    """The living processes of this machine or container that have one of the names."""
+    found = []
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        name, _, rest = read(f"/proc/{pid}/stat").partition("(")[2].rpartition(") ")
+        if name in names and not rest.startswith("Z"):
+            found.append(int(pid))
+    return found
+
+
+class Node:
+    def __init__(self, programs, groups, quorum_disk, permit):
+        self.programs = programs
+        self.guard = None
+        self.frozen = []
+        write(CONFIG, f"""<cluster name="one">
+  <node name="alpha"> <link address="10.99.0.1"/> </node>
+  <node name="beta"> <link address="10.99.0.2"/> </node>
+  <quorum disk="{quorum_disk}"/>
+  <timing profile="default" permit="{permit}"/>
+{groups}
+</cluster>
+""")
+        shell("ip address replace 10.99.0.1/32 dev lo; rm -rf /run/one-node/{key,state,log}")
+        self.control("key new /run/one-node/key")
+        self.control(f"quorum init {quorum_disk} --cluster one --force {quorum_disk}")
+
+    def control(self, arguments, check=True):
+        return shell(f"{self.programs}/clusterctl {arguments}", check)
+
+    def guard_command(self):
+        # An emulated or overloaded machine would exceed the limit on real-time CPU use.
+        return ["setpriv", "--bounding-set", "-sys_nice", "--inh-caps", "-sys_nice", f"{self.programs}/clusterd", "--node", "alpha",
+                "--config", CONFIG, "--state-dir", "/run/one-node/state", "--key", "/run/one-node/key", "--log-format", "text"]
+
+    def start(self):
+        with open(LOG, "a") as log:
+            self.guard = subprocess.Popen(self.guard_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/")
+
+    def stop(self):
+        self.thaw()
+        if self.guard and self.guard.poll() is None:
+            self.guard.terminate()
+            self.guard.wait(timeout=300)
+
+    def kill_and_clean_up(self):
+        """Does what systemd does when the guard is killed."""
+        self.guard.kill()
+        self.guard.wait()
+        subprocess.run(self.guard_command() + ["--clean-up"], check=True)
+
+    def states(self):
+        text = self.control("--json status", check=False)
+        return {group["name"]: group["state"] for group in json.loads(text)["groups"]} if text.startswith("{") else {}
+
+    def wait_until(self, state, *groups, limit=180):
+        def reached():
+            states = self.states()
+            return states and all(states[group] == state for group in groups or states)
+        wait_for(f"{' '.join(groups) or 'all groups'} to be {state}", reached, limit, every=2)
+
+    def readiness(self):
+        return shell(f"{self.programs}/readiness_report {CONFIG}")
+
+    def freeze(self):
+        """Leaves the guard alone with the permit that it has."""
+        self.frozen = pids_named("clusterd-worker", "cluster-agent")
+        for pid in self.frozen:
+            os.kill(pid, signal.SIGSTOP)
+
+    def thaw(self):
+        for pid in set(self.frozen) & set(pids_named("clusterd-worker", "cluster-agent")):
+            os.kill(pid, signal.SIGCONT)
+        self.frozen = []
+
+    def completed_emergency_stops(self):
+        return read(LOG).count("emergency stop: all resources were stopped")
+
+    def run_steps(self, *steps):
+        """Runs each function with this node, stops clusterd, and exits with the result."""
+        try:
+            for step in steps:
+                print(f"== {step.__name__.replace('_', ' ')}", flush=True)
+                step(self)
+        except Exception:
+            traceback.print_exc()
+            self.thaw()
+            print(self.control("status", check=False), *read(LOG).splitlines()[-40:], sep="\n", flush=True)
+            sys.exit(1)
+        finally:
+            self.stop()
+        print("passed")
