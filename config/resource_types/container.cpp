@@ -20,10 +20,10 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> refused_c
     {"--cgroups", "clusterd needs the container's own cgroup to kill the container"},
 }};
 
-void validate_container_words(ElementValidation const& element, std::string const& attribute) {
+void validate_container_options(ElementValidation const& element) {
+    std::string const attribute = "options";
     auto const words = split_words(element.given.text(attribute));
     if (!words) return element.attribute_error(attribute, "the value " + words.error());
-    if (attribute != "options") return;
     if (!words->empty() && !words->front().starts_with('-'))
         element.attribute_error(attribute, "the value must start with an option, such as --volume");
     for (std::string const& word : *words)
@@ -36,11 +36,9 @@ void validate_container(ElementValidation const& element) {
     if (element.given.written("container") == element.given.written("image"))
         return element.error("set exactly one of the attributes 'container' (an existing container) and 'image'");
     validate_object_name(element, "container", "_.-");
-    for (char const* attribute : {"options", "command"}) {
-        if (!element.given.given(attribute)) continue;
-        element.require_with(attribute, "image");
-        validate_container_words(element, attribute);
-    }
+    element.require_with("options", "image");
+    element.require_with("command", "image");
+    validate_container_options(element);
     std::string const image = element.given.text("image");
     if (image.starts_with('-') || image.find(' ') != std::string::npos)
         element.attribute_error("image", quoted(image) + " is not the name of an image; write options in the attribute 'options'");
@@ -67,7 +65,7 @@ TypeInfo container_type() {
          .kind = AttributeKind::text,
          .description = "options for the new container, as for docker run, such as --volume /srv/web:/data --network host"},
         {.name = "command",
-         .kind = AttributeKind::text,
+         .kind = AttributeKind::command,
          .description = "the command to run in the new container; by default, the image's own command runs"},
         {.name = "stop-timeout",
          .kind = AttributeKind::duration,

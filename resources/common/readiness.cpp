@@ -63,7 +63,8 @@ private:
         for (auto const& a : type.attributes) {
             std::string const value = of(given, std::string(a.name));
             if (value.empty() || comes_with_it(value)) continue;
-            if (a.kind == AttributeKind::command) command(value, where);
+            bool const runs_in_container = &type == find_type("container");
+            if (a.kind == AttributeKind::command && !runs_in_container) command(value, where);
             if (a.kind == AttributeKind::interface) interface(value);
             if (a.secret_file) {
                 // A LUKS key is not text.

@@ -17,7 +17,8 @@ constexpr char const* guard_too_old =
     "the running clusterd is older than the installed version, and could not stop this resource when the permit to run resources "
     "expires; run 'systemctl reload clusterd' on this node";
 
-std::string command_name(std::vector<std::string> const& argv) {
+std::string command_name(std::vector<std::string> argv) {
+    while (argv.size() > 1 && (argv[0] == "env" || argv[0].starts_with('-'))) argv.erase(argv.begin());
     return argv.size() > 1 && !argv[1].starts_with('-') ? argv[0] + " " + argv[1] : argv[0];
 }
 

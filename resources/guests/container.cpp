@@ -98,8 +98,12 @@ private:
         return argv;
     }
 
+    // podman's monitor may inherit the environment, and must not carry the marks by which clusterd kills a resource's leftovers.
+    // podman cannot start a container again whose monitor was killed before it had recorded the exit.
     Result<Done> launch(std::string const& identity, Instant deadline) override {
-        auto const started = run("start", {engine_, "start", identity}, deadline);
+        std::vector<std::string> argv{engine_, "start", identity};
+        if (engine_ == "podman") argv.insert(argv.begin(), {"env", "--unset=CLUSTERD_RESOURCE", "--unset=CLUSTERD_RUN"});
+        auto const started = run("start", argv, deadline);
         return started ? Result<Done>(Done{}) : started.failure();
     }
 

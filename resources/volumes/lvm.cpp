@@ -8,6 +8,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
+#include <mutex>
 
 namespace clusterd {
 namespace {
@@ -65,6 +67,13 @@ std::optional<Lack> activation_problem(VolumeGroup const& group, std::string con
     if (group.system_id.find_first_of("\"\\") != std::string::npos)
         return Lack{"the volume group's system ID is not valid", "set a new ID with vgchange --systemid"};
     return std::nullopt;
+}
+
+std::mutex& claim_mutex_of(std::string const& volume_group) {
+    static std::mutex table_mutex;
+    static std::map<std::string, std::mutex> mutexes;
+    std::lock_guard const lock(table_mutex);
+    return mutexes[volume_group];
 }
 
 std::string holds_the_system(std::string const& use) {
@@ -145,6 +154,8 @@ private:
 
     // Takes the system ID, so that LVM on the other node refuses the volume group, and turns off activation at boot.
     Result<Done> claim(Instant deadline) const {
+        // Several resources may share the volume group, and LVM refuses a change that another resource has just made.
+        std::lock_guard const one_at_a_time(claim_mutex_of(group_));
         auto const found = read_volume_group(status_tools(deadline), group_);
         if (!found) return found.failure();
         if (!*found) return Error{fmt::format("the volume group {} is not visible; {}", group_, check_the_volume_group_disks)};

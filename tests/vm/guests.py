@@ -1,4 +1,5 @@
 """The steps of tests/system/guests, which runs this file in a container of its own."""
+import atexit
 import os
 import signal
 import subprocess
@@ -37,7 +38,7 @@ HOLD = "touch /run/held-{0}; while [ -e /run/hold ]; do sleep 0.1; done"
 
 
 def prepare():
-    write("/etc/containers/containers.conf", "[containers]\npids_limit = 0\ndefault_ulimits = []\n")
+    write("/etc/containers/containers.conf", "[containers]\npids_limit = 0\ndefault_ulimits = []\n[engine]\nruntime = \"runc\"\n")
     write("/etc/docker/daemon.json", '{"bridge": "none", "iptables": false, "runtimes": {"slow": {"path": "/srv/slow-runc"}}}')
     write("/srv/slow-runc", f'#!/bin/sh\ncase " $* " in *" create "*) {HOLD.format("container")};; esac\nexec runc "$@"\n')
     write("/etc/libvirt/hooks/qemu", f'#!/bin/sh\nif [ "$1 $2" = "defined prepare" ]; then {HOLD.format("machine")}; fi\n')
@@ -115,8 +116,9 @@ def a_reload_keeps_the_guests_and_a_stop_is_graceful(node):
 
 
 def a_manual_start_is_killed(node):
-    shell("podman start podman-old; docker start docker-old; virsh start defined", check=False)
-    wait_for("the guests to be killed", lambda: kills_logged("podman-old") and kills_logged("docker-old") and not running())
+    for command in ("podman start podman-old", "docker start docker-old", "virsh start defined"):
+        shell(command, check=False)
+    wait_for("the guests to be killed", lambda: all(map(kills_logged, ("podman-old", "docker-old", "defined"))) and not running())
     for group in node.states():
         node.control(f"online {group}")
     wait_until_all_run(node)
@@ -164,10 +166,13 @@ def a_start_that_completes_after_the_permit_is_killed(node):
 def the_clean_up_after_a_killed_guard_kills_the_guests(node):
     node.kill_and_clean_up()
     assert running() == (), running()
+    node.start()
+    wait_until_all_run(node)
 
 
 if __name__ == "__main__":
     prepare()
+    atexit.register(shell, "zpool export tank; kill $(cat /run/zfs-fuse.pid)", check=False)
     Node(sys.argv[1], GROUPS, "/srv/quorum", permit="5s").run_steps(
         readiness_names_what_would_start_outside_the_cluster, everything_starts, a_crash_is_noticed_and_repaired,
         a_reload_keeps_the_guests_and_a_stop_is_graceful, a_manual_start_is_killed,

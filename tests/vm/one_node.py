@@ -96,8 +96,8 @@ class Node:
         subprocess.run(self.guard_command() + ["--clean-up"], check=True)
 
     def states(self):
-        text = self.control("--json status", check=False)
-        return {group["name"]: group["state"] for group in json.loads(text)["groups"]} if text.startswith("{") else {}
+        text = self.control("--json status 2>/dev/null", check=False)
+        return {group["name"]: group["state"] for group in json.loads(text or "{}").get("groups", [])}
 
     def wait_until(self, state, *groups, limit=180):
         def reached():

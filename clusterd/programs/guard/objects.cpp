@@ -54,9 +54,27 @@ bool may_be_started_by_hand(OwnedObject const& guest) {
     return g.shared != nullptr && !g.stop.active && permit_holds(boot_now()) && access(marker.s, F_OK) == 0;
 }
 
+char const* noun_for(ObjectKind kind) {
+    constexpr std::array<char const*, object_kinds> nouns{"container",    "virtual machine", "encrypted volume",
+                                                          "volume group", "mount",           "mount"};
+    return nouns[static_cast<std::size_t>(kind)];
+}
+
+void report_banned_guest(OwnedObject& guest) {
+    if (!guest.was_gone) return;
+    guest.was_gone = false;
+    log(Level::warning,
+        "resource %s: killed the %s, which started while the resource is offline on this node. For a manual start, first run "
+        "'clusterctl maintenance on' for the resource's group, and use the node that owns the group",
+        guest.resource.s, noun_for(guest.kind));
+}
+
 bool guest_must_die(OwnedObject& guest) {
     if (!is_banned(guest)) return false;
-    if (!may_be_started_by_hand(guest)) return true;
+    if (!may_be_started_by_hand(guest)) {
+        report_banned_guest(guest);
+        return true;
+    }
     guest.state = ObjectState::active;
     record(guest.resource.s);
     return false;
@@ -64,6 +82,7 @@ bool guest_must_die(OwnedObject& guest) {
 
 void search_all_guests() {
     search_guests(objects.begin(), objects.end(), guest_must_die);
+    for (OwnedObject& guest : objects) guest.was_gone = is_banned(guest) && !guest.present;
     last_guest_search = boot_now();
 }
 
@@ -162,12 +181,6 @@ void answer_object_status(int slot, std::uint64_t id, char const* resource, Line
     send_to(slot, bytes.data(), packer.size);
 }
 
-char const* noun_for(ObjectKind kind) {
-    constexpr std::array<char const*, object_kinds> nouns{"container",    "virtual machine", "encrypted volume",
-                                                          "volume group", "mount",           "mount"};
-    return nouns[static_cast<std::size_t>(kind)];
-}
-
 ObjectLine object_line(OwnedObject const& object) {
     bool const expected = is_banned(object) && object.expected_until > boot_now();
     ObjectLine line;
@@ -248,6 +261,22 @@ bool ends_an_object(pid_t pid) {
     return false;
 }
 
+// Without systemd, podman puts the monitors of all containers into one cgroup.
+bool monitors_a_container(pid_t pid) {
+    std::array<char, 4096> cgroups{};
+    for (OwnedObject const& object : objects) {
+        if (object.resource.empty() || object.kind != ObjectKind::container) continue;
+        Path text;
+        text.add("/proc/%d/cgroup", pid);
+        if (cgroups[0] == 0 && read_file(text.s, cgroups.data(), cgroups.size()) <= 0) return false;
+        text = {};
+        text.add("/libpod-conmon-%s.scope\n", object.name.s);
+        if (std::strstr(cgroups.data(), text.s) != nullptr || std::strstr(cgroups.data(), "/libpod_parent/conmon\n") != nullptr)
+            return true;
+    }
+    return false;
+}
+
 void object_child_died(pid_t pid) {
     for (OwnedObject& object : objects)
         if (object.child == pid) object.child = 0;
@@ -271,19 +300,9 @@ std::int64_t next_guest_search() {
 
 void kill_banned_guests(std::int64_t now) {
     if (now < next_guest_search()) return;
-    std::array<bool, max_objects> was_present{};
-    for (std::size_t i = 0; i < max_objects; ++i) was_present[i] = objects[i].present;
     search_all_guests();
-    for (std::size_t i = 0; i < max_objects; ++i) {
-        OwnedObject& guest = objects[i];
-        if (!is_banned(guest)) continue;
-        if (guest.present && !was_present[i])
-            log(Level::warning,
-                "resource %s: killed the %s, which started while the resource is offline on this node. To start it manually, first "
-                "run 'clusterctl maintenance on' for its group, and use the node that owns the group",
-                guest.resource.s, noun_for(guest.kind));
-        if (guest.unconfigured && guest.expected_until <= now) forget_object(guest);
-    }
+    for (OwnedObject& guest : objects)
+        if (is_banned(guest) && guest.unconfigured && guest.expected_until <= now) forget_object(guest);
 }
 
 ObjectLine object_record_of(char const* resource) {

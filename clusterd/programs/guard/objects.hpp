@@ -24,6 +24,7 @@ struct OwnedObject {
     ObjectKind kind = ObjectKind::container;
     State state = State::starting;
     bool present = false;             // This is the result of the last search for a guest.
+    bool was_gone = false;            // The last search did not find this banned guest, so its return is logged.
     bool unconfigured = false;        // The entry is freed when `expected_until` has passed.
     std::int64_t expected_until = 0;  // Until then, a start of this banned guest may still be in progress in a daemon.
     pid_t child = 0;                  // This child is ending the object.
@@ -39,6 +40,8 @@ void end_objects();
 void name_remaining_objects(Line& names);
 void forget_ended_objects();
 bool ends_an_object(pid_t pid);
+// Whether the process is podman's monitor of a container in the table. The monitor must survive to record the container's exit.
+bool monitors_a_container(pid_t pid);
 void object_child_died(pid_t pid);
 bool is_object_mount_point(char const* point);
 // Kills the banned guests that run. It is called at every turn of the loop, which must come again by next_guest_search().
