@@ -42,7 +42,8 @@ void validate_container(ElementValidation const& element) {
     std::string const image = element.given.text("image");
     if (image.starts_with('-') || image.find(' ') != std::string::npos)
         element.attribute_error("image", quoted(image) + " is not the name of an image; write options in the attribute 'options'");
-    std::string const name = element.given.given("container") ? element.given.text("container") : "clusterd-" + element.resource.name;
+    std::string const name =
+        element.given.given("container") ? element.given.text("container") : "clusterd-" + element.resource.name;
     element.require_unique("container", "container " + element.given.text("engine") + " " + name, "the container " + quoted(name));
 }
 

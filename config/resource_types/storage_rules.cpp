@@ -39,8 +39,9 @@ void validate_users_of(Spec const& spec, GroupSpec const& home, ResourceSpec con
 Attribute protection_attribute() {
     return {.name = "protection",
             .kind = AttributeKind::choice,
-            .description = "how a failed node is prevented from writing; this attribute is not needed if the resource depends on a "
-                           "mirror or on a resource that has a protection",
+            .description =
+                "how a failed node is prevented from writing; this attribute is not needed if the resource depends on a "
+                "mirror or on a resource that has a protection",
             .choices = {"permit", "fence"}};
 }
 

@@ -98,8 +98,8 @@ DriverOutcome ToolDriver::online(Duration every, std::function<DriverOutcome(One
 }
 
 void ToolDriver::kill_leftover_tools() const {
-    if (auto const running = context_.guard.count(resource_.name); !running || *running > 0)
-        [[maybe_unused]] auto const left = context_.guard.kill_all(resource_.name);
+    if (auto const running = context_.guard.count(resource_.name); !running || *running > 0) [[maybe_unused]]
+        auto const left = context_.guard.kill_all(resource_.name);
 }
 
 }  // namespace clusterd

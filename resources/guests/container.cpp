@@ -77,7 +77,8 @@ private:
         auto id = identify(deadline);
         if (!id) return id;
         if (attributes().text("image").empty()) {
-            auto const problem = id->empty() ? missing_container(engine_, name_) : autostart_problem(status_tools(deadline), engine_, name_);
+            auto const problem =
+                id->empty() ? missing_container(engine_, name_) : autostart_problem(status_tools(deadline), engine_, name_);
             return problem ? Error{problem->what + "; " + problem->todo} : id;
         }
         if (!id->empty())
@@ -136,7 +137,8 @@ void check_container_readiness(ReadinessCheck& check) {
         if (auto problem = id->empty() ? missing_container(engine, name) : autostart_problem(tool, engine, name))
             check.found.lacks.push_back(std::move(*problem));
     } else if (!tool({engine, "image", "inspect", "--format", "{{.Id}}", image})) {
-        check.fail("the image " + image + " is not on this node, so a failover would depend on the registry", engine + " pull " + image);
+        check.fail("the image " + image + " is not on this node, so a failover would depend on the registry",
+                   engine + " pull " + image);
     }
 }
 

@@ -20,7 +20,8 @@ GuestDriver::GuestDriver(ResourceSpec const& resource, DriverContext context, gu
 // A guest that is no longer configured may be started manually again.
 GuestDriver::~GuestDriver() {
     unwatch();
-    if (is_tracked_) [[maybe_unused]] auto const forgotten = track(guard::ObjectAction::forget);
+    if (is_tracked_) [[maybe_unused]]
+        auto const forgotten = track(guard::ObjectAction::forget);
 }
 
 bool GuestDriver::is_running() const {

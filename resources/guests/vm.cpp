@@ -38,7 +38,8 @@ std::optional<Lack> domain_file_problem(std::string const& path, std::string con
     if (name == nullptr || name->GetText() == nullptr)
         return Lack{path + " is not the XML of a libvirt domain", "write the file with virsh dumpxml --inactive " + domain};
     if (name->GetText() == domain) return std::nullopt;
-    return Lack{fmt::format("{} describes the domain {:.100}, not {}", path, name->GetText(), domain), "correct the attribute 'domain'"};
+    return Lack{fmt::format("{} describes the domain {:.100}, not {}", path, name->GetText(), domain),
+                "correct the attribute 'domain'"};
 }
 
 std::optional<Lack> domain_problem(ToolRunner const& tool, std::string const& domain, bool must_be_defined) {
@@ -57,8 +58,9 @@ std::optional<Lack> domain_problem(ToolRunner const& tool, std::string const& do
 class VmDriver final : public GuestDriver {
 public:
     VmDriver(ResourceSpec const& spec, DriverContext context)
-        : GuestDriver(spec, std::move(context), guard::ObjectKind::machine,
-                      "the virtual machine has stopped; see /var/log/libvirt/qemu/" + Attributes(spec.attributes).text("domain") + ".log"),
+        : GuestDriver(
+              spec, std::move(context), guard::ObjectKind::machine,
+              "the virtual machine has stopped; see /var/log/libvirt/qemu/" + Attributes(spec.attributes).text("domain") + ".log"),
           domain_(attributes().text("domain")),
           config_(attributes().text("config")) {
         set_environment(libvirt_environment(spec));
@@ -68,8 +70,10 @@ public:
     std::string obstacle(Instant deadline) override {
         std::string old_guard = ToolDriver::obstacle(deadline);
         if (!old_guard.empty() || is_running()) return old_guard;
-        auto const listed = libvirt_lists(status_tools(std::min(deadline, boot_now() + readiness_query_timeout)), domain_, "--persistent");
-        return listed ? "" : "libvirt is not available; install libvirt-daemon-system and start libvirtd.service. " + listed.error();
+        auto const listed =
+            libvirt_lists(status_tools(std::min(deadline, boot_now() + readiness_query_timeout)), domain_, "--persistent");
+        return listed ? ""
+                      : "libvirt is not available; install libvirt-daemon-system and start libvirtd.service. " + listed.error();
     }
 
 private:
@@ -92,7 +96,8 @@ private:
 
     // A guest that is still booting ignores the request, so the request is repeated.
     void shut_down(Instant until, Instant deadline) override {
-        for (Instant next_request = long_ago; is_running() && boot_now() < until; std::this_thread::sleep_for(shutdown_poll_interval)) {
+        for (Instant next_request = long_ago; is_running() && boot_now() < until;
+             std::this_thread::sleep_for(shutdown_poll_interval)) {
             if (boot_now() < next_request) continue;
             [[maybe_unused]] auto const requested = run("stop", {"virsh", "shutdown", "--domain", domain_}, deadline);
             next_request = boot_now() + shutdown_repeat_interval;

@@ -29,8 +29,9 @@ struct VolumeGroup {
 
 // LVM reports only warnings, and no row, about a volume group that is not on this node's disks.
 Result<std::optional<VolumeGroup>> read_volume_group(ToolRunner const& tool, std::string const& name) {
-    auto const output = tool({"lvm", "vgs", "--foreign", "--shared", "--binary", "--noheadings", "--separator", "|", "--options",
-                              "vg_name,vg_systemid,vg_autoactivation,vg_shared,vg_partial", "--select", "vg_name=\"" + name + "\""});
+    auto const output =
+        tool({"lvm", "vgs", "--foreign", "--shared", "--binary", "--noheadings", "--separator", "|", "--options",
+              "vg_name,vg_systemid,vg_autoactivation,vg_shared,vg_partial", "--select", "vg_name=\"" + name + "\""});
     if (!output) return output.failure();
     auto const rows = tool_records(*output, '|', name, 5);
     if (rows.empty()) return std::optional<VolumeGroup>();
@@ -165,7 +166,8 @@ private:
         if (auto const problem = activation_problem(group, *local_id)) return Error{problem->what + "; " + problem->todo};
         if (group.system_id != *local_id) {
             std::vector<std::string> argv{"lvm", "vgchange", "--yes", "--systemid", *local_id};
-            if (!group.system_id.empty()) argv.insert(argv.end(), {"--config", "local/extra_system_ids=[\"" + group.system_id + "\"]"});
+            if (!group.system_id.empty())
+                argv.insert(argv.end(), {"--config", "local/extra_system_ids=[\"" + group.system_id + "\"]"});
             argv.insert(argv.end(), {"--", group_});
             if (auto const taken = run("start", argv, deadline); !taken) return taken.failure();
         }
@@ -178,8 +180,8 @@ private:
     void remove_unused_devices(Instant deadline) const {
         for (std::size_t before = SIZE_MAX; devices().size() < before;) {
             before = devices().size();
-            for (MappedDevice const& device : devices())
-                [[maybe_unused]] auto const removed = run("stop", {"dmsetup", "remove", "--", device.name}, deadline);
+            for (MappedDevice const& device : devices()) [[maybe_unused]]
+                auto const removed = run("stop", {"dmsetup", "remove", "--", device.name}, deadline);
         }
     }
 
@@ -236,8 +238,9 @@ void check_lvm_readiness(ReadinessCheck& check) {
     if (auto problem = activation_problem(**found, *local_id)) return check.found.lacks.push_back(std::move(*problem));
     if ((*found)->is_partial) check.fail("a disk of the volume group " + name + " is missing on this node", "see pvs --foreign");
     if (local_id->empty())
-        check.found.remarks.push_back({"LVM has no system ID, so LVM would let an administrator activate " + name + " on both nodes",
-                                       "on both nodes, set system_id_source = \"uname\" in /etc/lvm/lvm.conf"});
+        check.found.remarks.push_back(
+            {"LVM has no system ID, so LVM would let an administrator activate " + name + " on both nodes",
+             "on both nodes, set system_id_source = \"uname\" in /etc/lvm/lvm.conf"});
     check_logical_volume_exists(check, tool);
 }
 

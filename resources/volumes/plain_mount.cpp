@@ -151,7 +151,8 @@ private:
     }
 
     std::string device_in_use() const {
-        return fmt::format("the device is in use on this node, at another mount point or in another namespace; see `lsblk {}`", source_);
+        return fmt::format("the device is in use on this node, at another mount point or in another namespace; see `lsblk {}`",
+                           source_);
     }
 
     // Only the mount table is read, because a dead server would block any access to the filesystem.

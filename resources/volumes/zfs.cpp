@@ -105,7 +105,9 @@ private:
         if (DriverOutcome outcome = judge(health); outcome.state != ResourceState::online) return outcome;
         return online(attributes().duration("check-every", std::chrono::seconds(5)), [this](OneShot& shot) {
             auto const now = read_pool_health(
-                [&](std::vector<std::string> argv) { return run_with(shot, "status", std::move(argv), boot_now() + pool_query_timeout); },
+                [&](std::vector<std::string> argv) {
+                    return run_with(shot, "status", std::move(argv), boot_now() + pool_query_timeout);
+                },
                 pool_);
             return now ? judge(*now) : unknown(now.error());
         });
@@ -146,7 +148,8 @@ void check_zfs_readiness(ReadinessCheck& check) {
     if (is_system_pool(pool)) return check.fail(pool_holds_the_system, "use a pool with another name");
     auto const health = read_pool_health(inspecting_tools(), pool);
     if (!health) return check.fail(health.error(), "check that the ZFS module is built for the running kernel and is loaded");
-    if (!health->empty()) return check.fail("the pool " + pool + " is imported on this node, outside the cluster", "zpool export " + pool);
+    if (!health->empty())
+        return check.fail("the pool " + pool + " is imported on this node, outside the cluster", "zpool export " + pool);
     // Without the name of a pool, this command only reads the labels of the disks.
     auto const importable = inspect_with_tool(zpool_import_command(check.resource));
     auto const rows = tool_records(importable ? *importable : "", ':', "pool", 2);

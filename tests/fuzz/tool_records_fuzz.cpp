@@ -3,7 +3,6 @@
 
 #include <cstdlib>
 
-// NOLINTNEXTLINE(readability-identifier-naming): libFuzzer defines the name.
 extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
     std::string_view const text(reinterpret_cast<char const*>(data), size);
     for (char const separator : {'|', '\t', ':'})

@@ -149,7 +149,8 @@ protected:
     // `cases` are the branches of a shell `case` on all arguments. Each call is noted in the file `calls`.
     void fake_tool(std::string const& name, std::string const& cases) const {
         std::string const path = world.dir + "/" + name;
-        std::ofstream(path) << fmt::format("#!/bin/sh\ncd {}\nprintf '[%s]' \"$@\" >>calls\ncase \"$*\" in\n{}\nesac\n", world.dir, cases);
+        std::ofstream(path) << fmt::format("#!/bin/sh\ncd {}\nprintf '[%s]' \"$@\" >>calls\ncase \"$*\" in\n{}\nesac\n", world.dir,
+                                           cases);
         chmod(path.c_str(), 0755);
     }
     void fake_engine(std::string const& restart_policy) const {

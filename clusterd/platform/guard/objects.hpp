@@ -32,7 +32,8 @@ enum class ObjectAction : std::uint32_t {
     query,    // Changes nothing, and ignores the kind and the name. The answer about a container may be 100 ms old.
     start,    // The object is about to be created. Refused without a permit.
     found,    // The object may exist already. A guest that does not run, or runs without a permit, is banned.
-    stopped,  // A guest is banned: the guard kills the guest whenever it appears, until the next start. Other objects are forgotten.
+    stopped,  // A guest is banned: the guard kills the guest whenever it appears, until the next start. Other objects are
+              // forgotten.
     forget,   // The resource is no longer configured. Only a banned guest is forgotten.
 };
 inline constexpr std::uint32_t object_actions = 5;

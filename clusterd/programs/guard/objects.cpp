@@ -321,7 +321,9 @@ bool read_object(char const* line) {
     unsigned kind = 0;
     unsigned state = 0;
     int expected = 0;
-    if (std::sscanf(line, "object %127s %u %u %d %400s", object.resource.s, &kind, &state, &expected, object.name.s) != 5) return false;
+    // NOLINTNEXTLINE(cert-err34-c): only a guard writes these lines, and the numbers are checked below.
+    if (std::sscanf(line, "object %127s %u %u %d %400s", object.resource.s, &kind, &state, &expected, object.name.s) != 5)
+        return false;
     OwnedObject* const entry = free_object();
     if (entry == nullptr || kind >= object_kinds || state > static_cast<unsigned>(ObjectState::banned)) return false;
     object.kind = static_cast<ObjectKind>(kind);
