@@ -19,7 +19,7 @@ Problem advice_for(ResourceSpec const& resource, std::string const& text) {
 
 bool provides_storage(ResourceSpec const& resource) {
     if (resource.type == "ocf") return resource.attributes.at("agent").ends_with(":Filesystem");
-    return resource.traits.uses_block_device();
+    return resource.traits.uses_block_device() && resource.type != "vm";
 }
 
 // A group with only storage and addresses needs no order, and neither do filesystems that are mounted side by side.

@@ -110,6 +110,8 @@ std::optional<std::string> addition_in_element(tinyxml2::XMLElement const& eleme
     std::string const place = "<" + tag + type + "> in line " + std::to_string(element.GetLineNum());
     auto names = first_format_names(element);
     if (names.empty()) return place;
+    if (tag == "filesystem" && element.Attribute("type", "ext4") == nullptr && element.Attribute("type", "xfs") == nullptr)
+        return place + " with a type other than ext4 and xfs";
     if (auto const* check = tag == "group" ? element.FirstChildElement("health") : nullptr)
         return "<health> directly in a <group> in line " + std::to_string(check->GetLineNum());
     if (tag == "group" && has_resources_for_each_node(element)) return place + " with different addresses for each node";

@@ -163,6 +163,7 @@ std::string standard_spelling(Attribute const& row, std::string_view value) {
     if (row.name == "clients" && why_no_share({{"clients", written}}, "clients")) return respell_list(written, respell_prefix);
     if (row.kind == AttributeKind::names && written.find_first_of(",;") != std::string::npos) return respell_list(written);
     std::string trimmed(without_outer_spaces(value));
+    if (row.name == "device" && row.kind == AttributeKind::text && !trimmed.empty()) return respell_device(trimmed);
     if (keeps_outer_spaces(row.kind) || trimmed.empty()) return written;
     bool const holds_path = row.kind == AttributeKind::path || row.kind == AttributeKind::ready;
     if (!why_not(row, written)) return holds_path ? trimmed : written;

@@ -16,16 +16,15 @@ bool is_word_of(std::string_view words, std::string_view word) {
 }
 
 std::optional<std::string> reason_for_filesystem(Attribute const& row, std::string const& value) {
-    bool const remote_device = row.name == "device" && (value.find(":/") != std::string::npos || value.starts_with("\\\\"));
-    bool const remote_type = row.name == "type" && is_word_of(" nfs nfs3 nfs4 cifs smb smb3 smbfs glusterfs ceph cephfs ", value);
-    if (remote_device || remote_type)
-        return "is a network mount, and <filesystem> does not support network mounts. Mount the network filesystem on both nodes "
-               "in /etc/fstab, or use "
-               "<ocf agent=\"heartbeat:Filesystem\">";
-    if (row.name == "type" && is_word_of(" ext2 ext3 btrfs zfs jfs f2fs gfs gfs2 ocfs2 vfat exfat ntfs tmpfs ", value))
-        return "is not supported: only ext4 and xfs can be shut down immediately when the permit to run resources expires. For "
-               "other types, use "
-               "<ocf agent=\"heartbeat:Filesystem\" protection=\"fence\">";
+    if (row.name != "type") return std::nullopt;
+    if (is_word_of(" gfs gfs2 ocfs2 ", value))
+        return "is not supported: a cluster filesystem is mounted on both nodes at once, and needs a lock manager that clusterd does "
+               "not provide. Use ext4 or xfs on the node that owns the group";
+    if (is_word_of(" zfs ", value)) return "is not supported here: import the pool with <zfs pool=\"NAME\">, which mounts its datasets";
+    if (is_word_of(" smb smb3 smbfs ", value)) return "is not supported under this name; write cifs";
+    if (is_word_of(" nfs3 ", value)) return "is not supported under this name; write nfs, with options=\"vers=3\"";
+    if (is_word_of(" ext2 jfs f2fs vfat exfat ntfs tmpfs glusterfs ceph cephfs ", value))
+        return "is not supported. For this type, use <ocf agent=\"heartbeat:Filesystem\" protection=\"fence\">";
     return std::nullopt;
 }
 

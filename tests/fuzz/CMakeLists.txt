@@ -21,7 +21,7 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/redis/info resources/replication/redis/records
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
-      resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/storage/mirror_words)
+      resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/common/tool_records resources/storage/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})

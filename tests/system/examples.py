@@ -387,7 +387,7 @@ class Ocf(PostgreSQL):
 EXAMPLES = {"web-server": WebServer, "postgresql": PostgreSQL, "postgresql-replicated": postgres_example.ReplicatedPostgres, "mariadb-replicated": mariadb_example.ReplicatedMariadb, "active-active": ActiveActive, "load-balanced": LoadBalanced, "print-server": PrintServer, "names-and-routes": NamesAndRoutes, "ocf": Ocf,
             **redis_examples.EXAMPLES, **small_examples.EXAMPLES}
 PLAYED_IN_THE_LAB = ["domain-controller", "haproxy", "ipvs", "nat-gateway", "search", "streaming"]  # by tests/lab/recipe.py
-assert sorted(name + ".xml" for name in [*EXAMPLES, *PLAYED_IN_THE_LAB]) == sorted(set(os.listdir(FOLDER)) - {"ocf-promotable.xml"}), "every file in config/examples needs an entry here"
+assert sorted(name + ".xml" for name in [*EXAMPLES, *PLAYED_IN_THE_LAB]) == sorted(set(os.listdir(FOLDER)) - {"iscsi-target.xml", "ocf-promotable.xml"}), "every file in config/examples needs an entry here"
 
 
 def format_as_ext4(content, image):

@@ -89,10 +89,9 @@ TEST(Spellings, OfNfsExports) {
 
 TEST(Spellings, AnUnsupportedFilesystemIsNotTakenForATypo) {
     std::string const text =
-        told(checked(group("<filesystem name='f' device='10.0.0.5:/data' mount='/srv' type='nfs4' protection='permit'/>"
+        told(checked(group("<filesystem name='f' device='/dev/sdc' mount='/srv' type='gfs2' protection='permit'/>"
                            "<filesystem name='z' device='/dev/sdb' mount='/z' type='zfs' protection='permit'/>")));
-    EXPECT_THAT(text, testing::HasSubstr("\"nfs4\" is a network mount"));
-    EXPECT_THAT(text, testing::HasSubstr("\"10.0.0.5:/data\" is a network mount"));
+    EXPECT_THAT(text, testing::HasSubstr("\"gfs2\" is not supported: a cluster filesystem"));
     EXPECT_THAT(text, testing::HasSubstr("\"zfs\" is not supported"));
     EXPECT_THAT(text, testing::Not(testing::HasSubstr("did you mean")));
 }
