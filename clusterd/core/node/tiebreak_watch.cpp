@@ -6,6 +6,7 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/third_vote.hpp"
+#include "clusterd/core/model/transition.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
 #include <algorithm>
@@ -46,7 +47,7 @@ Tiebreaker::Facts TiebreakWatch::facts(bool leaving) {
     DecisionPtr const& stored = node_.replication.stored();
     // While a quorum disk has a vote, the peer could win the disk and take over by time.
     if (!stored || !stored->config || stored->stores[at(Voter::quorum_disk)] != 0) return {};
-    TiebreakerSpec::Kind const kind = stored->config->spec.tiebreaker.kind;
+    TiebreakerSpec::Kind const kind = tiebreaker_in_force(stored.get(), node_.spec()).kind;
     if (kind == TiebreakerSpec::Kind::none) return {};
     if (stored != shares_.of) count_shares(stored);
     Membership const& membership = node_.membership;
