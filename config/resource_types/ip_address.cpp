@@ -81,6 +81,10 @@ TypeInfo ip_address_type() {
          .kind = AttributeKind::yes_no,
          .description = "whether clusterd refuses to start the resource while another host uses the address",
          .default_value = "yes"},
+        {.name = "reset-connections",
+         .kind = AttributeKind::yes_no,
+         .description = "whether the new owner resets the clients' open TCP connections after a move or failover",
+         .default_value = "yes"},
         {.name = "label",
          .kind = AttributeKind::text,
          .description = "the label (alias) of the IPv4 addresses, such as eth0:web; a label such as :web is appended to the "

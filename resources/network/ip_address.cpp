@@ -75,7 +75,7 @@ public:
         DriverOutcome const outcome = watch(**link, 0, has_lifetime(found), found.deprecated);
         // The permit has become too short for lifetimes, so nobody would renew the one that the address still has.
         if (outcome.state == ResourceState::online && !found.lasts && lifetime_.renew_every.count() == 0)
-            if (auto const kept = net::set_lifetime(wanted_.address, wanted_.length, (*link)->index, 0, found.deprecated); !kept) return unknown(kept.error());
+            if (auto const kept = net::set_lifetime(wanted_.address, wanted_.length, (*link)->index, 0, found.deprecated, options_on(**link)); !kept) return unknown(kept.error());
         return outcome;
     }
 

@@ -43,6 +43,11 @@ REASON(interface_monitor_failed, "details", "{details}",
        "clusterd could not monitor the network interfaces through netlink, and may therefore not notice when an interface changes.",
        "Check the limit on open files and any sandbox settings of clusterd.service, then restart clusterd.")
 
+REASON(connections_cannot_be_reset, "error",
+       "clients with open connections will not be told after a move or failover: {error}",
+       "clusterd needs the kernel's sock_diag interface and a raw socket to reset the connections to a virtual IP address.",
+       "Check that the kernel module tcp_diag can be loaded, and that clusterd has the capability CAP_NET_RAW.")
+
 // Enforcement of the permit.
 REASON(gate_update_failed, "error",
        "the firewall rules that block cluster addresses could not be updated: {error}",
