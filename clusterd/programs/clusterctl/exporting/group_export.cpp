@@ -33,6 +33,8 @@ public:
     void run() {
         for (GroupSpec const& group : spec_.groups) add_resources(group);
         for (GroupSpec const& group : spec_.groups) {
+            if (!group.checks.empty()) note(group, "The checks of this group do not carry over.");
+            if (!group.hooks.empty()) note(group, "The hooks do not carry over. Pacemaker's alert agents can replace them.");
             if (!anchors_.contains(group.name)) continue;
             add_placement(group);
             add_relations(group);
@@ -152,6 +154,7 @@ private:
     void add_relations(GroupSpec const& group) {
         Target const& anchor = anchors_.at(group.name);
         if (anchors_.contains(group.apart)) colocate(anchor, anchors_.at(group.apart), "-5000");
+        if (anchors_.contains(group.with)) colocate(anchor, anchors_.at(group.with), "INFINITY");
         if (anchors_.contains(group.after)) order(anchors_.at(group.after), anchor, "Optional");
         if (clones_.contains(group.follows_replica))
             colocate(anchor, clones_.at(group.follows_replica), "5000", "Unpromoted");

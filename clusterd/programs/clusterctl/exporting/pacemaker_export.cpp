@@ -52,7 +52,8 @@ std::string corosync_conf(std::string const& cluster, std::vector<NodeSpec> cons
 
 bool has_data_to_protect(Spec const& spec) {
     return std::ranges::any_of(spec.groups, [](GroupSpec const& group) {
-        return std::ranges::any_of(group.resources, [](ResourceSpec const& each) { return each.traits.uses_block_device(); });
+        auto const is_storage = [](ResourceSpec const& each) { return each.traits.uses_block_device(); };
+        return group.shares_data || std::ranges::any_of(group.resources, is_storage);
     });
 }
 
