@@ -17,12 +17,20 @@ namespace {
 // A joined node pings the gateway about once a second.
 constexpr Duration gateway_missing_after = std::chrono::seconds(4);
 
+bool fences_second(Decision const& decision, NodeIndex node) {
+    int lead = 0;
+    for (auto const& [name, group] : decision.groups)
+        if (group.wanted_online) lead += group.owner == node ? 1 : -1;
+    return lead != 0 ? lead < 0 : node == NodeIndex::b;
+}
+
 }  // namespace
 
 void TiebreakWatch::count_shares(DecisionPtr const& decision) {
     shares_ = {};
     shares_.of = decision;
     NodeIndex const self = node_.self();
+    shares_.fences_second = fences_second(*decision, self);
     for (GroupSpec const& group : decision->config->spec.groups) {
         auto const found = decision->groups.find(group.name);
         bool const placed = found != decision->groups.end();
@@ -32,7 +40,6 @@ void TiebreakWatch::count_shares(DecisionPtr const& decision) {
         if (own && !fails_over_on_gateway(group)) shares_.owns_fixed_group = true;
         if (own && fails_over_on_gateway(group)) shares_.own_movable.insert(group.name);
         if (!found->second.wanted_online) continue;
-        ++shares_.wanted[at(found->second.owner)];
         if (own || (!decision->paused[at(self)] && possible_now(group, *decision, self))) shares_.gains_by_fencing = true;
     }
 }
@@ -76,10 +83,13 @@ event::AddressesProbed TiebreakWatch::only_movable_groups(event::AddressesProbed
 
 // Even the node that goes first waits for one permit, so that a restarted worker or a short outage costs no power cut.
 Instant TiebreakWatch::fencing_due() const {
-    std::uint32_t const own = shares_.wanted[at(node_.self())];
-    std::uint32_t const peers = shares_.wanted[at(node_.peer())];
-    bool const goes_second = own != peers ? own < peers : node_.self() == NodeIndex::b;
+    bool const goes_second = shares_.fences_second;
     Instant const due = node_.membership.out_of_contact_since() + node_.membership.surroundings().timing.permit;
+    // The follower may have stored either of two decisions that give different orders, so the leader waits for both cases.
+    DecisionPtr const& acting = node_.replication.acting();
+    bool const proposed_here = acting && shares_.of && acting->id != shares_.of->id && leader_of(shares_.of->id.term) == node_.self();
+    if (proposed_here && fences_second(*acting, node_.self()) != goes_second)
+        return due + fencing_head_start(node_.spec(), node_.self()) + fencing_head_start(node_.spec(), node_.peer());
     return goes_second ? due + fencing_head_start(node_.spec(), node_.self()) : due;
 }
 

@@ -24,7 +24,7 @@ private:
     // What a decision gives to each node. It is counted once for each decision.
     struct Shares {
         DecisionPtr of;
-        std::array<std::uint32_t, 2> wanted{};  // The groups that should be online, by owner.
+        bool fences_second = false;  // This node owns fewer of the groups that should be online.
         std::uint32_t allowed_on_peer = 0;
         bool owns_fixed_group = false;
         bool gains_by_fencing = false;  // This node has a group to protect, or could take one over.

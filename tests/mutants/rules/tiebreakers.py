@@ -52,3 +52,5 @@ mutant("overlap-outlasts-the-heartbeats", "Both nodes keep a group until they ha
        (RULES, "&& «loses_overlap(heartbeat)»)", "false"))
 mutant("newest-decision-wins-a-reunion", "The newer of two decisions that were made apart replaces the other, with its marks.",
        (REUNION, "if («decided_for_both») return result;", "true"))
+mutant("fence-order-from-an-uncommitted-decision", "The leader takes the fencing order from a decision that the follower may lack.",
+       (WATCH, "if («proposed_here && fences_second(*acting, node_.self()) != goes_second»)", "false"))

@@ -106,6 +106,28 @@ TEST_F(FenceVote, WithEqualSharesTheFirstNodeWins) {
     EXPECT_EQ(fencings(), 1U);
 }
 
+// The leader has stored the end of a move, and the follower has not. One of the two runs has the leader as the new owner.
+TEST_F(FenceVote, ALinkCutAtTheEndOfAMoveSwitchesOnlyOneNodeOff) {
+    for (NodeIndex const from : {first_node, second_node}) {
+        start([from](Spec& spec) {
+            spec.groups.pop_back();
+            spec.groups[0].preferred = from;
+        });
+        auto const has_moved = [&](NodeIndex node) { return pair->machine(node).stored->groups.at("web").owner != from; };
+        NodeIndex const leader = leader_of(pair->machine(from).stored->id.term);
+        pair->command(leader, {.id = "move", .verb = Verb::move, .target = "web"});
+        while (!pair->machine(other(leader)).stored->groups.at("web").draining_to && pair->now < 20 * one_second) run(ms / 10);
+        while (runs(from, "web-ip") && pair->now < 20 * one_second) run(ms / 100);
+        pair->cut(leader, true);
+        while (!has_moved(leader) && pair->now < 20 * one_second) run(ms / 10);
+        ASSERT_TRUE(has_moved(leader) && !has_moved(other(leader)));
+        cut_links(true);
+        run(60 * one_second);
+        EXPECT_EQ(fencings(), 1U);
+        EXPECT_EQ(role(other(leader)), Role::alone);
+    }
+}
+
 TEST_F(FenceVote, TimeAloneNeverPermitsATakeoverOrADecision) {
     start(mail_on_second_node);
     DecisionId const before = id_of(pair->machine(second_node).stored);
