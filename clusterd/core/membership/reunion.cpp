@@ -9,6 +9,9 @@
 namespace clusterd {
 namespace {
 
+// `quorum force` raises the term by a million, so that no term of the absent node can overtake it.
+constexpr std::uint64_t lead_of_a_forced_term = 500'000;
+
 // A node that has just started has not probed its resources yet, but runs none of them.
 bool reports_running(GroupSpec const& group, Report const* report) {
     return report && std::ranges::any_of(group.resources, [report](ResourceSpec const& resource) {
@@ -33,6 +36,8 @@ NodeIndex side_for(GroupSpec const& group, Reunion const& reunion) {
     bool const runs_on_a = reports_running(group, reunion.reports[0]);
     bool const runs_on_b = reports_running(group, reunion.reports[1]);
     if (runs_on_a != runs_on_b) return runs_on_a ? NodeIndex::a : NodeIndex::b;
+    // A group is offline only because an operator said so.
+    if (!runs_on_a && on_a.wanted_online != on_b.wanted_online) return on_a.wanted_online ? NodeIndex::b : NodeIndex::a;
     return runs_on_a ? reunion.favoured : newer_side(reunion);
 }
 
@@ -52,12 +57,13 @@ void take_group(GroupSpec const& group, Decision const& from, Decision& into) {
     }
 }
 
-// A node that was the only vote has decided for both nodes. Otherwise the later configuration wins, because no node changes the
+// A node that was forced or the only vote has decided for both nodes. Otherwise the later configuration wins, because no node changes the
 // configuration on the gateway vote.
 NodeIndex leading_side(Reunion const& reunion, bool& decided_for_both) {
     for (NodeIndex const node : {newer_side(reunion), other(newer_side(reunion))}) {
         Decision const& decision = *reunion.stored[at(node)];
-        decided_for_both = has_one_vote(decision) && decision.stores[at(node)] != 0;
+        bool const forced = decision.id.term > reunion.stored[at(other(node))]->id.term + lead_of_a_forced_term;
+        decided_for_both = forced || (has_one_vote(decision) && decision.stores[at(node)] != 0);
         if (decided_for_both) return node;
     }
     std::uint64_t const on_a = reunion.stored[0]->origin.revision;
@@ -78,6 +84,8 @@ DecisionPtr reunite(Reunion const& reunion) {
     auto result = std::make_shared<Decision>(*reunion.stored[at(leading_side(reunion, decided_for_both))]);
     result->id = std::max(on_a->id, on_b->id);
     if (decided_for_both) return result;
+    bool const confirmed = on_a->unconfirmed.until_wall_ms == 0 || on_b->unconfirmed.until_wall_ms == 0;
+    if (confirmed && on_a->origin.revision == on_b->origin.revision) result->unconfirmed = {};
     for (GroupSpec const& group : result->config->spec.groups) {
         bool const known_to_a = on_a->groups.contains(group.name);
         bool const known_to_b = on_b->groups.contains(group.name);

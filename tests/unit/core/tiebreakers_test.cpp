@@ -367,6 +367,23 @@ TEST_F(GatewayVote, ApartANodeChangesOnlyItsOwnGroupsAndTheChangesSurvive) {
     EXPECT_FALSE(runs(first_node, "web-ip") || runs(second_node, "mail-ip"));
 }
 
+TEST_F(GatewayVote, OrdersThatOnlyOneNodeHasSurviveTheReunion) {
+    start(mail_shares_data);
+    Decision newer = *pair->machine(first_node).stored;
+    Decision older = newer;
+    newer.id.term += 2;
+    newer.unconfirmed.until_wall_ms = 1;
+    older.groups.at("web").owner = second_node;
+    older.groups.at("web").wanted_online = false;
+    older.groups.at("mail").wanted_online = false;
+    auto const reunited = [&] { return reunite({.stored = {std::make_shared<Decision>(newer), std::make_shared<Decision>(older)}}); };
+    EXPECT_FALSE(reunited()->groups.at("web").wanted_online);
+    EXPECT_EQ(reunited()->unconfirmed.until_wall_ms, 0);
+    EXPECT_TRUE(reunited()->groups.at("mail").wanted_online) << "only the owner decides about its group";
+    older.id.term += 1'000'001;
+    EXPECT_FALSE(reunited()->groups.at("mail").wanted_online) << "a forced node decides about all groups";
+}
+
 // The first node has stored the decision that changes the configuration, and the second node has only the one before.
 TEST_F(GatewayVote, ANodeInTheMiddleOfAConfigurationChangeDecidesNothing) {
     start(mail_on_second_node);
