@@ -193,6 +193,16 @@ private:
         return anchor && !anchor->draining_to && anchor->owner != d.owner;
     }
 
+    // A companion whose only current data is on `node` cannot come to its anchor, so the anchor has to go there.
+    GroupSpec const* companion_bound_to(GroupSpec const& g, NodeIndex node) const {
+        if (!g.with.empty() || !g.companions.places) return nullptr;
+        for (GroupSpec const* c : companions_of(view_.spec, g)) {
+            GroupDecision const* const d = c == &g ? nullptr : decided(*c);
+            if (d && d->owner == node && !d->draining_to && d->wanted_online && old_copy(*c, decision(), other(node)) && able(*c, node)) return c;
+        }
+        return nullptr;
+    }
+
     // The owner's report must be of this decision: only then does it say which checks are still settling after a move.
     bool leaves_for_checks(GroupSpec const& g, GroupDecision const& d, NodeIndex to) const {
         return g.with.empty() && is_healthier(view_, g, to) && peer_ready(g, d.owner) && peer_ready(g, to) && can_run(g, d, to) &&
@@ -376,6 +386,10 @@ private:
         } else if (is_separated(g, seen)) {
             GroupCause const cause{.kind = Why::stays_with, .subject = g.with};
             if (peer_ready(g, to) && can_run(g, seen, to)) drain(g, edit(g), to, Severity::info, cause, EventKind::stays_together);
+        } else if (GroupSpec const* const bound = companion_bound_to(g, to)) {
+            if (!peer_ready(g, to) || !can_run(g, seen, to) || !companions_can_move(g, to)) return;
+            drain(g, edit(g), to, Severity::warning, {.kind = Why::stays_with, .subject = bound->name}, EventKind::stays_together);
+            take_companions(g, to);
         } else if (companions_can_move(g, to)) {
             move_by_policy(g, seen, to);
             if (g.companions.places && decided(g)->draining_to) take_companions(g, to);

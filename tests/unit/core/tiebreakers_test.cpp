@@ -3,6 +3,7 @@
 #include "tests/sim/tiebreakers.hpp"
 
 #include "clusterd/core/membership/reunion.hpp"
+#include "clusterd/core/model/companions.hpp"
 #include "tests/hand_built_types.hpp"
 #include "tests/sim/replicated.hpp"
 
@@ -419,6 +420,26 @@ TEST(GatewayVoteWithData, AMarkMadeApartSurvivesTheReunion) {
         pair.run(5 * one_second);
         EXPECT_TRUE(pair.run_until([&] { return pair.is_in_sync() && pair.is_primary(primary); }));
     }
+}
+
+TEST(CompanionWithData, TheAnchorGoesToTheOnlyCurrentCopy) {
+    auto config = std::make_shared<Config>(*replicated_config({}, false, true));
+    config->spec.groups[1].follows_replica.clear();
+    config->spec.groups[1].preferred = first_node;
+    config->spec.groups[0].preferred.reset();
+    config->spec.groups[0].with = "reader";
+    link_companions(config->spec);
+    ReplicatedPair pair(config);
+    pair.start();
+    ASSERT_TRUE(pair.run_until([&] { return pair.is_in_sync() && pair.is_primary(first_node); }));
+    pair.cluster.power_cut(second_node);
+    ASSERT_TRUE(pair.run_until([&] { return !pair.is_current(second_node, first_node); }));
+    pair.run(one_second);
+    pair.cluster.power_cut(first_node);
+    pair.cluster.power_on(second_node);
+    ASSERT_TRUE(pair.run_until([&] { return pair.cluster.active(second_node, "read-ip"); }));
+    pair.cluster.power_on(first_node);
+    EXPECT_TRUE(pair.run_until([&] { return pair.is_in_sync() && pair.cluster.active(first_node, "read-ip"); }));
 }
 
 TEST(FenceVoteWithData, ThePrimaryMarksTheReplicaOnlyAfterTheFencing) {
