@@ -259,7 +259,8 @@ bool Reconfiguration::undo_stale_change(Decision& draft) const {
         Spec const& found = draft.config->spec;
         // After a suspension no disk has a vote, so the configuration can take none away.
         bool const other_disk = found.quorum_disk != node_.spec().quorum_disk || found.witness != node_.spec().witness;
-        if (other_disk && !draft.transition.vote_suspended) {
+        bool const peer_waits = node_.spec().timing.permit <= timing_in_force(&draft, found).longest_permit();
+        if (other_disk && !draft.transition.vote_suspended && peer_waits) {
             LiveSteps::switch_to(node_.spec(), draft);
             draft.config = node_.config;
             return true;

@@ -60,7 +60,8 @@ void Enforcement::set_addresses(std::vector<std::string> const& addresses, std::
 
 void Enforcement::require_gate(Duration permit) {
     bool const possible_now = protection_ == AddressProtection::impossible && permit >= shortest_permit_without_gate;
-    if (protection_ != AddressProtection::not_needed && !possible_now) return;
+    bool const too_short_now = protection_ == AddressProtection::lifetimes && permit < shortest_permit_without_gate;
+    if (protection_ != AddressProtection::not_needed && !possible_now && !too_short_now) return;
     address_refusal_.clear();
     protection_ = install_gate(permit);
 }

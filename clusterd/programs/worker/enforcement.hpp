@@ -72,7 +72,7 @@ public:
     Watchdog const& watchdog() const { return watchdog_; }
 
 private:
-    // require_gate() leaves `not_needed` for one of the other three. Only `impossible` is not final.
+    // require_gate() leaves `not_needed` for one of the other three. Only `gate` is final, because the permit can change.
     enum class AddressProtection { not_needed, gate, lifetimes, impossible };
     // begin_emergency_stop() goes to `requested`, and the first result that is passed to the core goes back.
     enum class Stop { none, requested };

@@ -25,16 +25,17 @@ QuorumAccess::QuorumAccess(NodeIndex self, std::string state_dir, Uuid const& cl
 
 void QuorumAccess::configure(KeyRing const& keys) {
     Spec const& spec = uses_.node.spec();
+    // A disk's timeouts are set when the disk is opened, and depend on the permit.
+    bool const same_permit = std::exchange(permit_, spec.timing.permit) == spec.timing.permit;
     if (!spec.quorum_disk) {
         if (auto const previous = std::exchange(disk_, nullptr)) previous->let_go();
         return;
     }
     QuorumPlace const place{*spec.quorum_disk, spec.witness};
-    // A disk's timeouts are set when the disk is opened, and depend on the permit.
-    bool const same_permit = std::exchange(permit_, spec.timing.permit) == spec.timing.permit;
     if (disk_ && place_ == place && same_permit) return;
     place_ = place;
     auto replacement = next_.give(place);
+    if (replacement && !same_permit) std::exchange(replacement, nullptr)->let_go();
     if (replacement)
         replacement->use_keys(keys, [](Result<Done> const&) {});  // The keys may have changed since it was opened.
     else
