@@ -1,6 +1,7 @@
 // See socket_table.hpp.
 #include "clusterd/adapters/connections/socket_table.hpp"
 
+#include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/files.hpp"
 
 #include <libmnl/libmnl.h>
@@ -101,6 +102,8 @@ void abort_connections(IpAddress const& address) {
         requests.push_back(diag_request(SOCK_DESTROY, NLM_F_REQUEST, socket.idiag_family));
         requests.back().body.id = socket.id;
     });
+    // The address may have come back while this work waited for its thread.
+    if (auto const here = net::find_address(address); !here || !here->empty()) return;
     DiagSocket const socket = open_diag_socket();
     if (!socket) return;
     for (DiagRequest const& request : requests) (void)mnl_socket_sendto(socket.get(), &request, sizeof request);

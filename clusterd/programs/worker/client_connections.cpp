@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "config/attributes.hpp"
+#include "config/interfaces.hpp"
 
 namespace clusterd {
 
@@ -27,7 +28,8 @@ void ClientConnections::configure(Spec const& spec, NodeIndex self) {
             Attributes const attributes(resource.attributes);
             std::string const text = attributes.text("address");
             auto const address = parse_address(text.substr(0, text.find('/')));
-            if (address && attributes.yes("reset-connections", true)) addresses.emplace(resource.name, *address);
+            if (!address || is_link_local(*address)) continue;
+            if (attributes.yes("reset-connections", true)) addresses.emplace(resource.name, *address);
         }
     }
     keeper_.configure(std::move(addresses));
