@@ -190,6 +190,11 @@ private:
             std::string const users = signal_mount_users(point_, boot_now() < began + grace ? SIGTERM : SIGKILL);
             if (!users.empty()) error += "; the filesystem is in use by " + users;
         }
+        return confirm_unmounted(unmounted, until);
+    }
+
+    // `unmounted` is the device number of the mount that this stop has removed.
+    DriverOutcome confirm_unmounted(std::optional<dev_t> unmounted, Instant until) const {
         // A bind mount shares its device number with its source, which must stay mounted.
         if (unmounted && type_ != "bind") detach_in_other_namespaces({major(*unmounted), minor(*unmounted)}, [] { return true; });
         for (bool const must_be_free = unmounted || was_mounted(); must_be_free && device_is_in_use();) {
