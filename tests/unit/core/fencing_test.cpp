@@ -30,7 +30,7 @@ struct Lost {
     }
     std::vector<std::string> asked() {
         Effects out;
-        fencing.observe(at_time(now), {spec, &decision, b, alone, certain, lost, leaving, nullptr, patient_until}, out);
+        fencing.observe(at_time(now), {spec, &decision, b, alone, spec.timing.permit_with_drift(), certain, lost, leaving, nullptr, patient_until}, out);
         std::vector<std::string> names;
         for (auto const& e : out)
             if (auto const* f = std::get_if<effect::Fence>(&e)) names.push_back(f->device), id = f->id;
