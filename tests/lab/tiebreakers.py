@@ -119,11 +119,18 @@ class Pair:
         """Ends every fault, and returns the owner of web when the nodes have joined."""
         self.run.lab.heal()
 
+        def is_fencing():
+            return any("/run/lab/fence" in process.arguments for node in self.nodes for process in node.processes())
+
         def look():
+            # A fencing that has begun cuts the power even if the nodes have rejoined meanwhile.
+            if is_fencing():
+                return None
             for node in self.nodes:
                 if not node.on():
                     node.power_on()
-            return self.run.settled(limit=0.2)
+            owner = self.run.settled(limit=0.2)
+            return not is_fencing() and owner
 
         return self.run.node(self.wait("the pair to recover", look))
 
