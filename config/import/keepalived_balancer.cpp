@@ -1,0 +1,146 @@
+// Turns virtual_server and real_server into <virtual-server> and <real-server>.
+#include "config/characters.hpp"
+#include "config/import/keepalived_node.hpp"
+
+namespace clusterd::importing {
+namespace {
+
+// The value from the innermost block that has the keyword.
+std::string inherited_word(std::initializer_list<Statement*> outer_to_inner, std::string_view keyword, std::string value) {
+    for (Statement* const block : outer_to_inner) value = block->take_word(keyword, value);
+    return value;
+}
+
+std::string host_and_port(std::string const& address, std::string const& port) {
+    return (address.find(':') == std::string::npos ? address : "[" + address + "]") + ":" + port;
+}
+
+// "200 201 202" and "200-202" become "200-202". The result is empty if the codes are not one range.
+std::string status_range(std::vector<std::string> const& codes) {
+    if (codes.size() == 1) return codes[0];
+    std::int64_t const first = codes.empty() ? 0 : whole_number(codes[0]).value_or(0);
+    for (std::size_t index = 0; index < codes.size(); ++index)
+        if (whole_number(codes[index]) != first + static_cast<std::int64_t>(index)) return {};
+    return codes.empty() ? "" : codes.front() + "-" + codes.back();
+}
+
+void read_url(Statement& checker, Element& real, Draft& draft) {
+    std::vector<Statement*> const urls = checker.take_all("url");
+    for (std::size_t index = 1; index < urls.size(); ++index)
+        draft.list(*urls[index], Level::differs, "a real server has one check, so only the first URL is checked");
+    if (urls.empty()) return;
+    real.set("path", urls[0]->take_word("path")).set("status", "200-299");
+    if (Statement* const codes = urls[0]->take("status_code")) {
+        if (std::string const range = status_range(codes->words); !range.empty())
+            real.set("status", range);
+        else
+            draft.list(*codes, Level::differs, "only one range of status codes can be expressed, so 200-299 is used");
+    }
+}
+
+}  // namespace
+
+void KeepalivedNode::add_virtual_servers() {
+    for (Statement* const server : root_.take_all("virtual_server")) {
+        if (server->word() == "group") {
+            draft_.list(*server, Level::differs, "virtual server groups have no translation. Write one virtual_server per address");
+            continue;
+        }
+        Element const element = virtual_server(*server);
+        group_for(*server, element.get("address")).members.push_back(element);
+    }
+}
+
+VrrpGroup& KeepalivedNode::group_for(Statement const& server, std::string const& address) {
+    for (VrrpGroup& group : groups) {
+        draft_.spend(10 * group.members.size() + 1);
+        for (Element const& member : group.members)
+            if (member.tag == "ip-address" && (" " + member.get("address")).find(" " + address + "/") != std::string::npos) return group;
+    }
+    if (groups.empty()) {
+        VrrpGroup& group = groups.emplace_back();
+        group.name = group.identity = "balancer";
+        group.place = server.place;
+        group.preempts = false;
+    }
+    draft_.remark(server, address.empty() && groups.size() == 1 ? Level::note : Level::differs,
+                  "no instance has this address, so the virtual server runs only on the owner of the group " + groups[0].name);
+    return groups[0];
+}
+
+Element KeepalivedNode::virtual_server(Statement& server) {
+    bool const by_mark = server.word() == "fwmark";
+    Element element = draft_.element("virtual-server", server.place).set("name", "balancer-" + server.word(1));
+    if (by_mark) {
+        element.set("fwmark", server.word(1));
+        if (Statement* const protocol = server.take("protocol")) draft_.list(*protocol, Level::ignored, "the mark selects the packets");
+    } else {
+        element.set("address", server.word()).set("port", server.word(1));
+        element.set("protocol", ascii_lower(server.take_word("protocol", "UDP")));
+    }
+    element.set("scheduler", server.take_word("lvs_sched", server.take_word("lb_algo", "wlc")));
+    Statement const* method = server.take("lb_kind");
+    if (Statement const* const newer = server.take("lvs_method")) method = newer;
+    element.set("method", method != nullptr ? ascii_lower(method->word()) : "nat");
+    if (method != nullptr && method->words.size() > 1) draft_.remark(*method, Level::differs, "the tunnel options are left out");
+    if (Statement const* const persistence = server.take("persistence_timeout"); persistence != nullptr && persistence->word() != "0")
+        element.set("persistence", persistence->words.empty() ? "6min" : keepalived_seconds(persistence->word()));
+    if (Statement const* const sorry = server.take("sorry_server"))
+        element.set("sorry-server", host_and_port(sorry->word(), sorry->words.size() > 1 ? sorry->word(1) : server.word(1)));
+    for (Statement* const real : server.take_all("real_server")) element.children.push_back(real_server(*real, server));
+    return element;
+}
+
+Element KeepalivedNode::real_server(Statement& real, Statement& server) {
+    draft_.spend(server.children.size());
+    Element element = draft_.element("real-server", real.place).set("address", real.word());
+    element.set("port", real.word(1) == "0" ? "" : real.word(1));
+    element.set("weight", inherited_word({&server, &real}, "weight", "1")).set("check", "none");
+    for (Statement& checker : real.children) {
+        if (!is_one_of(checker.keyword, "TCP_CHECK HTTP_GET SSL_GET DNS_CHECK MISC_CHECK PING_CHECK SMTP_CHECK")) continue;
+        if (element.get("check") != "none") {
+            draft_.list(checker, Level::differs, "a real server has one check, so only its first check is translated");
+            continue;
+        }
+        checker.fate = Fate::consumed;
+        std::initializer_list<Statement*> const blocks{&server, &real, &checker};
+        element.set("every", keepalived_seconds(inherited_word(blocks, "delay_loop", "60")));
+        element.set("timeout", keepalived_seconds(inherited_word(blocks, "connect_timeout", "5")));
+        std::string const usual_retries = checker.keyword == "MISC_CHECK" ? "0" : checker.keyword == "DNS_CHECK" ? "3" : "1";
+        std::string const retries = checker.take_word("nb_get_retry", inherited_word(blocks, "retry", usual_retries));
+        element.set("failures", std::to_string(whole_number(retries).value_or(1) + 1));
+        add_real_check(checker, element);
+    }
+    return element;
+}
+
+void KeepalivedNode::add_real_check(Statement& checker, Element& real) {
+    auto const use_command = [&](std::vector<std::string> const& command) {
+        real.set("check", "command").set("command", command.empty() ? "" : draft_.command(command, checker));
+    };
+    if (checker.keyword == "MISC_CHECK") {
+        Statement* const path = checker.take("misc_path");
+        use_command(path != nullptr ? as_user(script_command(*path), checker.take("user")) : std::vector<std::string>());
+        real.set("timeout", keepalived_seconds(checker.take_word("misc_timeout", real.get("every"))));
+        return;
+    }
+    std::string const address = checker.take_word("connect_ip", real.get("address"));
+    std::string const port = checker.take_word("connect_port", real.get("port"));
+    bool const elsewhere = address != real.get("address") || port != real.get("port");
+    if (checker.keyword == "PING_CHECK") return use_command({"ping", "-q", "-c", "1", address});
+    if (checker.keyword == "SMTP_CHECK") draft_.remark(checker, Level::differs, "only the TCP connection is checked, not the greeting");
+    if (is_one_of(checker.keyword, "TCP_CHECK SMTP_CHECK")) {
+        if (elsewhere) return use_command({"bash", "-c", R"(: <"/dev/tcp/$1/$2")", "bash", address, port});
+        real.set("check", "tcp");
+        return;
+    }
+    if (elsewhere) draft_.remark(checker, Level::differs, "the check uses the real server's own address and port");
+    if (checker.keyword == "DNS_CHECK") {
+        real.set("check", "dns");
+        return;
+    }
+    real.set("check", checker.keyword == "SSL_GET" ? "https" : "http");
+    read_url(checker, real, draft_);
+}
+
+}  // namespace clusterd::importing

@@ -1,0 +1,75 @@
+// Translates one node's keepalived configuration. keepalived.cpp combines the results of both nodes.
+#pragma once
+
+#include "config/import/keepalived_syntax.hpp"
+
+namespace clusterd::importing {
+
+// A vrrp_sync_group with its instances, or a vrrp_instance that is in no sync group.
+struct VrrpGroup {
+    std::string name;
+    Place place;
+    std::string identity;  // Both nodes' files have the same value for the same group, even if the names differ.
+    std::int64_t priority = 100;
+    bool starts_as_master = false;
+    bool preempts = true;
+    std::vector<Element> members;  // Their names are not unique yet.
+};
+
+class KeepalivedNode {
+public:
+    // Consumes the statements below `root` that it can translate.
+    KeepalivedNode(Statement& root, Draft& draft);
+
+    std::vector<VrrpGroup> groups;
+    std::string router_id;
+    std::string own_address;
+    std::string peer_address;
+
+private:
+    struct Definition {
+        Statement* statement = nullptr;
+        bool used = false;
+    };
+    // How a track_... block applies to a group.
+    struct Tracking {
+        VrrpGroup& group;
+        bool weights_apply = true;
+    };
+
+    // keepalived_instances.cpp
+    void read_globals();
+    void add_sync_group(Statement& sync, std::map<std::string, Statement*>& instances);
+    void add_instance(Statement& instance, Tracking const& tracking);
+    void read_election(Statement& instance, VrrpGroup& group, bool is_first);
+    void read_peers(Statement& instance);
+
+    // keepalived_addresses.cpp
+    void add_addresses(Statement& instance, std::string const& interface, VrrpGroup& group);
+    void add_route(Statement& entry, VrrpGroup& group);
+
+    // keepalived_scripts.cpp
+    void add_checks(Statement& owner, Tracking const& tracking);
+    void add_check(Statement& entry, std::string const& kind, Tracking const& tracking);
+    std::vector<std::string> check_command(Statement& definition, Element& check);
+    std::vector<std::string> script_command(Statement& statement);
+    std::vector<std::string> as_user(std::vector<std::string> command, Statement const* user) const;
+    void add_hooks(Statement& owner, VrrpGroup& group);
+
+    // keepalived_balancer.cpp
+    void add_virtual_servers();
+    Element virtual_server(Statement& server);
+    Element real_server(Statement& real, Statement& server);
+    void add_real_check(Statement& checker, Element& real);
+    VrrpGroup& group_for(Statement const& server, std::string const& address);
+
+    Statement& root_;
+    Draft& draft_;
+    std::map<std::string, Definition> definitions_;  // The key is the track_... keyword, a space and the name.
+    Statement const* script_user_ = nullptr;
+};
+
+// keepalived's "1.5" as "1500ms". Text that is not a number is returned unchanged, so that validation reports it.
+std::string keepalived_seconds(std::string const& text);
+
+}  // namespace clusterd::importing

@@ -1,0 +1,154 @@
+// Turns keepalived's track_... blocks into health checks of the group, and its notify scripts into hooks.
+#include "config/import/keepalived_node.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+
+namespace clusterd::importing {
+namespace {
+
+struct TrackWeight {
+    std::int64_t value = 0;
+    bool reversed = false;
+
+    void read(std::vector<std::string> const& words) {
+        for (std::string const& word : words) {
+            value = whole_number(word).value_or(value);
+            if (word == "reverse" || word == "noreverse") reversed = word == "reverse";
+        }
+    }
+};
+
+std::vector<std::string> process_command(Statement& definition) {
+    Statement const* const process = definition.take("process");
+    std::vector<std::string> const words = process != nullptr ? process->words : definition.words;
+    bool const whole_line = definition.take("full_command") != nullptr || words.size() > 1;
+    std::string pattern;
+    for (std::string const& word : words) {
+        if (!pattern.empty()) pattern += ' ';
+        for (char const character : word) {
+            if (std::string_view(".[]()*+?{}|^$\\").find(character) != std::string_view::npos) pattern += '\\';
+            pattern += character;
+        }
+    }
+    std::vector<std::string> command{"pgrep", whole_line ? "-f" : "-x", whole_line ? "^" + pattern + "( |$)" : pattern};
+    std::string const quorum = definition.take_word("quorum", "1");
+    if (quorum == "1") return command;
+    return {"sh", "-c", R"sh(test "$(pgrep -c "$1" "$2")" -ge "$3")sh", "sh", command[1], command[2], quorum};
+}
+
+bool is_shell_operator(std::string const& word) {
+    return is_one_of(word, "| || && ; < > >> 2>&1 &> >/* 2>/* &>/*");
+}
+
+}  // namespace
+
+std::vector<std::string> KeepalivedNode::script_command(Statement& statement) {
+    std::vector<std::string> command = split_keepalived_command(statement.word());
+    if (command.empty()) {
+        draft_.list(statement, Level::ignored, "the command is empty");
+        return {};
+    }
+    // keepalived passes this form to a shell, and /dev/tcp works only in Bash.
+    if (command[0].starts_with('<')) return {"bash", "-c", statement.word()};
+    if (std::any_of(command.begin(), command.end(), is_shell_operator)) {
+        draft_.remark(statement, Level::note,
+                      "the command has shell syntax, so clusterd runs it with sh -c, as old versions of keepalived did. Current "
+                      "versions pass | and > to the program as arguments");
+        return {"sh", "-c", statement.word()};
+    }
+    return command;
+}
+
+std::vector<std::string> KeepalivedNode::as_user(std::vector<std::string> command, Statement const* user) const {
+    if (user == nullptr) user = script_user_;
+    if (command.empty() || user == nullptr || user->words.empty() || user->word() == "root") return command;
+    std::vector<std::string> prefix{"runuser", "-u", user->word()};
+    std::string const group = user->word(1).substr(user->word(1).starts_with(':') ? 1 : 0);
+    if (!group.empty()) prefix.insert(prefix.end(), {"-g", group});
+    prefix.emplace_back("--");
+    command.insert(command.begin(), prefix.begin(), prefix.end());
+    return command;
+}
+
+// Also sets the timing attributes of `check`.
+std::vector<std::string> KeepalivedNode::check_command(Statement& definition, Element& check) {
+    draft_.spend(10 * definition.children.size());
+    if (definition.keyword == "vrrp_track_process") return process_command(definition);
+    if (definition.keyword != "vrrp_script")
+        return {"sh", "-c", R"sh(test ! -s "$1" || test "$(cat "$1")" -eq 0)sh", "sh", definition.take_word("file")};
+    std::string const interval = keepalived_seconds(definition.take_word("interval", "1"));
+    std::string const timeout = definition.take_word("timeout", "0");
+    check.set("every", interval).set("timeout", timeout == "0" ? interval : keepalived_seconds(timeout));
+    check.set("failures", definition.take_word("fall", "1")).set("rise", definition.take_word("rise", "1"));
+    Statement* const script = definition.take("script");
+    if (script == nullptr) return {};
+    if (script->words.size() > 1)
+        draft_.remark(*script, Level::note, "keepalived ignores the arguments because the command has no quotes, and so does the import");
+    return as_user(script_command(*script), definition.take("user"));
+}
+
+void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracking const& tracking) {
+    Element check = draft_.element("health", entry.place).set("type", "command").set("label", valid_name(entry.keyword));
+    check.set("command", "?").set("failures", "1");
+    std::vector<std::string> command = carrier_command(entry.keyword);
+    TrackWeight weight{kind == "track_file" ? 1 : 0};
+    if (kind != "track_interface") {
+        auto const found = definitions_.find(kind + " " + entry.keyword);
+        if (found == definitions_.end())
+            return draft_.list(entry, Level::note, "no check of this name is defined, so keepalived ignores the line too");
+        found->second.used = true;
+        command = check_command(*found->second.statement, check);
+        if (Statement const* const written = found->second.statement->take("weight")) weight.read(written->words);
+    }
+    weight.read(entry.words);
+    if (command.empty()) return draft_.list(entry, Level::ignored, "the check has no command");
+    if (weight.value != 0 && !tracking.weights_apply)
+        return draft_.list(entry, Level::note, "keepalived ignores a weighted check of an instance in a sync group, and so does the import");
+    if (kind == "track_file" && weight.value != 0) {
+        if ((weight.value > 0) != weight.reversed)
+            return draft_.list(entry, Level::differs, "a file whose number raises the priority has no translation");
+        weight.reversed = false;
+        draft_.remark(entry, Level::note, "any number other than 0 counts as one failure; the number does not multiply the weight");
+    }
+    if (weight.reversed) command.insert(command.begin(), {"sh", "-c", "! \"$@\"", "sh"});
+    check.set("command", draft_.command(command, entry));
+    check.set("weight", weight.value == 0 ? "" : std::to_string(std::abs(weight.value)));
+    if (weight.value == 0)
+        draft_.remark(entry, Level::note, "if the check fails on both nodes, clusterd keeps the group online, unlike keepalived");
+    std::vector<Element>& members = tracking.group.members;
+    draft_.spend(members.size());
+    auto const same = [&](Element const& member) { return member.attributes == check.attributes; };
+    if (std::none_of(members.begin(), members.end(), same)) members.push_back(check);
+}
+
+void KeepalivedNode::add_checks(Statement& owner, Tracking const& tracking) {
+    for (char const* const kind : {"track_script", "track_process", "track_file", "track_interface"})
+        for (Statement* const entry : owner.take_entries(kind)) add_check(*entry, kind, tracking);
+}
+
+void KeepalivedNode::add_hooks(Statement& owner, VrrpGroup& group) {
+    constexpr std::pair<char const*, char const*> transitions[] = {{"notify_master", "start"},
+                                                                   {"notify_backup", "stop"},
+                                                                   {"notify_fault", "fail"},
+                                                                   {"notify_stop", "shutdown"},
+                                                                   {"notify", "start stop fail shutdown"}};
+    std::string const default_user = script_user_ != nullptr ? script_user_->word() : "";
+    for (auto const& [keyword, events] : transitions) {
+        Statement* const notify = owner.take(keyword);
+        std::vector<std::string> const command = notify != nullptr ? script_command(*notify) : std::vector<std::string>();
+        if (command.empty()) continue;
+        std::string const user = notify->words.size() > 1 ? notify->word(1) : default_user;
+        if (notify->words.size() > 2) draft_.remark(*notify, Level::note, "the hook runs with the user's own groups");
+        // keepalived sets no time limit for a notify script, so the hook gets a generous one.
+        Element hook = draft_.element("hook", notify->place).set("on", events).set("command", draft_.command(command, *notify));
+        hook.set("timeout", "1min").set("user", user == "root" ? "" : user);
+        if (notify->keyword == "notify" && owner.keyword == "vrrp_sync_group")
+            hook.set("on", "start stop fail").set("arguments", "keepalived-group").set("instance", owner.word());
+        else if (notify->keyword == "notify")
+            hook.set("arguments", "keepalived").set("instance", owner.word()).set("priority", owner.take_word("priority"));
+        group.members.push_back(hook);
+    }
+}
+
+}  // namespace clusterd::importing

@@ -1,0 +1,227 @@
+// Forms clusterd's groups from Pacemaker's groups and from its colocation and order constraints.
+#include "config/characters.hpp"
+#include "config/import/pacemaker_cluster.hpp"
+
+#include <algorithm>
+
+namespace clusterd::importing {
+namespace {
+
+bool names_replica(Reference const& reference) {
+    return is_one_of(reference.qualifier, "slave unpromoted");
+}
+
+std::int64_t relation_score(Statement& constraint, bool is_order) {
+    std::string const kind = ascii_lower(constraint.take_word("kind"));
+    std::int64_t const score = parse_score(constraint.take_word("score", is_order ? "inf" : "0")).value_or(0);
+    if (!is_order) return score;
+    constraint.take("symmetrical");
+    return (kind.empty() ? score > 0 : kind == "mandatory") ? infinite_score : 0;
+}
+
+}  // namespace
+
+std::vector<std::size_t> PacemakerCluster::resolve(std::string const& id, Statement& constraint) {
+    auto const found = members_.find(id);
+    if (found == members_.end()) {
+        draft_.remark(constraint, Level::differs, "'" + id.substr(0, 64) + "' is not a primitive, a group or a clone, and is left out");
+        return {};
+    }
+    draft_.spend(10 * found->second.size());
+    return found->second;
+}
+
+// Each resource of one set is related to each resource of the next set. A sequential set is split into sets of one resource.
+std::vector<std::vector<Reference>> PacemakerCluster::reference_sets(Statement& constraint, bool is_order) {
+    std::vector<std::vector<Reference>> sets;
+    using Names = std::array<char const*, 4>;
+    Names const names = is_order ? Names{"first", "first-action", "then", "then-action"} : Names{"rsc", "rsc-role", "with-rsc", "with-rsc-role"};
+    for (std::size_t at = 0; at < names.size() && constraint.keyword != "rsc_location"; at += 2) {
+        if (Statement const* const resource = constraint.take(names[at]))
+            sets.push_back({{resolve(resource->word(), constraint), ascii_lower(constraint.take_word(names[at + 1]))}});
+    }
+    for (Statement* const set : constraint.take_all("resource_set")) {
+        bool const sequential = is_true(set->take_word("sequential", "true"));
+        std::string const qualifier = ascii_lower(set->take_word(is_order ? "action" : "role"));
+        if (Statement* const all = set->take("require-all"); all != nullptr && !is_true(all->word()))
+            draft_.list(*all, Level::differs, "all resources of the set are required. To require only one, write 'or' in 'depends'");
+        if (!sequential) sets.emplace_back();
+        for (Statement const* const member : set->take_all("resource_ref")) {
+            if (sequential) sets.emplace_back();
+            sets.back().push_back({resolve(member->word(), constraint), qualifier});
+        }
+    }
+    return sets;
+}
+
+void PacemakerCluster::read_relation(Statement& constraint, bool is_order) {
+    std::int64_t const score = relation_score(constraint, is_order);
+    std::vector<std::vector<Reference>> const sets = reference_sets(constraint, is_order);
+    auto const has_kind = [&](Reference const& side, Primitive::Kind kind) {
+        return std::any_of(side.primitives.begin(), side.primitives.end(), [&](std::size_t index) { return primitives_[index].kind == kind; });
+    };
+    auto const add = [&](Reference const& first, Reference const& second) {
+        draft_.spend(50 + 10 * (first.primitives.size() + second.primitives.size()));
+        Relation relation{&constraint, first, second, is_order, score};
+        bool const lost = has_kind(first, Primitive::Kind::dropped) || has_kind(second, Primitive::Kind::dropped);
+        for (Reference* const side : {&relation.first, &relation.second}) {
+            std::erase_if(side->primitives, [&](std::size_t index) { return primitives_[index].kind != Primitive::Kind::resource; });
+            for (std::size_t const index : side->primitives) primitives_[index].stopped = primitives_[index].stopped || lost;
+        }
+        if (!relation.first.primitives.empty() && !relation.second.primitives.empty())
+            relations_.push_back(relation);
+        else
+            draft_.remark(constraint, lost ? Level::differs : Level::ignored, "one side is not a resource of the result");
+    };
+    if (sets.size() < 2) draft_.remark(constraint, Level::ignored, "the constraint relates no two resources");
+    for (std::size_t index = 1; index < sets.size(); ++index)
+        for (Reference const& first : sets[index - 1])
+            for (Reference const& second : sets[index]) add(first, second);
+}
+
+std::size_t PacemakerCluster::representative(std::size_t index) {
+    while (primitives_[index].joined != index) index = primitives_[index].joined = primitives_[primitives_[index].joined].joined;
+    return index;
+}
+
+// A group is represented by a plain clone only if the group has nothing but plain clones.
+void PacemakerCluster::join(std::size_t one, std::size_t other) {
+    one = representative(one);
+    other = representative(other);
+    if (std::pair(primitives_[other].plain_clone(), other) < std::pair(primitives_[one].plain_clone(), one)) std::swap(one, other);
+    primitives_[other].joined = one;
+}
+
+void PacemakerCluster::form_groups() {
+    for (Statement const* const group : root_.take_all("group")) {
+        std::optional<std::size_t> previous;
+        bool lacks_member = false;
+        for (std::size_t const index : members_[group->word()]) {
+            lacks_member = lacks_member || primitives_[index].kind == Primitive::Kind::dropped;
+            if (primitives_[index].kind != Primitive::Kind::resource) continue;
+            primitives_[index].stopped = primitives_[index].stopped || lacks_member;
+            if (previous) join(index, *previous);
+            if (previous) add_dependency(index, *previous);
+            previous = index;
+        }
+    }
+    // A clone runs on both nodes anyway, so a clone must not tie two groups together. It joins the first group that needs it.
+    for (bool const for_clones : {false, true}) {
+        for (Relation const& relation : relations_) {
+            std::size_t const first = representative(relation.first.primitives[0]);
+            std::size_t const second = representative(relation.second.primitives[0]);
+            bool const together = !relation.is_order && relation.score > 0 && !names_replica(relation.first) && !names_replica(relation.second);
+            bool const has_clone = primitives_[first].plain_clone() || primitives_[second].plain_clone();
+            bool const names_clone = primitives_[relation.first.primitives[0]].plain_clone() || primitives_[relation.second.primitives[0]].plain_clone();
+            if (for_clones ? has_clone && (together || relation.is_order) : together && !names_clone) join(first, second);
+        }
+    }
+}
+
+// Returns false if the dependency would close a cycle.
+bool PacemakerCluster::add_dependency(std::size_t dependent, std::size_t needed) {
+    std::set<std::size_t> seen{needed};
+    for (std::vector<std::size_t> open{needed}; !open.empty();) {
+        std::set<std::size_t> const& below = primitives_[open.back()].depends;
+        open.pop_back();
+        draft_.spend(below.size());
+        for (std::size_t const index : below)
+            if (seen.insert(index).second) open.push_back(index);
+    }
+    if (seen.contains(dependent)) return false;
+    primitives_[dependent].depends.insert(needed);
+    return true;
+}
+
+void PacemakerCluster::relate_groups(Relation const& relation, std::size_t subject, char const* attribute, std::string const& value) {
+    Element& group = groups_.at(representative(subject));
+    if (group.get(attribute).empty() || group.get(attribute) == value)
+        group.set(attribute, value);
+    else
+        draft_.remark(*relation.statement, Level::differs, std::string("a group has only one '") + attribute + "', so this is left out");
+}
+
+void PacemakerCluster::apply_order(Relation const& order) {
+    Statement const& statement = *order.statement;
+    std::size_t const needed = order.first.primitives.back();
+    std::size_t const dependent = order.second.primitives.front();
+    if (is_one_of(order.first.qualifier, "stop demote") || is_one_of(order.second.qualifier, "stop demote"))
+        return draft_.remark(statement, Level::note, "clusterd stops resources in the reverse order of their start");
+    if (representative(needed) != representative(dependent)) {
+        relate_groups(order, dependent, "after", groups_.at(representative(needed)).get("name"));
+        if (order.score > 0)
+            draft_.remark(statement, Level::differs, "'after' orders only the start. The later group keeps running if the first one stops");
+        return;
+    }
+    if (primitives_[dependent].plain_clone() && !primitives_[needed].plain_clone())
+        return draft_.remark(statement, Level::differs, "a clone can depend only on other clones, so this order is left out");
+    if (!add_dependency(dependent, needed))
+        return draft_.remark(statement, Level::differs, "this order contradicts another order, and is left out");
+    if (order.score == 0) draft_.remark(statement, Level::note, "the order becomes a dependency, so it is no longer optional");
+}
+
+void PacemakerCluster::apply_colocation(Relation const& colocation) {
+    Statement const& statement = *colocation.statement;
+    std::size_t const first = colocation.first.primitives[0];
+    std::size_t const second = colocation.second.primitives[0];
+    bool const same_group = representative(first) == representative(second);
+    if (colocation.score == 0) return draft_.remark(statement, Level::ignored, "the score is 0");
+    if (same_group && colocation.score > 0 && !names_replica(colocation.first) && !names_replica(colocation.second)) {
+        if (colocation.score < infinite_score) draft_.remark(statement, Level::note, "the resources are in one group, so they never part");
+    } else if (same_group) {
+        draft_.remark(statement, Level::differs, "other constraints keep these resources on one node, so this one is left out");
+    } else if (colocation.score < 0) {
+        relate_groups(colocation, first, "apart", groups_.at(representative(second)).get("name"));
+        if (colocation.score <= -infinite_score)
+            draft_.remark(statement, Level::differs, "if only one node is left, clusterd runs both groups there");
+    } else if (names_replica(colocation.second) || names_replica(colocation.first)) {
+        bool const forward = names_replica(colocation.second);
+        relate_groups(colocation, forward ? first : second, "follows-replica", primitives_[forward ? second : first].element.get("name"));
+    } else {
+        draft_.remark(statement, Level::differs, "the clone belongs to another group, so a failure of the clone does not move this group");
+    }
+}
+
+void PacemakerCluster::write_groups() {
+    std::map<std::size_t, std::vector<std::size_t>> members;
+    for (std::size_t index = 0; index < primitives_.size(); ++index) {
+        Primitive const& primitive = primitives_[index];
+        if (primitive.kind == Primitive::Kind::resource) members[representative(index)].push_back(index);
+        if (primitive.kind == Primitive::Kind::probe && primitive.statement->fate != Fate::listed)
+            draft_.list(*primitive.statement, Level::note, "no translated rule uses the result of this probe");
+    }
+    for (auto const& [leader, indexes] : members) {
+        auto const named = std::find_if(indexes.begin(), indexes.end(), [&](std::size_t index) { return primitives_[index].group != nullptr; });
+        Statement& source = named != indexes.end() ? *primitives_[*named].group : *primitives_[leader].statement;
+        Element group = draft_.element("group", source.place);
+        group.set("name", draft_.unique_name(source.word() + (named != indexes.end() ? "" : "-group")));
+        place_group(indexes, group);
+        groups_.emplace(leader, group);
+    }
+    for (Relation const& relation : relations_) relation.is_order ? apply_order(relation) : apply_colocation(relation);
+    for (auto const& [leader, indexes] : members) write_group(indexes, groups_.at(leader));
+}
+
+void PacemakerCluster::write_group(std::vector<std::size_t> const& members, Element& group) {
+    std::vector<Element> checks;
+    std::size_t stopped = 0;
+    for (std::size_t const index : members) {
+        Primitive& primitive = primitives_[index];
+        std::string depends;
+        for (std::size_t const needed : primitive.depends) depends += (depends.empty() ? "" : " ") + primitives_[needed].element.get("name");
+        protect(primitive);
+        group.children.push_back(primitive.element.set("depends", depends));
+        checks.insert(checks.end(), primitive.checks.begin(), primitive.checks.end());
+        stopped += primitive.stopped ? 1 : 0;
+    }
+    group.children.insert(group.children.end(), checks.begin(), checks.end());
+    if (stopped > 0) {
+        group.set("start", "manual");
+        draft_.report(group.origin, stopped < members.size() ? Level::differs : Level::note,
+                      "group " + group.get("name") + " gets start=\"manual\", because a resource is stopped, is unmanaged, or needs "
+                      "a resource that is left out");
+    }
+    draft_.groups.push_back(group);
+}
+
+}  // namespace clusterd::importing
