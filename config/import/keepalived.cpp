@@ -26,8 +26,9 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
      "nftables* lvs_flush* promote_secondaries vrrp_startup_delay warmup ha_suspend snmp_name log_all_failures init_file init_fail "
      "alpha omega use_symlink_paths notify_deleted",
      Level::ignored, "this setting concerns only the keepalived daemon itself"},
-    {"nat_mask", Level::ignored, "current versions of keepalived ignore this statement too"},
-    {"delay_loop connect_timeout retry", Level::ignored, "no check uses this value"},
+    {"nat_mask lvs_sync_daemon_inteface", Level::ignored, "current versions of keepalived ignore this statement too"},
+    {"delay_loop connect_timeout retry inhibit_on_failure virtualhost", Level::ignored, "no check uses this value"},
+    {"default_interface", Level::ignored, "this setting applies only to static addresses"},
     {"delay_before_retry", Level::note, "clusterd repeats a failed check at the check's normal interval"},
     {"preempt_delay", Level::note, "the group fails back as soon as its preferred node is ready, without this delay"},
     {"dont_track_primary", Level::differs, "a group always leaves a node on which the interface of an address has no carrier"},
@@ -38,7 +39,7 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
     {"static_ipaddress static_routes static_rules", Level::differs,
      "these do not move between the nodes. Put them into each node's own network configuration"},
     {"virtual_rules", Level::differs, "there is no resource type for routing rules. Use a <script> that runs 'ip rule'"},
-    {"lvs_sync_daemon*", Level::differs, "clusterd does not start the IPVS sync daemon. Run 'ipvsadm --start-daemon' at boot"},
+    {"lvs_sync_daemon lvs_sync_daemon_interface", Level::differs, "clusterd does not start the IPVS sync daemon. Run 'ipvsadm --start-daemon' at boot"},
     {"digest regex*", Level::differs, "the check looks only at the status code, not at the content"},
     {"bfd_instance track_bfd", Level::differs, "clusterd does not speak BFD. Use a <health type=\"ping\"> in the group"},
 };

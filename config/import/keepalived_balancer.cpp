@@ -29,6 +29,7 @@ void read_url(Statement& checker, Element& real, Draft& draft) {
     for (std::size_t index = 1; index < urls.size(); ++index)
         draft.list(*urls[index], Level::differs, "a real server has one check, so only the first URL is checked");
     if (urls.empty()) return;
+    real.set("host", urls[0]->take_word("virtualhost", real.get("host")));
     real.set("path", urls[0]->take_word("path")).set("status", "200-299");
     if (Statement* const codes = urls[0]->take("status_code")) {
         if (std::string const range = status_range(codes->words); !range.empty())
@@ -38,9 +39,29 @@ void read_url(Statement& checker, Element& real, Draft& draft) {
     }
 }
 
+void dismiss_sync_daemon(Statement& root, Draft& draft) {
+    for (Statement& block : root.children) {
+        for (Statement& statement : block.children)
+            if (is_one_of(statement.keyword, "lvs_sync_daemon lvs_sync_daemon_interface"))
+                draft.list(statement, Level::note, "the file has no virtual_server, so clusterd does not start the IPVS sync daemon");
+    }
+}
+
+void read_dns_query(Statement& checker, Element& real, Draft& draft) {
+    std::string const name = checker.take_word("name", ".");
+    std::string const type = ascii_lower(checker.take_word("type", "SOA"));
+    if (name != "." && is_one_of(type, "a aaaa")) {
+        real.set("check", "dns").set("dns-name", name).set("record", type == "a" ? "A" : "AAAA");
+        return;
+    }
+    real.set("check", "tcp");
+    draft.remark(checker, Level::differs, "the DNS check needs a name of the type A or AAAA, so only a TCP connection is checked");
+}
+
 }  // namespace
 
 void KeepalivedNode::add_virtual_servers() {
+    if (root_.take_all("virtual_server").empty()) return dismiss_sync_daemon(root_, draft_);
     for (Statement* const server : root_.take_all("virtual_server")) {
         if (server->word() == "group") {
             draft_.list(*server, Level::differs, "virtual server groups have no translation. Write one virtual_server per address");
@@ -109,6 +130,11 @@ Element KeepalivedNode::real_server(Statement& real, Statement& server) {
         std::string const usual_retries = checker.keyword == "MISC_CHECK" ? "0" : checker.keyword == "DNS_CHECK" ? "3" : "1";
         std::string const retries = checker.take_word("nb_get_retry", inherited_word(blocks, "retry", usual_retries));
         element.set("failures", std::to_string(whole_number(retries).value_or(1) + 1));
+        if (is_one_of(checker.keyword, "HTTP_GET SSL_GET")) element.set("host", inherited_word(blocks, "virtualhost", ""));
+        for (Statement* const block : {&server, &real}) {
+            if (Statement const* const inhibit = block->take("inhibit_on_failure"))
+                element.set("on-failure", inhibit->words.empty() || is_true(inhibit->word()) ? "drain" : "");
+        }
         add_real_check(checker, element);
     }
     return element;
@@ -125,22 +151,18 @@ void KeepalivedNode::add_real_check(Statement& checker, Element& real) {
         return;
     }
     std::string const address = checker.take_word("connect_ip", real.get("address"));
-    std::string const port = checker.take_word("connect_port", real.get("port"));
-    bool const elsewhere = address != real.get("address") || port != real.get("port");
     if (checker.keyword == "PING_CHECK") return use_command({"ping", "-q", "-c", "1", address});
+    if (address != real.get("address")) draft_.remark(checker, Level::differs, "the check uses the real server's own address");
+    if (std::string const port = checker.take_word("connect_port"); port != real.get("port")) real.set("check-port", port);
     if (checker.keyword == "SMTP_CHECK") draft_.remark(checker, Level::differs, "only the TCP connection is checked, not the greeting");
-    if (is_one_of(checker.keyword, "TCP_CHECK SMTP_CHECK")) {
-        if (elsewhere) return use_command({"bash", "-c", R"(: <"/dev/tcp/$1/$2")", "bash", address, port});
+    if (is_one_of(checker.keyword, "HTTP_GET SSL_GET")) {
+        real.set("check", checker.keyword == "SSL_GET" ? "https" : "http");
+        read_url(checker, real, draft_);
+    } else if (checker.keyword == "DNS_CHECK") {
+        read_dns_query(checker, real, draft_);
+    } else {
         real.set("check", "tcp");
-        return;
     }
-    if (elsewhere) draft_.remark(checker, Level::differs, "the check uses the real server's own address and port");
-    if (checker.keyword == "DNS_CHECK") {
-        real.set("check", "dns");
-        return;
-    }
-    real.set("check", checker.keyword == "SSL_GET" ? "https" : "http");
-    read_url(checker, real, draft_);
 }
 
 }  // namespace clusterd::importing

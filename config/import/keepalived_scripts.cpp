@@ -80,7 +80,7 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
     std::string const interval = keepalived_seconds(definition.take_word("interval", "1"));
     std::string const timeout = definition.take_word("timeout", "0");
     check.set("every", interval).set("timeout", timeout == "0" ? interval : keepalived_seconds(timeout));
-    check.set("failures", definition.take_word("fall", "1")).set("rise", definition.take_word("rise", "1"));
+    check.set("failures", definition.take_word("fall", "1")).set("rise", definition.take_word("rise"));
     Statement* const script = definition.take("script");
     if (script == nullptr) return {};
     if (script->words.size() > 1)
@@ -90,6 +90,7 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
 
 void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracking const& tracking) {
     Element check = draft_.element("health", entry.place).set("type", "command").set("label", valid_name(entry.keyword));
+    // The placeholder keeps the command in front of the timing attributes.
     check.set("command", "?").set("failures", "1");
     std::vector<std::string> command = carrier_command(entry.keyword);
     TrackWeight weight{kind == "track_file" ? 1 : 0};
@@ -139,6 +140,10 @@ void KeepalivedNode::add_hooks(Statement& owner, VrrpGroup& group) {
         std::vector<std::string> const command = notify != nullptr ? script_command(*notify) : std::vector<std::string>();
         if (command.empty()) continue;
         std::string const user = notify->words.size() > 1 ? notify->word(1) : default_user;
+        if (user.find_first_of(";|&/ ") != std::string::npos) {
+            draft_.list(*notify, Level::note, "the second word must be a user name, so keepalived never runs this script. It is left out");
+            continue;
+        }
         if (notify->words.size() > 2) draft_.remark(*notify, Level::note, "the hook runs with the user's own groups");
         // keepalived sets no time limit for a notify script, so the hook gets a generous one.
         Element hook = draft_.element("hook", notify->place).set("on", events).set("command", draft_.command(command, *notify));

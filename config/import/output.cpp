@@ -98,12 +98,15 @@ std::string Draft::add_quorum(Element& cluster) {
     std::string promise = lease_promise;
     if (!options_.quorum_disk.empty() || !options_.witness.empty()) {
         quorum.set("disk", options_.quorum_disk).set("url", options_.witness);
-    } else if (fences_both_nodes && options_.gateway.empty()) {
+    } else if (fences_both_nodes) {
+        if (!options_.gateway.empty()) report(whole_file(), Level::note, "--gateway is not used, because fencing promises more");
         quorum.set("fence", "yes");
         promise = fence_promise;
     } else if (!options_.gateway.empty()) {
         quorum.set("gateway", options_.gateway);
         promise = gateway_promise;
+        for (Element const& fence : std::exchange(fences, {}))
+            report(fence.origin, Level::differs, "only one node has a fence device, which the gateway vote cannot use. It is left out");
         for (Element const& group : groups) {
             if (!holds_data(group) && group.get("shares-data").empty()) continue;
             report(group.origin, Level::differs,

@@ -97,7 +97,11 @@ void PacemakerCluster::add_settings(Statement& owner, std::string_view kind, Set
         draft_.spend(10 * set->children.size());
     }
     std::multimap<std::int64_t, Statement*, std::greater<>> by_score;
-    for (Statement* const set : sets) by_score.emplace(parse_score(set->take_word("$score")).value_or(0), set);
+    for (Statement* const set : sets) {
+        std::int64_t const score = parse_score(set->take_word("$score")).value_or(0);
+        // Pacemaker reads the set with this id before all others.
+        by_score.emplace(set->word() == "cib-bootstrap-options" ? infinite_score + 1 : score, set);
+    }
     for (auto const& [score, set] : by_score) {
         if (set->take("$rule") != nullptr) draft_.list(*set, Level::differs, "these values depend on a rule, and are left out");
         if (set->fate == Fate::listed) continue;

@@ -72,6 +72,13 @@ bool adjust_luks(Primitive& primitive, Element& element, Draft& /*draft*/) {
     return is_one_of(primitive.parameters.peek("crypt_type"), "luks luks1 luks2") && element.get("device").starts_with('/');
 }
 
+bool adjust_zfs(Primitive& primitive, Element& element, Draft& /*draft*/) {
+    std::vector<std::string> const arguments = split_at(primitive.parameters.peek("importargs"), " ");
+    bool const names_directory = arguments.size() == 2 && arguments[0] == "-d";
+    if (names_directory) element.set("device-directory", arguments[1]);
+    return arguments.empty() || names_directory;
+}
+
 bool adjust_container(Primitive& primitive, Element& element, Draft& draft) {
     auto const options = split_words(element.get("options"));
     auto const is_reserved = [](std::string const& word) { return is_one_of(word, "--name* --restart* --rm --detach* -d --cgroups*"); };
@@ -119,7 +126,7 @@ constexpr NativeType native_types[] = {
     {"LVM", "lvm", "volgrpname:volume-group exclusive", "tag", adjust_lvm},
     {"LVM-activate", "lvm", "vgname:volume-group lvname:logical-volume vg_access_mode activation_mode", "tag", adjust_lvm},
     {"crypt", "luks", "encrypted_dev:device crypt_dev:mapping key_file:key-file crypt_type", "force_stop", adjust_luks},
-    {"ZFS", "zfs", "pool:pool", "importforce", nullptr},
+    {"ZFS", "zfs", "pool:pool importargs", "importforce", adjust_zfs},
     {"docker podman", "container", "image:image run_opts:options run_cmd:command", "name allow_pull force_kill", adjust_container},
     {"VirtualDomain", "vm", "config:config hypervisor", "migrat* autoset_utilization_*", adjust_vm},
     {"Route", "route", "destination:destination gateway:gateway device:interface source:source table:table", "family", adjust_route},
@@ -231,7 +238,8 @@ void PacemakerCluster::protect(Primitive& primitive) {
     if (element.tag == "ocf" && !primitive.cloned) {
         ResourceSpec resource;
         resource.attributes["agent"] = element.get("agent");
-        needs_protection = ocf_outlives_permit({}, resource).has_value();
+        // Nothing is known about an agent from elsewhere, and Pacemaker waited for fencing before it recovered any resource.
+        needs_protection = draft_.fences_both_nodes || ocf_outlives_permit({}, resource).has_value();
     }
     if (!needs_protection || (element.tag == "filesystem" && element.get("device").starts_with("/dev/drbd"))) return;
     element.set("protection", draft_.fences_both_nodes ? "fence" : "permit");

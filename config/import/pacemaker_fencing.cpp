@@ -77,8 +77,6 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
             draft_.list(*pair, Level::ignored, "clusterd decides itself when and how to call the fence agent");
     }
     if (argument != "none" && !parameters.has("plug") && !parameters.has("port") && !is_one_of(device.type, single_machine_agents)) {
-        if (plug.find(',') != std::string::npos)
-            draft_.remark(*device.statement, Level::differs, "a node has several outlets. Check that the agent switches all of them");
         fence.children.push_back(draft_.element("param", fence.origin).set("name", argument).set("value", plug));
     }
     device.fences.push_back(fence);

@@ -11,6 +11,26 @@ bool names_replica(Reference const& reference) {
     return is_one_of(reference.qualifier, "slave unpromoted");
 }
 
+bool names_stop(Reference const& reference) {
+    return is_one_of(reference.qualifier, "stop demote");
+}
+
+// The members in an order in which each one follows the members that it depends on.
+std::vector<std::size_t> in_start_order(std::vector<std::size_t> const& members, std::vector<Primitive> const& primitives) {
+    std::vector<std::size_t> ordered;
+    std::set<std::size_t> placed;
+    for (std::vector<std::size_t> open(members.rbegin(), members.rend()); !open.empty();) {
+        std::size_t const index = open.back();
+        std::size_t const waiting = open.size();
+        for (std::size_t const needed : primitives[index].depends)
+            if (!placed.contains(needed)) open.push_back(needed);
+        if (open.size() > waiting) continue;
+        open.pop_back();
+        if (placed.insert(index).second) ordered.push_back(index);
+    }
+    return ordered;
+}
+
 std::int64_t relation_score(Statement& constraint, bool is_order) {
     std::string const kind = ascii_lower(constraint.take_word("kind"));
     std::int64_t const score = parse_score(constraint.take_word("score", is_order ? "inf" : "0")).value_or(0);
@@ -143,10 +163,12 @@ void PacemakerCluster::relate_groups(Relation const& relation, std::size_t subje
 
 void PacemakerCluster::apply_order(Relation const& order) {
     Statement const& statement = *order.statement;
-    std::size_t const needed = order.first.primitives.back();
-    std::size_t const dependent = order.second.primitives.front();
-    if (is_one_of(order.first.qualifier, "stop demote") || is_one_of(order.second.qualifier, "stop demote"))
-        return draft_.remark(statement, Level::note, "clusterd stops resources in the reverse order of their start");
+    // A resource that stops first is the one that depends on the other.
+    bool const stops = names_stop(order.first);
+    std::size_t const needed = (stops ? order.second : order.first).primitives.back();
+    std::size_t const dependent = (stops ? order.first : order.second).primitives.front();
+    if (names_stop(order.first) != names_stop(order.second))
+        return draft_.remark(statement, Level::differs, "an order between a start and a stop has no translation");
     if (representative(needed) != representative(dependent)) {
         relate_groups(order, dependent, "after", groups_.at(representative(needed)).get("name"));
         if (order.score > 0)
@@ -156,7 +178,8 @@ void PacemakerCluster::apply_order(Relation const& order) {
     if (primitives_[dependent].plain_clone() && !primitives_[needed].plain_clone())
         return draft_.remark(statement, Level::differs, "a clone can depend only on other clones, so this order is left out");
     if (!add_dependency(dependent, needed))
-        return draft_.remark(statement, Level::differs, "this order contradicts another order, and is left out");
+        return draft_.remark(statement, order.score > 0 ? Level::differs : Level::note,
+                             "this order is left out, because resources always stop in the reverse order of their start");
     if (order.score == 0) draft_.remark(statement, Level::note, "the order becomes a dependency, so it is no longer optional");
 }
 
@@ -198,8 +221,10 @@ void PacemakerCluster::write_groups() {
         place_group(indexes, group);
         groups_.emplace(leader, group);
     }
+    // If two orders contradict each other, the mandatory one and the one about starts win.
+    std::stable_partition(relations_.begin(), relations_.end(), [](Relation const& each) { return each.score > 0 && !names_stop(each.first); });
     for (Relation const& relation : relations_) relation.is_order ? apply_order(relation) : apply_colocation(relation);
-    for (auto const& [leader, indexes] : members) write_group(indexes, groups_.at(leader));
+    for (auto const& [leader, indexes] : members) write_group(in_start_order(indexes, primitives_), groups_.at(leader));
 }
 
 void PacemakerCluster::write_group(std::vector<std::size_t> const& members, Element& group) {

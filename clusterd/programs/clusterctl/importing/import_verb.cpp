@@ -40,6 +40,15 @@ importing::NodeAddresses parse_node_argument(std::string const& text) {
     return node;
 }
 
+// An option that can be repeated takes all following words, so a file after the last --node arrives as a node.
+ImportArguments with_trailing_files(ImportArguments arguments) {
+    auto const is_node = [](std::string const& word) { return word != "-" && access(word.c_str(), F_OK) != 0; };
+    auto const files = std::stable_partition(arguments.nodes.begin(), arguments.nodes.end(), is_node);
+    arguments.files.insert(arguments.files.begin(), files, arguments.nodes.end());
+    arguments.nodes.erase(files, arguments.nodes.end());
+    return arguments;
+}
+
 importing::ImportOptions checked_import_options(ImportArguments const& arguments) {
     importing::ImportOptions options = arguments.options;
     for (std::string const& node : arguments.nodes) options.nodes.push_back(parse_node_argument(node));
@@ -155,6 +164,7 @@ int import_keepalived_files(ImportArguments const& arguments, Options const& opt
 
 int import_pacemaker_file(ImportArguments const& arguments, Options const& options) {
     importing::ImportOptions import_options = checked_import_options(arguments);
+    if (arguments.files.size() > 1) throw Stop{exit_usage, "give one file, because both nodes have the same CIB"};
     importing::InputFile const file = arguments.files.empty() ? query_cib() : read_import_input(arguments.files[0]);
     if (arguments.files.empty() && import_options.nodes.empty()) {
         if (auto const nodes = query_corosync_nodes(); nodes.size() == 2) import_options.nodes = nodes;
@@ -193,14 +203,14 @@ void add_import(Syntax const& app, Options const& options, Chosen& chosen) {
     Syntax const keepalived = import_verb.add_subcommand("keepalived", "Translate one node's keepalived.conf, or the files of both nodes");
     keepalived.add_option("FILE", arguments->files, "The files, in the order of the --node options").required().type_name("FILE");
     add_import_options(keepalived, *arguments);
-    keepalived.callback([&options, &chosen, arguments] { chosen = [&options, arguments] { return import_keepalived_files(*arguments, options); }; });
+    keepalived.callback([&options, &chosen, arguments] { chosen = [&options, arguments] { return import_keepalived_files(with_trailing_files(*arguments), options); }; });
 
     Syntax const pacemaker = import_verb.add_subcommand("pacemaker", "Translate a Pacemaker configuration");
     pacemaker.add_option("FILE", arguments->files, "A CIB in XML, or the output of 'crm configure show' (default: the running cluster)")
         .expected(0, 1)
         .type_name("FILE");
     add_import_options(pacemaker, *arguments);
-    pacemaker.callback([&options, &chosen, arguments] { chosen = [&options, arguments] { return import_pacemaker_file(*arguments, options); }; });
+    pacemaker.callback([&options, &chosen, arguments] { chosen = [&options, arguments] { return import_pacemaker_file(with_trailing_files(*arguments), options); }; });
 }
 
 }  // namespace clusterd::tool

@@ -1,0 +1,188 @@
+#include "tests/unit/import/import_testing.hpp"
+
+#include <fnmatch.h>
+#include <map>
+
+namespace clusterd::importing {
+namespace {
+
+using testing::HasSubstr;
+using testing::Not;
+
+Result<Imported> try_keepalived(std::vector<std::string> const& texts, ImportOptions const& options = two_nodes(),
+                                std::map<std::string, std::string> const& others = {}) {
+    auto const match = [&](std::string const& pattern) {
+        std::vector<std::string> paths;
+        for (auto const& [path, text] : others)
+            if (fnmatch(pattern.c_str(), path.c_str(), FNM_PATHNAME) == 0) paths.push_back(path);
+        return paths;
+    };
+    std::vector<InputFile> files;
+    for (std::string const& text : texts) files.push_back({files.empty() ? "/k/a.conf" : "/k/b.conf", text});
+    return import_keepalived(files, options, {match, [&](std::string const& path) { return Result<std::string>(others.at(path)); }});
+}
+
+Imported keepalived(std::vector<std::string> const& texts) {
+    return value_of(try_keepalived(texts));
+}
+
+// The first line of `more` is line 4.
+std::string instance(std::string const& more) {
+    return "vrrp_instance web {\n interface eth0\n virtual_ipaddress { 10.0.0.5/24 }\n" + more + "\n}\n";
+}
+
+std::string tracking(int priority, std::string const& weight) {
+    return instance("priority " + std::to_string(priority) + "\ntrack_script {\n proxy\n}") +
+           "vrrp_script proxy {\n script \"pidof haproxy\"\n interval 1.5\n" + weight + "\n}\n";
+}
+
+TEST(ImportKeepalived, TheUsualPairBecomesAGroupWithAWeightedCheck) {
+    Imported const imported = keepalived({tracking(100, "weight 2"), tracking(101, "weight 2")});
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(<group name="web" preferred="beta" failback="immediate">
+    <ip-address name="web-ip" address="10.0.0.5/24" interface="eth0"/>
+    <health type="command" label="proxy" command="pidof haproxy" failures="1" every="1500ms" timeout="1500ms" weight="2"/>
+  </group>)"));
+}
+
+TEST(ImportKeepalived, AWeightThatCannotMoveTheAddressUnderKeepalivedDiffers) {
+    EXPECT_THAT(findings_of(keepalived({tracking(150, "weight -50"), tracking(100, "weight -50")})), HasSubstr("a.conf:6: differs"));
+    EXPECT_EQ(findings_of(keepalived({tracking(150, "weight -51"), tracking(100, "weight -51")})), "");
+    EXPECT_EQ(findings_of(keepalived({tracking(150, ""), tracking(100, "")})), "");
+}
+
+TEST(ImportKeepalived, NopreemptCountsOnlyWithoutStateMaster) {
+    EXPECT_THAT(keepalived({instance("nopreempt\nstate BACKUP")}).xml, Not(HasSubstr("failback")));
+    EXPECT_THAT(keepalived({instance("nopreempt\nstate MASTER")}).xml, HasSubstr(R"(preferred="alpha" failback="immediate")"));
+}
+
+TEST(ImportKeepalived, AnUnknownStatementIsListedAtEveryDepth) {
+    Imported const imported = keepalived({"novel 1\nglobal_defs {\n novel 2\n}\n" + instance("novel {\n inner\n}") +
+                                          "virtual_server 10.0.0.5 80 {\n real_server 10.0.1.1 80 {\n TCP_CHECK {\n novel\n}\n}\n}"});
+    for (char const* const line : {"1", "3", "8", "15"})
+        EXPECT_THAT(findings_of(imported), HasSubstr("a.conf:" + std::string(line) + ": differs: novel"));
+    EXPECT_EQ(imported.worst(), Level::differs);
+}
+
+TEST(ImportKeepalived, ARepeatedStatementIsListed) {
+    EXPECT_THAT(findings_of(keepalived({instance("priority 1\npriority 2")}), Level::ignored), HasSubstr("a.conf:4: ignored: priority"));
+}
+
+TEST(ImportKeepalived, ConditionsDescribeBothNodesInOneFile) {
+    auto const imported = value_of(try_keepalived({R"($NET=192.0.2
+vrrp_instance web {
+    @one interface eth0
+    @two interface ens18
+    @one $PRIORITY=90
+    @^one $PRIORITY=110
+    priority $PRIORITY ! a comment
+    @one unicast_src_ip ${NET}.1 # another comment
+    @two unicast_src_ip ${NET}.2
+    virtual_ipaddress
+    {
+        ~SEQ(HOST, 10, 2, 12) ${NET}.$HOST
+    }
+})"},
+                                                  {}));
+    EXPECT_THAT(imported.xml, HasSubstr("<node name=\"two\">\n    <link address=\"192.0.2.2\"/>"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(preferred="two")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(address="192.0.2.10/32 192.0.2.12/32" interface="one=eth0 two=ens18")"));
+    EXPECT_THAT(findings_of(imported), HasSubstr("without a third vote"));
+}
+
+TEST(ImportKeepalived, AMultiLineDefinitionIsExpandedForEachValueOfAList) {
+    Imported const imported = keepalived({"$ONE= \\\nvrrp_instance i${N} { \\\n interface eth0 \\\n $A=10.0.${N}.1 \\\n"
+                                          " virtual_ipaddress { \\\n $A \\\n } \\\n}\n~LST(N, 4, 7) $ONE\n"});
+    EXPECT_THAT(imported.xml, HasSubstr(R"(name="i4-ip" address="10.0.4.1/32")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(name="i7-ip" address="10.0.7.1/32")"));
+}
+
+TEST(ImportKeepalived, AnIncludeIsRelativeToTheIncludingFile) {
+    auto const imported = value_of(try_keepalived({"include d/*.conf\ninclude absent.conf"}, two_nodes(),
+                                                  {{"/k/d/1.conf", "include deeper"}, {"/k/d/deeper", instance("novel")}}));
+    EXPECT_THAT(findings_of(imported), HasSubstr("/k/d/deeper:4: differs: novel"));
+    EXPECT_THAT(findings_of(imported), HasSubstr("/k/a.conf:2: differs: include: no file matches /k/absent.conf"));
+}
+
+TEST(ImportKeepalived, ADifferenceBetweenTheNodesIsReportedInBothFiles) {
+    std::string const findings = findings_of(keepalived({instance("notify_master /bin/one"), instance("notify_master /bin/two")}));
+    EXPECT_THAT(findings, HasSubstr("a.conf:4: differs"));
+    EXPECT_THAT(findings, HasSubstr("b.conf:4: differs"));
+}
+
+TEST(ImportKeepalived, TheFileIsAssignedToTheNodeThatHasItsAddress) {
+    EXPECT_THAT(keepalived({instance("state MASTER\nunicast_src_ip 192.0.2.2")}).xml, HasSubstr(R"(preferred="beta")"));
+}
+
+TEST(ImportKeepalived, ASyncGroupHasOneOwnerAndIgnoresItsInstancesWeights) {
+    Imported const imported = keepalived({tracking(100, "weight 2") + R"(vrrp_sync_group both {
+    group { web }
+    group { inside }
+    notify /bin/tell
+}
+vrrp_instance inside {
+    interface eth1
+    use_vmac
+    virtual_router_id 51
+    virtual_ipaddress { 10.1.0.1/24 }
+    virtual_routes {
+        default via 10.1.0.9 or 10.1.0.8 metric 5
+        blackhole 10.9.0.0/16
+    }
+})"});
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(imported.xml, Not(HasSubstr("<health")));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(virtual-mac="00:00:5e:00:01:33")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(destination="0.0.0.0/0" gateway="10.1.0.9 10.1.0.8" depends="web-ip inside-ip")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(type="blackhole")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(arguments="keepalived-group" instance="both")"));
+}
+
+TEST(ImportKeepalived, AVirtualServerGetsKeepalivedsDefaults) {
+    Imported const imported = keepalived({instance("") + R"(virtual_server 10.0.0.5 80{
+    delay_loop 6
+    real_server 10.0.1.1 8080 {
+        HTTP_GET {
+            connect_port 81
+            url {
+                path /up
+                status_code 200 201
+            }
+        }
+    }
+})"});
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(port="80" protocol="udp" scheduler="wlc" method="nat")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(check="http" every="6s" timeout="5s" failures="2" check-port="81" path="/up" status="200-201")"));
+}
+
+TEST(ImportKeepalived, ArgumentsStayText) {
+    Imported const imported = keepalived({instance(R"x(notify_master "/bin/tell 'a b' \"<$(id)>\" c\x20d #e" nobody)x")});
+    EXPECT_THAT(imported.xml, HasSubstr(R"(command="/bin/tell 'a b' '&quot;&lt;$(id)&gt;&quot;' 'c d' '#e'")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(user="nobody")"));
+}
+
+TEST(ImportKeepalived, ASecretReachesOnlyASecretFile) {
+    Imported const imported = keepalived({instance("authentication {\n auth_pass hunter1\n}\nnotify \"/bin/tell --password hunter2\"")});
+    EXPECT_THAT(imported.xml + findings_of(imported, Level::ignored), Not(HasSubstr("hunter")));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(command="/bin/sh /etc/clusterd/secrets/tell-command")"));
+    ASSERT_EQ(imported.secrets.size(), 1U);
+    EXPECT_EQ(imported.secrets[0].content, "exec env -- /bin/tell --password hunter2 \"$@\"\n");
+}
+
+TEST(ImportKeepalived, AnInvalidValueIsAnErrorAtItsOwnLine) {
+    EXPECT_THAT(findings_of(keepalived({instance("virtual_ipaddress {\n${vip}\n}")})), HasSubstr("a.conf:5: error: ${vip}"));
+    EXPECT_THAT(findings_of(keepalived({instance("virtual_ipaddress {\n10.0.1.0/24 dev eth1\n}")})), HasSubstr("a.conf:5: error"));
+}
+
+TEST(ImportKeepalived, HugeAndEndlessInputIsRefused) {
+    EXPECT_THAT(error_of(try_keepalived({std::string(max_input_bytes + 1, '\n')})), HasSubstr("4 MiB"));
+    EXPECT_THAT(error_of(try_keepalived({"$A=$A\n$A"})), HasSubstr("a.conf:2: includes or variables are nested"));
+    EXPECT_THAT(error_of(try_keepalived({"include x"}, {}, {{"/k/x", "include x"}})), HasSubstr("nested"));
+    EXPECT_THAT(error_of(try_keepalived({"~SEQ(A,999) ~SEQ(B,999) x"})), HasSubstr("100,000"));
+    EXPECT_THAT(error_of(try_keepalived({repeated("a {\n", 40)})), HasSubstr("a.conf:33: blocks are nested"));
+    EXPECT_THAT(error_of(try_keepalived({"global_defs {\n}"})), HasSubstr("nothing to import"));
+}
+
+}  // namespace
+}  // namespace clusterd::importing
