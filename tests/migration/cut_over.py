@@ -59,7 +59,6 @@ def from_pacemaker(pair):
     shell(pair, pair.alpha, """crm_attribute --name maintenance-mode --update true
         crm_resource --wait
         crm_resource --force-stop --resource web-server
-        crm_resource --force-stop --resource web-ip
         clusterctl apply --yes /run/lab/imported.xml""")
     for node in (pair.beta, pair.alpha):
         for program in ("pacemakerd", "corosync"):
@@ -74,7 +73,7 @@ def back_to_pacemaker(pair):
              lambda: pair.look(pair.alpha).find(".//resource[@id='web-server'][@active='true']") is not None, limit=180, every=1)
     shell(pair, pair.alpha, """crm_resource --wait
         clusterctl apply --yes /run/lab/cluster.xml
-        crm_resource --force-start --resource web-ip
+        ip address add 10.77.0.100/24 dev eth0
         crm_resource --force-start --resource web-server
         crm_attribute --name maintenance-mode --delete""")
     pair.stable_owners(3, ["alpha"])
