@@ -21,7 +21,7 @@ inline constexpr std::size_t max_elements = 20'000;       // This limit applies 
 struct Place {
     std::string file;
     int line = 0;  // 0 means the file as a whole.
-    auto operator<=>(Place const&) const = default;
+    auto operator<=>(Place const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 misreads the comparison.
 };
 
 enum class Level : std::uint8_t {
@@ -36,7 +36,7 @@ struct Finding {
     Place place;
     Level level = Level::note;
     std::string message;
-    auto operator<=>(Finding const&) const = default;
+    auto operator<=>(Finding const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 misreads the comparison.
 };
 
 struct SecretFile {
@@ -78,7 +78,8 @@ struct IncludedFiles {
 };
 
 // `files` has one file, or one file for each node.
-Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOptions const& options, IncludedFiles const& included);
+Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOptions const& options,
+                                   IncludedFiles const& included);
 
 // `file` is a CIB in XML, or the output of `crm configure show`.
 Result<Imported> import_pacemaker(InputFile const& file, ImportOptions const& options);

@@ -39,7 +39,8 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
     {"static_ipaddress static_routes static_rules", Level::differs,
      "these do not move between the nodes. Put them into each node's own network configuration"},
     {"virtual_rules", Level::differs, "there is no resource type for routing rules. Use a <script> that runs 'ip rule'"},
-    {"lvs_sync_daemon lvs_sync_daemon_interface", Level::differs, "clusterd does not start the IPVS sync daemon. Run 'ipvsadm --start-daemon' at boot"},
+    {"lvs_sync_daemon lvs_sync_daemon_interface", Level::differs,
+     "clusterd does not start the IPVS sync daemon. Run 'ipvsadm --start-daemon' at boot"},
     {"digest regex*", Level::differs, "the check looks only at the status code, not at the content"},
     {"bfd_instance track_bfd", Level::differs, "clusterd does not speak BFD. Use a <health type=\"ping\"> in the group"},
 };
@@ -62,7 +63,8 @@ std::vector<std::string> config_ids(std::vector<std::string> const& in_file, Dra
         if (in_file.size() > 2)
             throw Refusal{draft.whole_file(), "the @ conditions name more than two nodes. Choose two with --node NAME=ADDRESS"};
         if (!ids.empty())
-            draft.report(draft.whole_file(), Level::note, "no --node is named like an @ condition, so the first node is @" + in_file[0]);
+            draft.report(draft.whole_file(), Level::note,
+                         "no --node is named like an @ condition, so the first node is @" + in_file[0]);
         ids = in_file;
     }
     for (std::string const& id : in_file)
@@ -99,7 +101,8 @@ bool belongs_to_second_node(KeepalivedNode const& first, std::vector<NodeAddress
 // Afterwards, the node at each index of Draft::nodes is the node of the input at that index.
 void choose_keepalived_nodes(std::vector<NodeInput> const& inputs, std::deque<KeepalivedNode> const& views, Draft& draft) {
     draft.nodes = draft.options().nodes;
-    if (inputs[0].file.condition_ids.empty() && belongs_to_second_node(views[0], draft.nodes)) std::swap(draft.nodes[0], draft.nodes[1]);
+    if (inputs[0].file.condition_ids.empty() && belongs_to_second_node(views[0], draft.nodes))
+        std::swap(draft.nodes[0], draft.nodes[1]);
     bool const distinct_ids = views.size() == 2 && views[0].router_id != views[1].router_id;
     for (std::size_t index = draft.nodes.size(); index < 2; ++index) {
         std::string name = index < inputs.size() ? inputs[index].name : "";
@@ -121,7 +124,8 @@ bool equal_except_interface(Element const& one, Element const& other) {
         return element.tag == "health" ? element.set("label", "").attributes : element.attributes;
     };
     return one.tag == other.tag && compared(one) == compared(other) &&
-           std::equal(one.children.begin(), one.children.end(), other.children.begin(), other.children.end(), equal_except_interface);
+           std::equal(one.children.begin(), one.children.end(), other.children.begin(), other.children.end(),
+                      equal_except_interface);
 }
 
 // Both nodes get the same configuration, so only an interface name can differ between them.
@@ -129,13 +133,16 @@ void merge_members(VrrpGroup& group, VrrpGroup const& peer, Draft& draft) {
     std::vector<Element> rest = peer.members;
     for (Element& member : group.members) {
         draft.spend(20 * rest.size());
-        auto const same = std::find_if(rest.begin(), rest.end(), [&](Element const& each) { return equal_except_interface(member, each); });
+        auto const same =
+            std::find_if(rest.begin(), rest.end(), [&](Element const& each) { return equal_except_interface(member, each); });
         if (same == rest.end()) {
-            draft.report(member.origin, Level::differs, "only " + draft.nodes[0].name + " has this, but clusterd uses it on both nodes");
+            draft.report(member.origin, Level::differs,
+                         "only " + draft.nodes[0].name + " has this, but clusterd uses it on both nodes");
             continue;
         }
         if (std::string const interface = same->get("interface"); interface != member.get("interface"))
-            member.set("interface", draft.nodes[0].name + "=" + member.get("interface") + " " + draft.nodes[1].name + "=" + interface);
+            member.set("interface",
+                       draft.nodes[0].name + "=" + member.get("interface") + " " + draft.nodes[1].name + "=" + interface);
         rest.erase(same);
     }
     std::vector<Element> added;
@@ -167,9 +174,11 @@ void compare_weights(VrrpGroup const& group, VrrpGroup const* peer, Draft& draft
         if (!group.preempts && (peer == nullptr || !peer->preempts))
             draft.report(member.origin, Level::differs, moves + ". keepalived does not, because of nopreempt");
         else if (peer == nullptr)
-            draft.report(member.origin, Level::note, moves + ". To compare the weight with both priorities, import both nodes' files");
+            draft.report(member.origin, Level::note,
+                         moves + ". To compare the weight with both priorities, import both nodes' files");
         else if (weight <= std::abs(group.priority - peer->priority))
-            draft.report(member.origin, Level::differs, moves + ". keepalived does not, because the priorities differ by at least the weight");
+            draft.report(member.origin, Level::differs,
+                         moves + ". keepalived does not, because the priorities differ by at least the weight");
     }
     if (has_unweighted && sum >= default_weight)
         draft.report(group.place, Level::differs, "a check without a weight counts as 100, so the weighted checks can outweigh it");
@@ -218,12 +227,14 @@ void add_vrrp_groups(std::deque<KeepalivedNode> const& views, Draft& draft) {
     for (VrrpGroup const& group : views[0].groups) {
         draft.spend(others.size());
         auto peer = std::find_if(others.begin(), others.end(), [&](auto const& each) { return each.identity == group.identity; });
-        if (peer == others.end()) peer = std::find_if(others.begin(), others.end(), [&](auto const& each) { return each.name == group.name; });
+        if (peer == others.end())
+            peer = std::find_if(others.begin(), others.end(), [&](auto const& each) { return each.name == group.name; });
         add_vrrp_group(group, peer == others.end() ? nullptr : &*peer, draft);
         if (peer != others.end())
             others.erase(peer);
         else if (views.size() > 1)
-            draft.report(group.place, Level::differs, "only one node has " + group.name + ", but clusterd can run it on both nodes");
+            draft.report(group.place, Level::differs,
+                         "only one node has " + group.name + ", but clusterd can run it on both nodes");
     }
     for (VrrpGroup& group : others) {
         draft.report(group.place, Level::differs, "only one node has " + group.name + ", but clusterd can run it on both nodes");
@@ -234,7 +245,8 @@ void add_vrrp_groups(std::deque<KeepalivedNode> const& views, Draft& draft) {
 
 }  // namespace
 
-Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOptions const& options, IncludedFiles const& included) {
+Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOptions const& options,
+                                   IncludedFiles const& included) {
     if (files.empty() || files.size() > 2) return Error{"give one file, or one file for each of the two nodes"};
     try {
         Draft draft(options, files[0].path);

@@ -45,7 +45,8 @@ void append_address(Element const& address, std::vector<Element>& members) {
         Element& previous = members.back();
         Element merged = address;
         merged.set("address", previous.get("address"));
-        if (merged.attributes == previous.attributes && address.get("label").empty() && merged.get("address").size() < longest_list) {
+        if (merged.attributes == previous.attributes && address.get("label").empty() &&
+            merged.get("address").size() < longest_list) {
             previous.set("address", previous.get("address") + " " + address.get("address"));
             return;
         }
@@ -110,7 +111,8 @@ void KeepalivedNode::add_addresses(Statement& instance, std::string const& inter
             Element address = draft_.element("ip-address", entry->place).set("name", instance.word() + "-ip");
             if (!read_address_entry(*entry, address, draft_)) continue;
             if (address.get("interface").empty()) address.set("interface", interface);
-            if (use_vmac != nullptr && mac.empty()) mac = virtual_mac(*use_vmac, instance, entry->keyword.find(':') != std::string::npos);
+            if (use_vmac != nullptr && mac.empty())
+                mac = virtual_mac(*use_vmac, instance, entry->keyword.find(':') != std::string::npos);
             if (address.get("interface") == interface) address.set("virtual-mac", mac);
             if (!address.get("virtual-mac").empty() && !address.get("label").empty()) {
                 address.set("label", "");
@@ -134,7 +136,8 @@ void KeepalivedNode::add_route(Statement& entry, VrrpGroup& group) {
     std::string destination;
     for (std::size_t at = 0; at < words.size();) {
         std::size_t const length = read_route_option(std::span(words).subspan(at), route, hops);
-        if (length == 0 && destination.empty() && (words[at].starts_with("default") || words[at].find_first_of(".:") != std::string::npos))
+        if (length == 0 && destination.empty() &&
+            (words[at].starts_with("default") || words[at].find_first_of(".:") != std::string::npos))
             destination = words[at];
         else if (length == 0)
             return draft_.list(entry, Level::differs, "the option " + words[at] + " has no translation, so the route is left out");

@@ -43,7 +43,8 @@ void dismiss_sync_daemon(Statement& root, Draft& draft) {
     for (Statement& block : root.children) {
         for (Statement& statement : block.children)
             if (is_one_of(statement.keyword, "lvs_sync_daemon lvs_sync_daemon_interface"))
-                draft.list(statement, Level::note, "the file has no virtual_server, so clusterd does not start the IPVS sync daemon");
+                draft.list(statement, Level::note,
+                           "the file has no virtual_server, so clusterd does not start the IPVS sync daemon");
     }
 }
 
@@ -76,7 +77,8 @@ VrrpGroup& KeepalivedNode::group_for(Statement const& server, std::string const&
     for (VrrpGroup& group : groups) {
         draft_.spend(10 * group.members.size() + 1);
         for (Element const& member : group.members)
-            if (member.tag == "ip-address" && (" " + member.get("address")).find(" " + address + "/") != std::string::npos) return group;
+            if (member.tag == "ip-address" && (" " + member.get("address")).find(" " + address + "/") != std::string::npos)
+                return group;
     }
     if (groups.empty()) {
         VrrpGroup& group = groups.emplace_back();
@@ -94,7 +96,8 @@ Element KeepalivedNode::virtual_server(Statement& server) {
     Element element = draft_.element("virtual-server", server.place).set("name", "balancer-" + server.word(1));
     if (by_mark) {
         element.set("fwmark", server.word(1));
-        if (Statement* const protocol = server.take("protocol")) draft_.list(*protocol, Level::ignored, "the mark selects the packets");
+        if (Statement* const protocol = server.take("protocol"))
+            draft_.list(*protocol, Level::ignored, "the mark selects the packets");
     } else {
         element.set("address", server.word()).set("port", server.word(1));
         element.set("protocol", ascii_lower(server.take_word("protocol", "UDP")));
@@ -104,7 +107,8 @@ Element KeepalivedNode::virtual_server(Statement& server) {
     if (Statement const* const newer = server.take("lvs_method")) method = newer;
     element.set("method", method != nullptr ? ascii_lower(method->word()) : "nat");
     if (method != nullptr && method->words.size() > 1) draft_.remark(*method, Level::differs, "the tunnel options are left out");
-    if (Statement const* const persistence = server.take("persistence_timeout"); persistence != nullptr && persistence->word() != "0")
+    if (Statement const* const persistence = server.take("persistence_timeout");
+        persistence != nullptr && persistence->word() != "0")
         element.set("persistence", persistence->words.empty() ? "6min" : keepalived_seconds(persistence->word()));
     if (Statement const* const sorry = server.take("sorry_server"))
         element.set("sorry-server", host_and_port(sorry->word(), sorry->words.size() > 1 ? sorry->word(1) : server.word(1)));
@@ -154,7 +158,8 @@ void KeepalivedNode::add_real_check(Statement& checker, Element& real) {
     if (checker.keyword == "PING_CHECK") return use_command({"ping", "-q", "-c", "1", address});
     if (address != real.get("address")) draft_.remark(checker, Level::differs, "the check uses the real server's own address");
     if (std::string const port = checker.take_word("connect_port"); port != real.get("port")) real.set("check-port", port);
-    if (checker.keyword == "SMTP_CHECK") draft_.remark(checker, Level::differs, "only the TCP connection is checked, not the greeting");
+    if (checker.keyword == "SMTP_CHECK")
+        draft_.remark(checker, Level::differs, "only the TCP connection is checked, not the greeting");
     if (is_one_of(checker.keyword, "HTTP_GET SSL_GET")) {
         real.set("check", checker.keyword == "SSL_GET" ? "https" : "http");
         read_url(checker, real, draft_);

@@ -103,7 +103,8 @@ void KeepalivedNode::read_election(Statement& instance, VrrpGroup& group, bool i
     std::int64_t priority = 100;
     if (Statement const* const written = instance.take("priority")) {
         priority = whole_number(written->word()).value_or(priority);
-        if (!whole_number(written->word())) draft_.remark(*written, Level::error, "the value is not a number. Fill in the template");
+        if (!whole_number(written->word()))
+            draft_.remark(*written, Level::error, "the value is not a number. Fill in the template");
     }
     Statement const* const state = instance.take("state");
     if (state != nullptr && !is_one_of(state->word(), "MASTER BACKUP"))
@@ -129,6 +130,7 @@ void KeepalivedNode::read_peers(Statement& instance) {
     }
     int peers = 0;
     for (Statement* const peer : instance.take_entries("unicast_peer")) {
+        if (!peer->words.empty()) draft_.remark(*peer, Level::ignored, "only the first address of the line is used");
         if (peer->keyword == own_address) continue;
         if (peer_address.empty()) peer_address = peer->keyword;
         if (++peers > 1) draft_.list(*peer, Level::differs, "this is a third node, but a cluster has exactly two nodes");

@@ -171,9 +171,11 @@ private:
         if (open < close && close != std::string_view::npos) {
             std::string_view const written = text.substr(open + 1, close - open - 1);
             std::string const arguments = substitute(written).value_or(std::string(written));
-            rounds = text.starts_with("~LST") ? list_rounds(arguments) : sequence_rounds(arguments, text.starts_with("~SEQx"), place);
+            rounds =
+                text.starts_with("~LST") ? list_rounds(arguments) : sequence_rounds(arguments, text.starts_with("~SEQx"), place);
         }
-        if (rounds.empty()) throw Refusal{place, "the line must begin like ~SEQ(NAME, FIRST, STEP, LAST) or ~LST(NAME, VALUE, ...)"};
+        if (rounds.empty())
+            throw Refusal{place, "the line must begin like ~SEQ(NAME, FIRST, STEP, LAST) or ~LST(NAME, VALUE, ...)"};
         for (std::size_t round = 1; round < rounds.size(); ++round) {
             count(16 * rounds[0].size(), place);
             rounds[round].resize(rounds[0].size());

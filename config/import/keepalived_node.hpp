@@ -54,6 +54,7 @@ private:
     std::vector<std::string> check_command(Statement& definition, Element& check);
     std::vector<std::string> script_command(Statement& statement);
     std::vector<std::string> as_user(std::vector<std::string> command, Statement const* user) const;
+    std::optional<Element> hook_for(Statement& notify, char const* events);
     void add_hooks(Statement& owner, VrrpGroup& group);
 
     // keepalived_balancer.cpp

@@ -1,5 +1,7 @@
 // Turns keepalived's track_... blocks into health checks of the group, and its notify scripts into hooks.
 #include "config/import/keepalived_node.hpp"
+#include "config/secret_spans.hpp"
+#include "config/words.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -84,7 +86,8 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
     Statement* const script = definition.take("script");
     if (script == nullptr) return {};
     if (script->words.size() > 1)
-        draft_.remark(*script, Level::note, "keepalived ignores the arguments because the command has no quotes, and so does the import");
+        draft_.remark(*script, Level::note,
+                      "keepalived ignores the arguments because the command has no quotes, and so does the import");
     return as_user(script_command(*script), definition.take("user"));
 }
 
@@ -105,7 +108,8 @@ void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracki
     weight.read(entry.words);
     if (command.empty()) return draft_.list(entry, Level::ignored, "the check has no command");
     if (weight.value != 0 && !tracking.weights_apply)
-        return draft_.list(entry, Level::note, "keepalived ignores a weighted check of an instance in a sync group, and so does the import");
+        return draft_.list(entry, Level::note,
+                           "keepalived ignores a weighted check of an instance in a sync group, and so does the import");
     if (kind == "track_file" && weight.value != 0) {
         if ((weight.value > 0) != weight.reversed)
             return draft_.list(entry, Level::differs, "a file whose number raises the priority has no translation");
@@ -128,31 +132,43 @@ void KeepalivedNode::add_checks(Statement& owner, Tracking const& tracking) {
         for (Statement* const entry : owner.take_entries(kind)) add_check(*entry, kind, tracking);
 }
 
+std::optional<Element> KeepalivedNode::hook_for(Statement& notify, char const* events) {
+    std::vector<std::string> command = script_command(notify);
+    if (command.empty()) return std::nullopt;
+    Statement user = script_user_ != nullptr ? *script_user_ : Statement();
+    if (notify.words.size() > 1) user.words.assign(notify.words.begin() + 1, notify.words.end());
+    if (user.word().find_first_of(";|&/ ") != std::string::npos) {
+        draft_.list(notify, Level::note,
+                    "the second word must be a user name, so keepalived never runs this script. It is left out");
+        return std::nullopt;
+    }
+    // The attribute `user` names no group, and only root can read the file into which a command with a secret is moved.
+    if (user.words.size() > 1 || !find_secrets(join_words(command)).empty()) {
+        command = as_user(command, &user);
+        user.words.clear();
+    }
+    // keepalived sets no time limit for a notify script, so the hook gets a generous one.
+    Element hook = draft_.element("hook", notify.place).set("on", events).set("command", draft_.command(command, notify));
+    return hook.set("timeout", "1min").set("user", user.word() == "root" ? "" : user.word());
+}
+
 void KeepalivedNode::add_hooks(Statement& owner, VrrpGroup& group) {
-    constexpr std::pair<char const*, char const*> transitions[] = {{"notify_master", "start"},
-                                                                   {"notify_backup", "stop"},
-                                                                   {"notify_fault", "fail"},
-                                                                   {"notify_stop", "shutdown"},
-                                                                   {"notify", "start stop fail shutdown"}};
-    std::string const default_user = script_user_ != nullptr ? script_user_->word() : "";
+    bool const is_group = owner.keyword == "vrrp_sync_group";
+    std::pair<char const*, char const*> const transitions[] = {
+        {"notify_master", "start"},
+        {"notify_backup", "stop"},
+        {"notify_fault", "fail"},
+        {"notify_stop", "shutdown"},
+        {"notify", is_group ? "start stop fail" : "start stop fail shutdown"}};
     for (auto const& [keyword, events] : transitions) {
         Statement* const notify = owner.take(keyword);
-        std::vector<std::string> const command = notify != nullptr ? script_command(*notify) : std::vector<std::string>();
-        if (command.empty()) continue;
-        std::string const user = notify->words.size() > 1 ? notify->word(1) : default_user;
-        if (user.find_first_of(";|&/ ") != std::string::npos) {
-            draft_.list(*notify, Level::note, "the second word must be a user name, so keepalived never runs this script. It is left out");
-            continue;
+        std::optional<Element> hook = notify != nullptr ? hook_for(*notify, events) : std::nullopt;
+        if (!hook) continue;
+        if (notify->keyword == "notify") {
+            hook->set("arguments", is_group ? "keepalived-group" : "keepalived").set("instance", owner.word());
+            hook->set("priority", is_group ? "" : owner.take_word("priority"));
         }
-        if (notify->words.size() > 2) draft_.remark(*notify, Level::note, "the hook runs with the user's own groups");
-        // keepalived sets no time limit for a notify script, so the hook gets a generous one.
-        Element hook = draft_.element("hook", notify->place).set("on", events).set("command", draft_.command(command, *notify));
-        hook.set("timeout", "1min").set("user", user == "root" ? "" : user);
-        if (notify->keyword == "notify" && owner.keyword == "vrrp_sync_group")
-            hook.set("on", "start stop fail").set("arguments", "keepalived-group").set("instance", owner.word());
-        else if (notify->keyword == "notify")
-            hook.set("arguments", "keepalived").set("instance", owner.word()).set("priority", owner.take_word("priority"));
-        group.members.push_back(hook);
+        group.members.push_back(*hook);
     }
 }
 

@@ -82,7 +82,8 @@ bool holds_data(Element const& group) {
 
 Element Draft::node_element(NodeAddresses const& node) {
     Element result = element("node", whole_file()).set("name", node.name);
-    for (std::string const& address : node.addresses) result.children.push_back(element("link", whole_file()).set("address", address));
+    for (std::string const& address : node.addresses)
+        result.children.push_back(element("link", whole_file()).set("address", address));
     if (node.addresses.empty()) {
         // The placeholder is not an address, so nobody can start the cluster with it. The finding below replaces validation's.
         result.children.push_back(element("link", {}).set("address", "ADDRESS-OF-" + node.name));
@@ -106,7 +107,8 @@ std::string Draft::add_quorum(Element& cluster) {
         quorum.set("gateway", options_.gateway);
         promise = gateway_promise;
         for (Element const& fence : std::exchange(fences, {}))
-            report(fence.origin, Level::differs, "only one node has a fence device, which the gateway vote cannot use. It is left out");
+            report(fence.origin, Level::differs,
+                   "only one node has a fence device, which the gateway vote cannot use. It is left out");
         for (Element const& group : groups) {
             if (!holds_data(group) && group.get("shares-data").empty()) continue;
             report(group.origin, Level::differs,

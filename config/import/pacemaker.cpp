@@ -20,7 +20,8 @@ constexpr KnownKeywords known_pacemaker_keywords[] = {
      "shutdown-escalation crmd-* transition-delay join-* stop-orphan-* concurrent-fencing record-pending load-threshold "
      "cluster-ipc-limit enable-acl resource-discovery $score",
      Level::ignored, "this tunes Pacemaker's own daemons"},
-    {"no-quorum-policy", Level::ignored, "the third vote decides which node continues, and a node without quorum stops its resources"},
+    {"no-quorum-policy", Level::ignored,
+     "the third vote decides which node continues, and a node without quorum stops its resources"},
     {"stonith-* startup-fencing priority-fencing-delay fence-reaction", Level::ignored,
      "clusterd has no such setting; the <fence> elements and the third vote determine fencing"},
     {"clone-node-max master-node-max promoted-node-max notify interleave ordered clone-min globally-unique clone-max master-max "
@@ -33,7 +34,11 @@ constexpr KnownKeywords known_pacemaker_keywords[] = {
      "a running group stays on its node unless the group has the attribute 'failback'"},
     {"priority", Level::ignored, "clusterd always starts all groups"},
     {"multiple-active requires", Level::note, "clusterd's permits decide where a resource may run, and stop it everywhere else"},
-    {"utilization placement-strategy", Level::note, "clusterd does not place groups by capacity. One node must be able to run all groups"},
+    {"utilization placement-strategy", Level::note,
+     "clusterd does not place groups by capacity. One node must be able to run all groups"},
+    {"target-role is-managed migration-threshold maintenance critical", Level::ignored,
+     "this applies to no resource of the result"},
+    {"symmetrical", Level::note, "an order always applies to the start and, in reverse, to the stop"},
     {"description", Level::ignored, "this is a comment"},
     {"template", Level::ignored, "no resource uses this template"},
     {"tag", Level::ignored, "clusterd has no tags"},
@@ -147,7 +152,8 @@ void PacemakerCluster::read_nodes() {
         bool const is_member = is_one_of(node->take_word("type", "member"), "member normal");
         if (is_member && !node_index(name) && draft_.nodes.size() < 2) draft_.nodes.push_back({name, {}});
         if (!is_member || !node_index(name)) {
-            draft_.list(*node, Level::differs, "this node is left out, because the cluster's two nodes are others. Choose them with --node");
+            draft_.list(*node, Level::differs,
+                        "this node is left out, because the cluster's two nodes are others. Choose them with --node");
             continue;
         }
         Settings attributes;
@@ -168,7 +174,8 @@ void PacemakerCluster::read_primitives() {
     for (Statement& statement : root_.children)
         if (statement.keyword == "template") templates.emplace(statement.word(), &statement);
     for (Statement* const statement : root_.take_all("primitive")) {
-        if (primitives_.size() == most_primitives) throw Refusal{statement->place, "there are more than 2,000 resources, which is the limit"};
+        if (primitives_.size() == most_primitives)
+            throw Refusal{statement->place, "there are more than 2,000 resources, which is the limit"};
         if (!members_.emplace(statement->word(), std::vector{primitives_.size()}).second)
             throw Refusal{statement->place, statement->label() + " is defined twice. Remove one definition"};
         Primitive& primitive = primitives_.emplace_back();
@@ -217,7 +224,8 @@ void PacemakerCluster::translate() {
     read_properties();
     read_nodes();
     read_primitives();
-    if (primitives_.empty()) throw Refusal{draft_.whole_file(), "the configuration has no primitive, so there is nothing to import"};
+    if (primitives_.empty())
+        throw Refusal{draft_.whole_file(), "the configuration has no primitive, so there is nothing to import"};
     read_containers();
     for (Primitive& primitive : primitives_) translate_agent(primitive);
     for (Statement* const location : root_.take_all("rsc_location")) read_location(*location);

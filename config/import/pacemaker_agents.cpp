@@ -27,7 +27,8 @@ bool adjust_address(Primitive& primitive, Element& element, Draft& draft) {
     std::string const address = element.get("address");
     std::string const length = primitive.parameters.peek("cidr_netmask");
     std::string const prefix = address + "/" + (!length.empty() ? length : address.find(':') == std::string::npos ? "32" : "128");
-    element.set("address", standard_spelling({.name = "address", .kind = AttributeKind::address_prefix, .description = ""}, prefix));
+    element.set("address",
+                standard_spelling({.name = "address", .kind = AttributeKind::address_prefix, .description = ""}, prefix));
     if (std::string const interface = element.get("interface"); interface.find(':') != std::string::npos)
         element.set("label", interface).set("interface", interface.substr(0, interface.find(':')));
     if (primitive.parameters.has("iflabel")) {
@@ -35,8 +36,9 @@ bool adjust_address(Primitive& primitive, Element& element, Draft& draft) {
         element.set("label", element.get("interface") + ":" + primitive.parameters.peek("iflabel"));
     }
     if (length.empty()) {
-        draft.remark(*primitive.statement, Level::note,
-                     "there is no cidr_netmask, so the address gets the longest prefix. Clients in the nodes' subnet notice nothing");
+        draft.remark(
+            *primitive.statement, Level::note,
+            "there is no cidr_netmask, so the address gets the longest prefix. Clients in the nodes' subnet notice nothing");
     }
     return true;
 }
@@ -64,7 +66,8 @@ bool adjust_filesystem(Primitive& primitive, Element& element, Draft& /*draft*/)
 
 bool adjust_lvm(Primitive& primitive, Element& /*element*/, Draft& draft) {
     if (primitive.parameters.peek("vg_access_mode") == "tagging" || is_true(primitive.parameters.peek("exclusive")))
-        draft.remark(*primitive.statement, Level::note, "<lvm> does not use tags. Remove the restriction 'volume_list' from lvm.conf");
+        draft.remark(*primitive.statement, Level::note,
+                     "<lvm> does not use tags. Remove the restriction 'volume_list' from lvm.conf");
     return !is_one_of(primitive.parameters.peek("vg_access_mode"), "lvmlockd clvmd");
 }
 
@@ -81,7 +84,9 @@ bool adjust_zfs(Primitive& primitive, Element& element, Draft& /*draft*/) {
 
 bool adjust_container(Primitive& primitive, Element& element, Draft& draft) {
     auto const options = split_words(element.get("options"));
-    auto const is_reserved = [](std::string const& word) { return is_one_of(word, "--name* --restart* --rm --detach* -d --cgroups*"); };
+    auto const is_reserved = [](std::string const& word) {
+        return is_one_of(word, "--name* --restart* --rm --detach* -d --cgroups*");
+    };
     if (!options || std::any_of(options->begin(), options->end(), is_reserved)) return false;
     if (!find_secrets(element.get("options") + " " + element.get("command")).empty()) return false;
     element.set("engine", primitive.type);
@@ -94,7 +99,8 @@ bool adjust_vm(Primitive& primitive, Element& element, Draft& draft) {
     std::string const config = element.get("config");
     std::string const file = config.substr(config.rfind('/') + 1);
     element.set("domain", file.substr(0, file.rfind(".xml")));
-    draft.remark(*primitive.statement, Level::note, "the attribute 'domain' is taken from the file name. It must equal <name> in " + config);
+    draft.remark(*primitive.statement, Level::note,
+                 "the attribute 'domain' is taken from the file name. It must equal <name> in " + config);
     return true;
 }
 
@@ -109,7 +115,8 @@ bool adjust_route(Primitive& /*primitive*/, Element& element, Draft& /*draft*/) 
 }
 
 bool adjust_mirror(Primitive& primitive, Element& /*element*/, Draft& draft) {
-    if (!primitive.promotable || (primitive.parameters.has("drbdconf") && primitive.parameters.peek("drbdconf") != "/etc/drbd.conf"))
+    if (!primitive.promotable ||
+        (primitive.parameters.has("drbdconf") && primitive.parameters.peek("drbdconf") != "/etc/drbd.conf"))
         return false;
     draft.remark(*primitive.statement, Level::note,
                  "DRBD's own configuration needs the setting 'fencing' and the handler 'clusterctl mirror fence-peer'. See the "
@@ -129,7 +136,8 @@ constexpr NativeType native_types[] = {
     {"ZFS", "zfs", "pool:pool importargs", "importforce", adjust_zfs},
     {"docker podman", "container", "image:image run_opts:options run_cmd:command", "name allow_pull force_kill", adjust_container},
     {"VirtualDomain", "vm", "config:config hypervisor", "migrat* autoset_utilization_*", adjust_vm},
-    {"Route", "route", "destination:destination gateway:gateway device:interface source:source table:table", "family", adjust_route},
+    {"Route", "route", "destination:destination gateway:gateway device:interface source:source table:table", "family",
+     adjust_route},
     {"drbd", "mirror", "drbd_resource:drbd drbdconf", "adjust_master_score stop_outdates_secondary", adjust_mirror},
     {"Dummy", "dummy", "", "", nullptr},
 };
@@ -169,7 +177,8 @@ char const* unsupported(Primitive const& primitive) {
         return "an address that is active on both nodes has no translation";
     if (primitive.provider == "pacemaker" && is_one_of(primitive.type, "remote ClusterMon Health* SysInfo SystemHealth attribute"))
         return "this agent works only inside Pacemaker";
-    if (!is_one_of(primitive.standard, "ocf systemd service lsb")) return "only the classes ocf, systemd, service and lsb can be translated";
+    if (!is_one_of(primitive.standard, "ocf systemd service lsb"))
+        return "only the classes ocf, systemd, service and lsb can be translated";
     return nullptr;
 }
 
@@ -192,11 +201,13 @@ void PacemakerCluster::translate_agent(Primitive& primitive) {
     }
     Element& element = primitive.element.set("name", draft_.unique_name(statement.word()));
     if (primitive.standard != "ocf") {
-        bool const has_suffix = is_one_of(primitive.type.substr(primitive.type.rfind('.') + 1), "service timer socket mount target path");
+        bool const has_suffix =
+            is_one_of(primitive.type.substr(primitive.type.rfind('.') + 1), "service timer socket mount target path");
         element.tag = "service";
         element.set("unit", has_suffix ? primitive.type : primitive.type + ".service");
         if (primitive.standard == "lsb")
-            draft_.remark(statement, Level::note, "systemd runs the init script. Check that 'systemctl cat " + element.get("unit") + "' works");
+            draft_.remark(statement, Level::note,
+                          "systemd runs the init script. Check that 'systemctl cat " + element.get("unit") + "' works");
     } else if (!translate_natively(primitive, draft_)) {
         translate_as_ocf(primitive);
     }
@@ -222,7 +233,8 @@ void PacemakerCluster::add_parameter(Element& owner, std::string const& name, St
     Element parameter = draft_.element("param", pair.place).set("name", name);
     if (value == "lrm://") {
         parameter.set("value-file", draft_.options().secrets_directory + "/" + valid_name(owner.get("name") + "-" + name));
-        draft_.remark(pair, Level::differs, "cibsecret keeps the value outside the CIB. Copy the value to " + parameter.get("value-file"));
+        draft_.remark(pair, Level::differs,
+                      "cibsecret keeps the value outside the CIB. Copy the value to " + parameter.get("value-file"));
     } else if (names_a_secret(name) || !find_secrets(value).empty()) {
         parameter.set("value-file", draft_.secret_file(owner.get("name") + "-" + name, value + "\n"));
     } else {

@@ -39,7 +39,8 @@ private:
         bool const is_set = is_one_of(statement.keyword, "instance_attributes meta_attributes cluster_property_set utilization");
         std::string const prefix = is_set ? "$" : "";
         for (auto const* each = element.FirstAttribute(); each != nullptr; each = each->Next())
-            if (std::string_view(each->Name()) != "id") statement.add({path_, each->GetLineNum()}, prefix + each->Name(), {each->Value()});
+            if (std::string_view(each->Name()) != "id")
+                statement.add({path_, each->GetLineNum()}, prefix + each->Name(), {each->Value()});
         add_children(element, prefix, statement);
         return statement;
     }

@@ -41,8 +41,10 @@ public:
         else if (is_one_of(keyword, "rsc_ticket tag alert bundle monitor user role acl_target acl_group xml"))
             at_ = tokens_.size();
         else
-            refuse("'" + statement.label() + "' does not begin a statement of crm. Check for a missing \\ at the end of the line above");
-        if (!done()) throw Refusal{tokens_[at_].place, "this line has a word that does not belong into a '" + keyword + "' statement"};
+            refuse("'" + statement.label() +
+                   "' does not begin a statement of crm. Check for a missing \\ at the end of the line above");
+        if (!done())
+            throw Refusal{tokens_[at_].place, "this line has a word that does not belong into a '" + keyword + "' statement"};
     }
 
 private:
@@ -190,7 +192,9 @@ private:
         if (first == "date") {
             rule.add(place(), "date_expression");
             if (is_one_of(next(), "lt gt")) next();
-            while (is_one_of(peek(), "start=* end=* hours=* monthdays=* weekdays=* yeardays=* months=* weeks=* years=* weekyears=*")) next();
+            while (
+                is_one_of(peek(), "start=* end=* hours=* monthdays=* weekdays=* yeardays=* months=* weeks=* years=* weekyears=*"))
+                next();
             return;
         }
         Statement& expression = rule.add(place(), "expression");
@@ -230,7 +234,8 @@ private:
         statement.words = {next()};
         if (at_label()) {
             std::string const score = next_label();
-            statement.add(place(), is_one_of(ascii_lower(score), "mandatory optional serialize") && is_order ? "kind" : "score", {score});
+            statement.add(place(), is_one_of(ascii_lower(score), "mandatory optional serialize") && is_order ? "kind" : "score",
+                          {score});
         }
         resource_sets(statement, is_order ? "action" : "role");
         pairs(statement);
@@ -273,7 +278,8 @@ private:
                 continue;
             }
             Statement& level = root.add(place(), "fencing-level");
-            if (!target.empty()) level.add(place(), target.ends_with(':') ? "target" : "target-pattern", {std::string(trim_end(target, ":"))});
+            if (!target.empty())
+                level.add(place(), target.ends_with(':') ? "target" : "target-pattern", {std::string(trim_end(target, ":"))});
             level.add(place(), "index", {std::to_string(++index)});
             level.add(place(), "devices", {word});
         }

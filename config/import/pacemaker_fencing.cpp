@@ -9,7 +9,8 @@ namespace clusterd::importing {
 namespace {
 
 // These agents talk to one machine's management controller, so they need not be told which machine to fence.
-constexpr std::string_view single_machine_agents = "fence_ipmi* fence_ilo* fence_idrac fence_imm fence_redfish fence_amt* fence_rs*";
+constexpr std::string_view single_machine_agents =
+    "fence_ipmi* fence_ilo* fence_idrac fence_imm fence_redfish fence_amt* fence_rs*";
 
 // Renames the parameters of cluster-glue's IPMI plugin to those of fence_ipmilan.
 void convert_ipmi_plugin(Primitive& device) {
@@ -76,7 +77,8 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
         else if (pair->fate == Fate::pending)
             draft_.list(*pair, Level::ignored, "clusterd decides itself when and how to call the fence agent");
     }
-    if (argument != "none" && !parameters.has("plug") && !parameters.has("port") && !is_one_of(device.type, single_machine_agents)) {
+    if (argument != "none" && !parameters.has("plug") && !parameters.has("port") &&
+        !is_one_of(device.type, single_machine_agents)) {
         fence.children.push_back(draft_.element("param", fence.origin).set("name", argument).set("value", plug));
     }
     device.fences.push_back(fence);
@@ -93,18 +95,21 @@ void PacemakerCluster::translate_fences() {
         if (device.type == "external/ipmi") convert_ipmi_plugin(device);
         if (char const* const reason = untranslatable_fence(device.type)) {
             bool const replaced = device.type.ends_with("sbd") && !draft_.options().quorum_disk.empty();
-            draft_.list(*device.statement, replaced ? Level::note : Level::differs, replaced ? "the quorum disk replaces SBD" : reason);
+            draft_.list(*device.statement, replaced ? Level::note : Level::differs,
+                        replaced ? "the quorum disk replaces SBD" : reason);
             continue;
         }
         for (auto const& [node, plug] : fence_targets(device)) add_fence(device, node, plug);
         for (Statement* const operation : device.statement->take_all("op"))
             draft_.list(*operation, Level::ignored, "clusterd checks each fence device every minute");
         if (device.fences.empty())
-            draft_.list(*device.statement, Level::differs, "it is not clear which of the two nodes this device fences. Set pcmk_host_list");
+            draft_.list(*device.statement, Level::differs,
+                        "it is not clear which of the two nodes this device fences. Set pcmk_host_list");
     }
     apply_fencing_levels();
     draft_.fences_both_nodes = std::all_of(draft_.nodes.begin(), draft_.nodes.end(), [&](NodeAddresses const& node) {
-        return std::any_of(draft_.fences.begin(), draft_.fences.end(), [&](Element const& fence) { return fence.get("node") == node.name; });
+        return std::any_of(draft_.fences.begin(), draft_.fences.end(),
+                           [&](Element const& fence) { return fence.get("node") == node.name; });
     });
 }
 
@@ -119,7 +124,8 @@ void PacemakerCluster::apply_fencing_levels() {
         if (devices.size() > 1) {
             // One of two power supplies must never count as a successful fencing.
             combined.insert(devices.begin(), devices.end());
-            draft_.list(*level, Level::differs, "clusterd cannot require several devices to succeed, so these devices are left out");
+            draft_.list(*level, Level::differs,
+                        "clusterd cannot require several devices to succeed, so these devices are left out");
         }
         for (std::size_t node = 0; node < 2 && !devices.empty(); ++node)
             if (target.value_or(node) == node) ranks.emplace(devices[0] + " " + draft_.nodes[node].name, rank);

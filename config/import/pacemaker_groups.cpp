@@ -35,7 +35,8 @@ std::int64_t relation_score(Statement& constraint, bool is_order) {
     std::string const kind = ascii_lower(constraint.take_word("kind"));
     std::int64_t const score = parse_score(constraint.take_word("score", is_order ? "inf" : "0")).value_or(0);
     if (!is_order) return score;
-    constraint.take("symmetrical");
+    if (Statement* const both = constraint.take("symmetrical"); both != nullptr && !is_true(both->word()))
+        both->fate = Fate::pending;
     return (kind.empty() ? score > 0 : kind == "mandatory") ? infinite_score : 0;
 }
 
@@ -44,7 +45,8 @@ std::int64_t relation_score(Statement& constraint, bool is_order) {
 std::vector<std::size_t> PacemakerCluster::resolve(std::string const& id, Statement& constraint) {
     auto const found = members_.find(id);
     if (found == members_.end()) {
-        draft_.remark(constraint, Level::differs, "'" + id.substr(0, 64) + "' is not a primitive, a group or a clone, and is left out");
+        draft_.remark(constraint, Level::differs,
+                      "'" + id.substr(0, 64) + "' is not a primitive, a group or a clone, and is left out");
         return {};
     }
     draft_.spend(10 * found->second.size());
@@ -55,7 +57,8 @@ std::vector<std::size_t> PacemakerCluster::resolve(std::string const& id, Statem
 std::vector<std::vector<Reference>> PacemakerCluster::reference_sets(Statement& constraint, bool is_order) {
     std::vector<std::vector<Reference>> sets;
     using Names = std::array<char const*, 4>;
-    Names const names = is_order ? Names{"first", "first-action", "then", "then-action"} : Names{"rsc", "rsc-role", "with-rsc", "with-rsc-role"};
+    Names const names =
+        is_order ? Names{"first", "first-action", "then", "then-action"} : Names{"rsc", "rsc-role", "with-rsc", "with-rsc-role"};
     for (std::size_t at = 0; at < names.size() && constraint.keyword != "rsc_location"; at += 2) {
         if (Statement const* const resource = constraint.take(names[at]))
             sets.push_back({{resolve(resource->word(), constraint), ascii_lower(constraint.take_word(names[at + 1]))}});
@@ -64,7 +67,8 @@ std::vector<std::vector<Reference>> PacemakerCluster::reference_sets(Statement& 
         bool const sequential = is_true(set->take_word("sequential", "true"));
         std::string const qualifier = ascii_lower(set->take_word(is_order ? "action" : "role"));
         if (Statement* const all = set->take("require-all"); all != nullptr && !is_true(all->word()))
-            draft_.list(*all, Level::differs, "all resources of the set are required. To require only one, write 'or' in 'depends'");
+            draft_.list(*all, Level::differs,
+                        "all resources of the set are required. To require only one, write 'or' in 'depends'");
         if (!sequential) sets.emplace_back();
         for (Statement const* const member : set->take_all("resource_ref")) {
             if (sequential) sets.emplace_back();
@@ -78,14 +82,16 @@ void PacemakerCluster::read_relation(Statement& constraint, bool is_order) {
     std::int64_t const score = relation_score(constraint, is_order);
     std::vector<std::vector<Reference>> const sets = reference_sets(constraint, is_order);
     auto const has_kind = [&](Reference const& side, Primitive::Kind kind) {
-        return std::any_of(side.primitives.begin(), side.primitives.end(), [&](std::size_t index) { return primitives_[index].kind == kind; });
+        return std::any_of(side.primitives.begin(), side.primitives.end(),
+                           [&](std::size_t index) { return primitives_[index].kind == kind; });
     };
     auto const add = [&](Reference const& first, Reference const& second) {
         draft_.spend(50 + 10 * (first.primitives.size() + second.primitives.size()));
         Relation relation{&constraint, first, second, is_order, score};
         bool const lost = has_kind(first, Primitive::Kind::dropped) || has_kind(second, Primitive::Kind::dropped);
         for (Reference* const side : {&relation.first, &relation.second}) {
-            std::erase_if(side->primitives, [&](std::size_t index) { return primitives_[index].kind != Primitive::Kind::resource; });
+            std::erase_if(side->primitives,
+                          [&](std::size_t index) { return primitives_[index].kind != Primitive::Kind::resource; });
             for (std::size_t const index : side->primitives) primitives_[index].stopped = primitives_[index].stopped || lost;
         }
         if (!relation.first.primitives.empty() && !relation.second.primitives.empty())
@@ -130,9 +136,11 @@ void PacemakerCluster::form_groups() {
         for (Relation const& relation : relations_) {
             std::size_t const first = representative(relation.first.primitives[0]);
             std::size_t const second = representative(relation.second.primitives[0]);
-            bool const together = !relation.is_order && relation.score > 0 && !names_replica(relation.first) && !names_replica(relation.second);
+            bool const together =
+                !relation.is_order && relation.score > 0 && !names_replica(relation.first) && !names_replica(relation.second);
             bool const has_clone = primitives_[first].plain_clone() || primitives_[second].plain_clone();
-            bool const names_clone = primitives_[relation.first.primitives[0]].plain_clone() || primitives_[relation.second.primitives[0]].plain_clone();
+            bool const names_clone =
+                primitives_[relation.first.primitives[0]].plain_clone() || primitives_[relation.second.primitives[0]].plain_clone();
             if (for_clones ? has_clone && (together || relation.is_order) : together && !names_clone) join(first, second);
         }
     }
@@ -153,12 +161,14 @@ bool PacemakerCluster::add_dependency(std::size_t dependent, std::size_t needed)
     return true;
 }
 
-void PacemakerCluster::relate_groups(Relation const& relation, std::size_t subject, char const* attribute, std::string const& value) {
+void PacemakerCluster::relate_groups(Relation const& relation, std::size_t subject, char const* attribute,
+                                     std::string const& value) {
     Element& group = groups_.at(representative(subject));
     if (group.get(attribute).empty() || group.get(attribute) == value)
         group.set(attribute, value);
     else
-        draft_.remark(*relation.statement, Level::differs, std::string("a group has only one '") + attribute + "', so this is left out");
+        draft_.remark(*relation.statement, Level::differs,
+                      std::string("a group has only one '") + attribute + "', so this is left out");
 }
 
 void PacemakerCluster::apply_order(Relation const& order) {
@@ -172,7 +182,8 @@ void PacemakerCluster::apply_order(Relation const& order) {
     if (representative(needed) != representative(dependent)) {
         relate_groups(order, dependent, "after", groups_.at(representative(needed)).get("name"));
         if (order.score > 0)
-            draft_.remark(statement, Level::differs, "'after' orders only the start. The later group keeps running if the first one stops");
+            draft_.remark(statement, Level::differs,
+                          "'after' orders only the start. The later group keeps running if the first one stops");
         return;
     }
     if (primitives_[dependent].plain_clone() && !primitives_[needed].plain_clone())
@@ -190,7 +201,8 @@ void PacemakerCluster::apply_colocation(Relation const& colocation) {
     bool const same_group = representative(first) == representative(second);
     if (colocation.score == 0) return draft_.remark(statement, Level::ignored, "the score is 0");
     if (same_group && colocation.score > 0 && !names_replica(colocation.first) && !names_replica(colocation.second)) {
-        if (colocation.score < infinite_score) draft_.remark(statement, Level::note, "the resources are in one group, so they never part");
+        if (colocation.score < infinite_score)
+            draft_.remark(statement, Level::note, "the resources are in one group, so they never part");
     } else if (same_group) {
         draft_.remark(statement, Level::differs, "other constraints keep these resources on one node, so this one is left out");
     } else if (colocation.score < 0) {
@@ -199,9 +211,11 @@ void PacemakerCluster::apply_colocation(Relation const& colocation) {
             draft_.remark(statement, Level::differs, "if only one node is left, clusterd runs both groups there");
     } else if (names_replica(colocation.second) || names_replica(colocation.first)) {
         bool const forward = names_replica(colocation.second);
-        relate_groups(colocation, forward ? first : second, "follows-replica", primitives_[forward ? second : first].element.get("name"));
+        relate_groups(colocation, forward ? first : second, "follows-replica",
+                      primitives_[forward ? second : first].element.get("name"));
     } else {
-        draft_.remark(statement, Level::differs, "the clone belongs to another group, so a failure of the clone does not move this group");
+        draft_.remark(statement, Level::differs,
+                      "the clone belongs to another group, so a failure of the clone does not move this group");
     }
 }
 
@@ -214,7 +228,8 @@ void PacemakerCluster::write_groups() {
             draft_.list(*primitive.statement, Level::note, "no translated rule uses the result of this probe");
     }
     for (auto const& [leader, indexes] : members) {
-        auto const named = std::find_if(indexes.begin(), indexes.end(), [&](std::size_t index) { return primitives_[index].group != nullptr; });
+        auto const named =
+            std::find_if(indexes.begin(), indexes.end(), [&](std::size_t index) { return primitives_[index].group != nullptr; });
         Statement& source = named != indexes.end() ? *primitives_[*named].group : *primitives_[leader].statement;
         Element group = draft_.element("group", source.place);
         group.set("name", draft_.unique_name(source.word() + (named != indexes.end() ? "" : "-group")));
@@ -222,7 +237,8 @@ void PacemakerCluster::write_groups() {
         groups_.emplace(leader, group);
     }
     // If two orders contradict each other, the mandatory one and the one about starts win.
-    std::stable_partition(relations_.begin(), relations_.end(), [](Relation const& each) { return each.score > 0 && !names_stop(each.first); });
+    std::stable_partition(relations_.begin(), relations_.end(),
+                          [](Relation const& each) { return each.score > 0 && !names_stop(each.first); });
     for (Relation const& relation : relations_) relation.is_order ? apply_order(relation) : apply_colocation(relation);
     for (auto const& [leader, indexes] : members) write_group(in_start_order(indexes, primitives_), groups_.at(leader));
 }
@@ -233,7 +249,8 @@ void PacemakerCluster::write_group(std::vector<std::size_t> const& members, Elem
     for (std::size_t const index : members) {
         Primitive& primitive = primitives_[index];
         std::string depends;
-        for (std::size_t const needed : primitive.depends) depends += (depends.empty() ? "" : " ") + primitives_[needed].element.get("name");
+        for (std::size_t const needed : primitive.depends)
+            depends += (depends.empty() ? "" : " ") + primitives_[needed].element.get("name");
         protect(primitive);
         group.children.push_back(primitive.element.set("depends", depends));
         checks.insert(checks.end(), primitive.checks.begin(), primitive.checks.end());
@@ -243,8 +260,9 @@ void PacemakerCluster::write_group(std::vector<std::size_t> const& members, Elem
     if (stopped > 0) {
         group.set("start", "manual");
         draft_.report(group.origin, stopped < members.size() ? Level::differs : Level::note,
-                      "group " + group.get("name") + " gets start=\"manual\", because a resource is stopped, is unmanaged, or needs "
-                      "a resource that is left out");
+                      "group " + group.get("name") +
+                          " gets start=\"manual\", because a resource is stopped, is unmanaged, or needs "
+                          "a resource that is left out");
     }
     draft_.groups.push_back(group);
 }

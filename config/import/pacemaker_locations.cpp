@@ -25,11 +25,11 @@ bool favours_connectivity(Statement& rule, std::string const& attribute) {
     std::int64_t const score = written == attribute ? 1 : parse_score(written).value_or(0);
     std::vector<Statement*> const expressions = rule.take_all("expression");
     return score != 0 && std::all_of(expressions.begin(), expressions.end(), [&](Statement* expression) {
-        std::string const operation = expression->take_word("operation");
-        bool const zero = expression->take_word("value") == "0";
-        bool const is_bad = is_one_of(operation, "not_defined lt lte") || operation == (zero ? "eq" : "ne");
-        return expression->take_word("attribute") == attribute && (operation == "defined" || is_bad == (score < 0));
-    });
+               std::string const operation = expression->take_word("operation");
+               bool const zero = expression->take_word("value") == "0";
+               bool const is_bad = is_one_of(operation, "not_defined lt lte") || operation == (zero ? "eq" : "ne");
+               return expression->take_word("attribute") == attribute && (operation == "defined" || is_bad == (score < 0));
+           });
 }
 
 }  // namespace
@@ -39,28 +39,33 @@ void PacemakerCluster::add_score(std::vector<std::size_t> const& targets, std::s
     for (std::size_t const index : targets) {
         // A constraint on a group counts once, but a ban applies to every member.
         Primitive& primitive = primitives_[index];
-        if (index == targets.front() || score <= -infinite_score) primitive.scores[node] = add_scores(primitive.scores[node], score);
+        if (index == targets.front() || score <= -infinite_score)
+            primitive.scores[node] = add_scores(primitive.scores[node], score);
         primitive.allowed[node] = primitive.allowed[node] || score >= 0;
     }
 }
 
 void PacemakerCluster::read_location(Statement& location) {
     if (location.word().starts_with("drbd-fence-by-handler"))
-        return draft_.list(location, Level::differs, "DRBD has marked one copy as outdated. Let DRBD resynchronise before the cut-over");
+        return draft_.list(location, Level::differs,
+                           "DRBD has marked one copy as outdated. Let DRBD resynchronise before the cut-over");
     if (location.take("rsc-pattern") != nullptr)
         return draft_.list(location, Level::differs, "patterns have no translation. Set 'preferred' or 'possible' yourself");
     std::vector<std::size_t> targets;
     if (Statement const* const resource = location.take("rsc")) targets = resolve(resource->word(), location);
     for (std::vector<Reference> const& set : reference_sets(location, false))
-        for (Reference const& reference : set) targets.insert(targets.end(), reference.primitives.begin(), reference.primitives.end());
+        for (Reference const& reference : set)
+            targets.insert(targets.end(), reference.primitives.begin(), reference.primitives.end());
     if (is_one_of(ascii_lower(location.take_word("role")), "slave unpromoted"))
         return draft_.list(location, Level::differs, "the replica always runs on the node that does not own the group");
     if (location.word().starts_with("cli-"))
-        draft_.remark(location, Level::note, "a move left this constraint behind. If you do not want it, clear it and import again");
+        draft_.remark(location, Level::note,
+                      "a move left this constraint behind. If you do not want it, clear it and import again");
     if (Statement const* const name = location.take("node")) {
         auto const node = node_index(name->word());
         auto const score = parse_score(location.take_word("score"));
-        if (!node || !score) return draft_.list(location, Level::differs, "the node is not one of the two nodes, or the score is invalid");
+        if (!node || !score)
+            return draft_.list(location, Level::differs, "the node is not one of the two nodes, or the score is invalid");
         add_score(targets, *node, *score);
     }
     for (Statement* const rule : location.take_all("rule")) read_location_rule(*rule, targets);
@@ -77,10 +82,12 @@ void PacemakerCluster::read_location_rule(Statement& rule, std::vector<std::size
         std::string const operation = expressions[0]->take_word("operation");
         auto const node = node_index(expressions[0]->take_word("value"));
         auto const score = parse_score(rule.take_word("score"));
-        if (node && score && is_one_of(operation, "eq ne")) return add_score(targets, operation == "eq" ? *node : 1 - *node, *score);
+        if (node && score && is_one_of(operation, "eq ne"))
+            return add_score(targets, operation == "eq" ? *node : 1 - *node, *score);
     }
     if (simple && favours_connectivity(rule, attribute) && add_probe_checks(rule, attribute, targets)) return;
-    draft_.list(rule, Level::differs, "only rules about one node's name, or about the result of ping or ethmonitor, can be translated");
+    draft_.list(rule, Level::differs,
+                "only rules about one node's name, or about the result of ping or ethmonitor, can be translated");
 }
 
 bool PacemakerCluster::add_probe_checks(Statement& rule, std::string const& attribute, std::vector<std::size_t> const& targets) {
@@ -117,19 +124,23 @@ void PacemakerCluster::place_group(std::vector<std::size_t> const& members, Elem
         Primitive& primitive = primitives_[index];
         for (std::size_t node = 0; node < 2; ++node) {
             std::int64_t const score = symmetric || primitive.allowed[node] ? primitive.scores[node] : -infinite_score;
-            if (score <= -infinite_score && scores[node] > -infinite_score) primitive.element.set("possible", draft_.nodes[1 - node].name);
+            if (score <= -infinite_score && scores[node] > -infinite_score)
+                primitive.element.set("possible", draft_.nodes[1 - node].name);
             scores[node] = add_scores(scores[node], score);
         }
         if (!primitive.plain_clone())
-            stickiness = add_scores(stickiness, parse_score(primitive.meta.take_value("resource-stickiness", default_stickiness)).value_or(0));
+            stickiness = add_scores(stickiness,
+                                    parse_score(primitive.meta.take_value("resource-stickiness", default_stickiness)).value_or(0));
     }
     if (std::max(scores[0], scores[1]) <= -infinite_score) {
         for (std::size_t const index : members) primitives_[index].element.set("possible", "");
         group.set("start", "manual");
-        return draft_.report(group.origin, Level::differs, "no node may run all of " + group.get("name") + ", so it gets start=\"manual\"");
+        return draft_.report(group.origin, Level::differs,
+                             "no node may run all of " + group.get("name") + ", so it gets start=\"manual\"");
     }
     if (std::min(scores[0], scores[1]) < 0 && std::min(scores[0], scores[1]) > -infinite_score)
-        draft_.report(group.origin, Level::differs, "a node has a negative score for " + group.get("name") + ", but may take it over");
+        draft_.report(group.origin, Level::differs,
+                      "a node has a negative score for " + group.get("name") + ", but may take it over");
     if (scores[0] == scores[1]) return;
     std::size_t const best = scores[0] > scores[1] ? 0 : 1;
     group.set("preferred", draft_.nodes[best].name);

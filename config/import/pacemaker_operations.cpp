@@ -46,7 +46,8 @@ void PacemakerCluster::translate_operation(Statement& operation, Primitive& prim
     std::string const interval = pacemaker_duration(operation.take_word("interval", "0"));
     std::string const timeout = pacemaker_duration(operation.take_word("timeout"));
     if (Statement* const delay = operation.take("start-delay"))
-        draft_.list(*delay, pacemaker_duration(delay->word()) == "0s" ? Level::ignored : Level::note, "clusterd does not delay an operation");
+        draft_.list(*delay, pacemaker_duration(delay->word()) == "0s" ? Level::ignored : Level::note,
+                    "clusterd does not delay an operation");
     if (action != "monitor") {
         if (!timeout.empty()) element.set(action == "start" ? "online-timeout" : "offline-timeout", timeout);
         return;
@@ -82,14 +83,16 @@ void PacemakerCluster::translate_meta(Primitive& primitive) {
         draft_.list(*setting, Level::differs, "clusterd does not leave a resource unmanaged, so the group gets start=\"manual\"");
     }
     if (!is_true(meta.take_value("critical", "true"))) primitive.element.set("affects-group", "no");
-    if (Statement* const setting = meta.take("allow-migrate"); setting != nullptr && is_true(setting->word())) setting->fate = Fate::pending;
+    if (Statement* const setting = meta.take("allow-migrate"); setting != nullptr && is_true(setting->word()))
+        setting->fate = Fate::pending;
     if (is_true(meta.peek("globally-unique")))
         draft_.list(*meta.take("globally-unique"), Level::differs, "both nodes run the same instance of a clone");
     std::int64_t const threshold = parse_score(meta.take_value("migration-threshold")).value_or(0);
     if (threshold <= 0 || threshold > most_restarts) return;
     Element& restart = restart_policy(primitive.element, draft_);
     if (restart.get("limit").empty()) restart.set("limit", std::to_string(threshold - 1));
-    if (std::string const period = pacemaker_duration(meta.take_value("failure-timeout")); period != "0s") restart.set("period", period);
+    if (std::string const period = pacemaker_duration(meta.take_value("failure-timeout")); period != "0s")
+        restart.set("period", period);
 }
 
 }  // namespace clusterd::importing

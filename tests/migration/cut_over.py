@@ -23,7 +23,7 @@ def start_idle_clusterd(pair, **source):
     pair.lab.write_config(pair.imported("--without-groups", **source))
     for node in pair.nodes():
         node.start()
-    wait_for("both nodes to be up", lambda: all(each["state"] == "up" for each in pair.alpha.status()["nodes"]), limit=60, every=0.2)
+    wait_for("both nodes", lambda: all(each["state"] == "up" for each in pair.alpha.status()["nodes"]), limit=60, every=0.2)
 
 
 def shell(pair, node, script):

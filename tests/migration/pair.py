@@ -53,8 +53,8 @@ class Pair(Pacemaker):
     def up(self):
         super().up()
         if self.manager == "pacemaker":
-            wait_for("Pacemaker to elect its controller", lambda: self.look(self.alpha).find(".//current_dc[@present='true']") is not None,
-                     limit=120, every=1)
+            wait_for("Pacemaker to elect its controller",
+                     lambda: self.look(self.alpha).find(".//current_dc[@present='true']") is not None, limit=120, every=1)
             self.alpha.run(["crm", "--force", "configure", "load", "update", f"/run/lab/{self.files[0]}"], timeout=180)
 
     def start(self, node):

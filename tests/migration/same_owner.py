@@ -34,8 +34,8 @@ CASES = {
                ["unplug eth1 of alpha", "plug in eth1 of alpha", "cut the power of alpha", "power on alpha", "unplug eth0 of beta",
                 "plug in eth0 of beta", "unplug eth0 of alpha", "plug in eth0 of alpha"]),
     "group": (["group.crm"],
-              ["cut the power of alpha", "power on alpha", "unplug eth0 of beta", "plug in eth0 of beta", "kill the server on alpha",
-               "kill the server on alpha"]),
+              ["cut the power of alpha", "power on alpha", "unplug eth0 of beta", "plug in eth0 of beta",
+               "kill the server on alpha", "kill the server on alpha"]),
     "fenced": (["fenced.crm"],
                ["kill the server on alpha", "cut the power of alpha", "power on alpha", "cut the power of beta", "power on beta"]),
 }
@@ -74,7 +74,8 @@ def observe_peer(bin_dir, case, logs):
             if step != "start":
                 inject(pair, step)
             owners = pair.stable_owners(SETTLE_SECONDS[peer])
-            seen.append({"step": step, "owners": owners, "notified": {node.name: notified(node) for node in pair.nodes() if node.on()}})
+            lines = {node.name: notified(node) for node in pair.nodes() if node.on()}
+            seen.append({"step": step, "owners": owners, "notified": lines})
             print(f"{case}, {peer}: {step}: {owners}", flush=True)
     finally:
         pair.lab.copy_logs(os.path.join(logs, f"{case}-{peer}"))
@@ -95,7 +96,7 @@ def compare_clusterd(bin_dir, case, seen, logs):
                 raise LabError(f"{each['step']}: both nodes are owners")
             for name, line in each["notified"].items():
                 wait_for(f"the notify script on {name} to get '{line}'", lambda: notified(pair.lab[name]) == line)
-            print(f"{case}, clusterd: {each['step']}: {owners}" + ("" if comparable else f" (the peer had {each['owners']})"), flush=True)
+            print(f"{case}, clusterd: {each['step']}: {owners} (the peer: {each['owners']})", flush=True)
     finally:
         pair.lab.copy_logs(os.path.join(logs, f"{case}-clusterd"))
         pair.down()

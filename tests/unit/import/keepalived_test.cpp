@@ -19,7 +19,8 @@ Result<Imported> try_keepalived(std::vector<std::string> const& texts, ImportOpt
     };
     std::vector<InputFile> files;
     for (std::string const& text : texts) files.push_back({files.empty() ? "/k/a.conf" : "/k/b.conf", text});
-    return import_keepalived(files, options, {match, [&](std::string const& path) { return Result<std::string>(others.at(path)); }});
+    return import_keepalived(files, options,
+                             {match, [&](std::string const& path) { return Result<std::string>(others.at(path)); }});
 }
 
 Imported keepalived(std::vector<std::string> const& texts) {
@@ -46,7 +47,8 @@ TEST(ImportKeepalived, TheUsualPairBecomesAGroupWithAWeightedCheck) {
 }
 
 TEST(ImportKeepalived, AWeightThatCannotMoveTheAddressUnderKeepalivedDiffers) {
-    EXPECT_THAT(findings_of(keepalived({tracking(150, "weight -50"), tracking(100, "weight -50")})), HasSubstr("a.conf:6: differs"));
+    EXPECT_THAT(findings_of(keepalived({tracking(150, "weight -50"), tracking(100, "weight -50")})),
+                HasSubstr("a.conf:6: differs"));
     EXPECT_EQ(findings_of(keepalived({tracking(150, "weight -51"), tracking(100, "weight -51")})), "");
     EXPECT_EQ(findings_of(keepalived({tracking(150, ""), tracking(100, "")})), "");
 }
@@ -57,15 +59,17 @@ TEST(ImportKeepalived, NopreemptCountsOnlyWithoutStateMaster) {
 }
 
 TEST(ImportKeepalived, AnUnknownStatementIsListedAtEveryDepth) {
-    Imported const imported = keepalived({"novel 1\nglobal_defs {\n novel 2\n}\n" + instance("novel {\n inner\n}") +
-                                          "virtual_server 10.0.0.5 80 {\n real_server 10.0.1.1 80 {\n TCP_CHECK {\n novel\n}\n}\n}"});
+    Imported const imported =
+        keepalived({"novel 1\nglobal_defs {\n novel 2\n}\n" + instance("novel {\n inner\n}") +
+                    "virtual_server 10.0.0.5 80 {\n real_server 10.0.1.1 80 {\n TCP_CHECK {\n novel\n}\n}\n}"});
     for (char const* const line : {"1", "3", "8", "15"})
         EXPECT_THAT(findings_of(imported), HasSubstr("a.conf:" + std::string(line) + ": differs: novel"));
     EXPECT_EQ(imported.worst(), Level::differs);
 }
 
 TEST(ImportKeepalived, ARepeatedStatementIsListed) {
-    EXPECT_THAT(findings_of(keepalived({instance("priority 1\npriority 2")}), Level::ignored), HasSubstr("a.conf:4: ignored: priority"));
+    EXPECT_THAT(findings_of(keepalived({instance("priority 1\npriority 2")}), Level::ignored),
+                HasSubstr("a.conf:4: ignored: priority"));
 }
 
 TEST(ImportKeepalived, ConditionsDescribeBothNodesInOneFile) {
@@ -91,8 +95,9 @@ vrrp_instance web {
 }
 
 TEST(ImportKeepalived, AMultiLineDefinitionIsExpandedForEachValueOfAList) {
-    Imported const imported = keepalived({"$ONE= \\\nvrrp_instance i${N} { \\\n interface eth0 \\\n $A=10.0.${N}.1 \\\n"
-                                          " virtual_ipaddress { \\\n $A \\\n } \\\n}\n~LST(N, 4, 7) $ONE\n"});
+    Imported const imported =
+        keepalived({"$ONE= \\\nvrrp_instance i${N} { \\\n interface eth0 \\\n $A=10.0.${N}.1 \\\n"
+                    " virtual_ipaddress { \\\n $A \\\n } \\\n}\n~LST(N, 4, 7) $ONE\n"});
     EXPECT_THAT(imported.xml, HasSubstr(R"(name="i4-ip" address="10.0.4.1/32")"));
     EXPECT_THAT(imported.xml, HasSubstr(R"(name="i7-ip" address="10.0.7.1/32")"));
 }
@@ -153,7 +158,8 @@ TEST(ImportKeepalived, AVirtualServerGetsKeepalivedsDefaults) {
 })"});
     EXPECT_EQ(findings_of(imported), "");
     EXPECT_THAT(imported.xml, HasSubstr(R"(port="80" protocol="udp" scheduler="wlc" method="nat")"));
-    EXPECT_THAT(imported.xml, HasSubstr(R"(check="http" every="6s" timeout="5s" failures="2" check-port="81" path="/up" status="200-201")"));
+    EXPECT_THAT(imported.xml,
+                HasSubstr(R"(check="http" every="6s" timeout="5s" failures="2" check-port="81" path="/up" status="200-201")"));
 }
 
 TEST(ImportKeepalived, ArgumentsStayText) {
@@ -163,11 +169,12 @@ TEST(ImportKeepalived, ArgumentsStayText) {
 }
 
 TEST(ImportKeepalived, ASecretReachesOnlyASecretFile) {
-    Imported const imported = keepalived({instance("authentication {\n auth_pass hunter1\n}\nnotify \"/bin/tell --password hunter2\"")});
+    Imported const imported =
+        keepalived({instance("authentication {\n auth_pass hunter1\n}\nnotify \"/bin/tell --password hunter2\" nobody")});
     EXPECT_THAT(imported.xml + findings_of(imported, Level::ignored), Not(HasSubstr("hunter")));
     EXPECT_THAT(imported.xml, HasSubstr(R"(command="/bin/sh /etc/clusterd/secrets/tell-command")"));
     ASSERT_EQ(imported.secrets.size(), 1U);
-    EXPECT_EQ(imported.secrets[0].content, "exec env -- /bin/tell --password hunter2 \"$@\"\n");
+    EXPECT_EQ(imported.secrets[0].content, "exec env -- runuser -u nobody -- /bin/tell --password hunter2 \"$@\"\n");
 }
 
 TEST(ImportKeepalived, AnInvalidValueIsAnErrorAtItsOwnLine) {

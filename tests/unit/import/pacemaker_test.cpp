@@ -72,7 +72,8 @@ TEST(ImportPacemaker, AnUnknownElementAttributeOrPairIsListed) {
 <operations><op id="o" name="start" novel="1"/></operations>
 </primitive></resources>
 <novel/></configuration></cib>)"));
-    for (char const* const line : {"3", "4", "5", "7"}) EXPECT_THAT(findings, HasSubstr("cib:" + std::string(line) + ": differs: novel"));
+    for (char const* const line : {"3", "4", "5", "7"})
+        EXPECT_THAT(findings, HasSubstr("cib:" + std::string(line) + ": differs: novel"));
 }
 
 TEST(ImportPacemaker, AnAgentStaysInUseIfTheNativeTypeLacksAParameter) {
@@ -117,7 +118,8 @@ TEST(ImportPacemaker, SetsAndStopOrdersBecomeDependencies) {
 }
 
 TEST(ImportPacemaker, ACloneDoesNotTieTwoGroupsTogether) {
-    Imported const imported = pacemaker(two_dummies + "primitive p systemd:proxy\nclone c p\ncolocation x inf: a c\ncolocation y inf: b c");
+    Imported const imported =
+        pacemaker(two_dummies + "primitive p systemd:proxy\nclone c p\ncolocation x inf: a c\ncolocation y inf: b c");
     EXPECT_THAT(imported.xml, HasSubstr("<dummy name=\"a\"/>\n    <service name=\"p\" unit=\"proxy.service\" runs=\"both\"/>"));
     EXPECT_THAT(imported.xml, HasSubstr(R"(<group name="b-group">)"));
     EXPECT_THAT(findings_of(imported), HasSubstr("cib:6: differs"));
@@ -132,9 +134,10 @@ TEST(ImportPacemaker, APingRuleBecomesACheckOfTheGroup) {
 }
 
 TEST(ImportPacemaker, FenceDevicesBecomeTheThirdVoteAndTheirPasswordsBecomeFiles) {
-    Imported const imported = pacemaker(R"(primitive pdu stonith:fence_apc ip=10.0.0.7 password=hunter2 pcmk_host_map="alpha:1;beta:2"
+    Imported const imported =
+        pacemaker(R"(primitive pdu stonith:fence_apc ip=10.0.0.7 password=hunter2 pcmk_host_map="alpha:1;beta:2"
 primitive fs Filesystem device=/dev/sdb directory=/srv fstype=xfs)",
-                                        without_vote());
+                  without_vote());
     EXPECT_EQ(findings_of(imported), "");
     EXPECT_THAT(imported.xml, HasSubstr(R"(<quorum fence="yes"/>)"));
     EXPECT_THAT(imported.xml, HasSubstr(R"(protection="fence")"));
@@ -145,14 +148,16 @@ primitive fs Filesystem device=/dev/sdb directory=/srv fstype=xfs)",
 }
 
 TEST(ImportPacemaker, OneOfTwoPowerSuppliesNeverCountsAsFencing) {
-    std::string const outlets = two_dummies + "primitive left stonith:fence_apc ip=10.0.0.7\nprimitive right stonith:fence_apc ip=10.0.0.8\n";
+    std::string const outlets =
+        two_dummies + "primitive left stonith:fence_apc ip=10.0.0.7\nprimitive right stonith:fence_apc ip=10.0.0.8\n";
     Imported const imported = pacemaker(outlets + "fencing_topology left,right", without_vote());
     EXPECT_THAT(imported.xml, Not(HasSubstr("<fence")));
     EXPECT_THAT(findings_of(imported), HasSubstr("cib:5: differs"));
 }
 
 TEST(ImportPacemaker, SbdGetsAdviceAboutAQuorumDisk) {
-    EXPECT_THAT(findings_of(pacemaker(two_dummies + "primitive s stonith:external/sbd", without_vote())), HasSubstr("--quorum-disk"));
+    EXPECT_THAT(findings_of(pacemaker(two_dummies + "primitive s stonith:external/sbd", without_vote())),
+                HasSubstr("--quorum-disk"));
 }
 
 TEST(ImportPacemaker, SharedDataDoesNotFailOverOnTheGatewayVote) {
@@ -160,13 +165,15 @@ TEST(ImportPacemaker, SharedDataDoesNotFailOverOnTheGatewayVote) {
     options.gateway = "192.0.2.254";
     std::string const address = "primitive ip IPaddr2 ip=10.0.0.5\n";
     EXPECT_EQ(findings_of(pacemaker(address, options)), "");
-    EXPECT_THAT(findings_of(pacemaker(address + "primitive fs Filesystem device=/dev/sdb directory=/srv fstype=xfs\ngroup g fs ip", options)),
+    EXPECT_THAT(findings_of(pacemaker(address + "primitive fs Filesystem device=/dev/sdb directory=/srv fstype=xfs\ngroup g fs ip",
+                                      options)),
                 HasSubstr("cib:3: differs"));
 }
 
 TEST(ImportPacemaker, WhatNeedsAClusterFilesystemDoesNotStart) {
-    Imported const imported = pacemaker("primitive fs Filesystem device=/dev/sdb directory=/srv fstype=gfs2\nclone c fs\n"
-                                        "primitive a Dummy\norder o c a");
+    Imported const imported = pacemaker(
+        "primitive fs Filesystem device=/dev/sdb directory=/srv fstype=gfs2\nclone c fs\n"
+        "primitive a Dummy\norder o c a");
     EXPECT_THAT(findings_of(imported), HasSubstr("cib:1: differs: primitive fs: cluster filesystems"));
     EXPECT_THAT(imported.xml, HasSubstr(R"(<group name="a-group" start="manual">)"));
 }

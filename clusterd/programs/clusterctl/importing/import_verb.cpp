@@ -52,9 +52,11 @@ ImportArguments with_trailing_files(ImportArguments arguments) {
 importing::ImportOptions checked_import_options(ImportArguments const& arguments) {
     importing::ImportOptions options = arguments.options;
     for (std::string const& node : arguments.nodes) options.nodes.push_back(parse_node_argument(node));
-    if (options.nodes.size() > 2) throw Stop{exit_usage, "a cluster has two nodes. For several links, write --node NAME=ADDRESS,ADDRESS"};
+    if (options.nodes.size() > 2)
+        throw Stop{exit_usage, "a cluster has two nodes. For several links, write --node NAME=ADDRESS,ADDRESS"};
     if (options.nodes.size() == 2 && options.nodes[0].name == options.nodes[1].name)
-        throw Stop{exit_usage, "--node names " + options.nodes[0].name + " twice. For several links, write --node NAME=ADDRESS,ADDRESS"};
+        throw Stop{exit_usage,
+                   "--node names " + options.nodes[0].name + " twice. For several links, write --node NAME=ADDRESS,ADDRESS"};
     if (!options.gateway.empty() && !parse_address(options.gateway))
         throw Stop{exit_usage, "--gateway " + options.gateway + ": a numeric address is expected"};
     if (!arguments.secrets_directory.empty()) options.secrets_directory = std::filesystem::absolute(arguments.secrets_directory);
@@ -63,7 +65,8 @@ importing::ImportOptions checked_import_options(ImportArguments const& arguments
 
 importing::InputFile read_import_input(std::string const& path) {
     std::error_code ignored;
-    if (std::filesystem::is_directory(path, ignored)) throw Stop{exit_failed, path + " is a directory. Name the configuration file"};
+    if (std::filesystem::is_directory(path, ignored))
+        throw Stop{exit_failed, path + " is a directory. Name the configuration file"};
     return {input_name(path), read_input(path)};
 }
 
@@ -72,7 +75,8 @@ std::vector<std::string> matching_files(std::string const& pattern) {
     if (std::count(pattern.begin(), pattern.end(), '{') > 4) return {};
     glob_t found{};
     std::vector<std::string> paths;
-    if (glob(pattern.c_str(), GLOB_BRACE | GLOB_MARK, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+    if (glob(pattern.c_str(), GLOB_BRACE | GLOB_MARK, nullptr, &found) == 0)
+        paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
     globfree(&found);
     std::erase_if(paths, [](std::string const& path) { return path.ends_with('/'); });
     return paths;
@@ -97,7 +101,8 @@ std::vector<std::string> write_secret_files(importing::Imported const& imported,
     std::vector<std::string> paths;
     for (importing::SecretFile const& secret : imported.secrets) {
         if (mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST)
-            throw Stop{exit_failed, "the directory " + directory + " cannot be created: " + errno_text() + ". Use --secrets DIRECTORY"};
+            throw Stop{exit_failed,
+                       "the directory " + directory + " cannot be created: " + errno_text() + ". Use --secrets DIRECTORY"};
         write_secret_file(paths.emplace_back(directory + "/" + secret.name), secret.content);
     }
     return paths;
@@ -106,9 +111,9 @@ std::vector<std::string> write_secret_files(importing::Imported const& imported,
 void print_import_json(importing::Imported const& imported, std::vector<std::string> const& secret_files) {
     std::string findings;
     for (importing::Finding const& finding : imported.findings) {
-        findings += fmt::format(R"({}{{"file":{},"line":{},"level":"{}","message":{}}})", findings.empty() ? "" : ",",
-                                json_text(finding.place.file), finding.place.line, level_name(finding.level),
-                                json_text(finding.message));
+        findings +=
+            fmt::format(R"({}{{"file":{},"line":{},"level":"{}","message":{}}})", findings.empty() ? "" : ",",
+                        json_text(finding.place.file), finding.place.line, level_name(finding.level), json_text(finding.message));
     }
     std::string files;
     for (std::string const& path : secret_files) files += (files.empty() ? "" : ",") + json_text(path);
@@ -122,7 +127,8 @@ void print_import_findings(std::vector<importing::Finding> findings) {
     std::string text;
     for (importing::Finding const& finding : findings) {
         std::string const line = finding.place.line > 0 ? ":" + std::to_string(finding.place.line) : "";
-        text += escape_controls(finding.place.file + line + ": " + level_name(finding.level) + ": " + finding.message, Escaping::line);
+        text +=
+            escape_controls(finding.place.file + line + ": " + level_name(finding.level) + ": " + finding.message, Escaping::line);
         text += '\n';
     }
     fmt::print(stderr, "{}", text);
@@ -145,9 +151,10 @@ int finish_import(Result<importing::Imported> const& imported, ImportArguments c
                    checked_import_options(arguments).secrets_directory);
     }
     fmt::print(stderr, "{}\n",
-               code == exit_done     ? "The import found no difference in behaviour. Next, run 'clusterctl check' on the result."
-               : code == exit_failed ? "The result is not usable yet. Correct each 'error' above, and import again."
-                                     : "The result is valid, but would behave differently. Read each 'differs' above before you use it.");
+               code == exit_done ? "The import found no difference in behaviour. Next, run 'clusterctl check' on the result."
+               : code == exit_failed
+                   ? "The result is not usable yet. Correct each 'error' above, and import again."
+                   : "The result is valid, but would behave differently. Read each 'differs' above before you use it.");
     return code;
 }
 
@@ -157,8 +164,8 @@ int import_keepalived_files(ImportArguments const& arguments, Options const& opt
         throw Stop{exit_usage, "give one file, or one file for each of the two nodes. Included files are read automatically"};
     std::vector<importing::InputFile> files;
     for (std::string const& path : arguments.files) files.push_back(read_import_input(path));
-    importing::IncludedFiles const included{matching_files,
-                                            [](std::string const& path) { return os::read_file(path, importing::max_input_bytes); }};
+    importing::IncludedFiles const included{
+        matching_files, [](std::string const& path) { return os::read_file(path, importing::max_input_bytes); }};
     return finish_import(importing::import_keepalived(files, import_options, included), arguments, options);
 }
 
@@ -176,7 +183,8 @@ void add_import_options(Syntax const& verb, ImportArguments& arguments) {
     importing::ImportOptions& options = arguments.options;
     verb.add_option("--node", arguments.nodes, "A node's host name and its own address. Separate several addresses with commas")
         .type_name("NAME=ADDRESS");
-    Argument const gateway = verb.add_option("--gateway", options.gateway, "Use this router as the third vote").type_name("ADDRESS");
+    Argument const gateway =
+        verb.add_option("--gateway", options.gateway, "Use this router as the third vote").type_name("ADDRESS");
     Argument const witness =
         verb.add_option("--witness", options.witness, "Use this witness as the third vote").type_name("URL").excludes(gateway);
     verb.add_option("--quorum-disk", options.quorum_disk, "Use this shared disk as the third vote")
@@ -189,28 +197,36 @@ void add_import_options(Syntax const& verb, ImportArguments& arguments) {
                     "configuration expects them in /etc/clusterd/secrets")
         .type_name("PATH");
     verb.add_flag("--without-groups", options.without_groups, "Print only the nodes and the third vote, to start a cut-over");
-    verb.footer("The configuration goes to standard output. Everything that is not translated is listed on standard error.\n"
-                "Exit code: 0 if the behaviour is the same, 6 if it would differ, and 1 if there is no valid result.");
+    verb.footer(
+        "The configuration goes to standard output. Everything that is not translated is listed on standard error.\n"
+        "Exit code: 0 if the behaviour is the same, 6 if it would differ, and 1 if there is no valid result.");
 }
 
 }  // namespace
 
 void add_import(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const arguments = std::make_shared<ImportArguments>();
-    Syntax const import_verb = app.add_subcommand("import", "Translate a keepalived or Pacemaker configuration, and print the result");
+    Syntax const import_verb =
+        app.add_subcommand("import", "Translate a keepalived or Pacemaker configuration, and print the result");
     import_verb.require_subcommand();
 
-    Syntax const keepalived = import_verb.add_subcommand("keepalived", "Translate one node's keepalived.conf, or the files of both nodes");
+    Syntax const keepalived =
+        import_verb.add_subcommand("keepalived", "Translate one node's keepalived.conf, or the files of both nodes");
     keepalived.add_option("FILE", arguments->files, "The files, in the order of the --node options").required().type_name("FILE");
     add_import_options(keepalived, *arguments);
-    keepalived.callback([&options, &chosen, arguments] { chosen = [&options, arguments] { return import_keepalived_files(with_trailing_files(*arguments), options); }; });
+    keepalived.callback([&options, &chosen, arguments] {
+        chosen = [&options, arguments] { return import_keepalived_files(with_trailing_files(*arguments), options); };
+    });
 
     Syntax const pacemaker = import_verb.add_subcommand("pacemaker", "Translate a Pacemaker configuration");
-    pacemaker.add_option("FILE", arguments->files, "A CIB in XML, or the output of 'crm configure show' (default: the running cluster)")
+    pacemaker
+        .add_option("FILE", arguments->files, "A CIB in XML, or the output of 'crm configure show' (default: the running cluster)")
         .expected(0, 1)
         .type_name("FILE");
     add_import_options(pacemaker, *arguments);
-    pacemaker.callback([&options, &chosen, arguments] { chosen = [&options, arguments] { return import_pacemaker_file(with_trailing_files(*arguments), options); }; });
+    pacemaker.callback([&options, &chosen, arguments] {
+        chosen = [&options, arguments] { return import_pacemaker_file(with_trailing_files(*arguments), options); };
+    });
 }
 
 }  // namespace clusterd::tool
