@@ -1,6 +1,7 @@
 // The result of an import while it is being built: the XML elements, the findings and the secret files.
 #pragma once
 
+#include "clusterd/core/model/third_vote.hpp"
 #include "config/import/statement.hpp"
 
 #include <map>
@@ -64,7 +65,8 @@ public:
 
 private:
     Element node_element(NodeAddresses const& node);
-    std::string add_quorum(Element& cluster);
+    ThirdVote add_quorum(Element& cluster);
+    void validate(std::string const& xml, std::vector<Place> const& origins, ThirdVote vote);
     void remove_remaining_secrets(Element& element);
 
     ImportOptions const& options_;

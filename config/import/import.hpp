@@ -20,7 +20,7 @@ inline constexpr std::size_t max_elements = 20'000;       // This limit applies 
 
 struct Place {
     std::string file;
-    int line = 0;  // 0 means the file as a whole.
+    int line = 0;                                    // 0 means the file as a whole.
     auto operator<=>(Place const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 misreads the comparison.
 };
 

@@ -10,16 +10,6 @@
 namespace clusterd::importing {
 namespace {
 
-constexpr char const* gateway_promise =
-    "The third vote is the gateway. If the nodes lose contact while both still reach the gateway, both may run the groups. "
-    "A witness or a quorum disk rules that out.";
-constexpr char const* fence_promise =
-    "The third vote is fencing. A node takes over only after a fence device has confirmed that the other node is off, so no "
-    "group runs on both nodes. If the fence device is unreachable too, the takeover waits for you.";
-constexpr char const* lease_promise = "The third vote is exclusive, so no group runs on both nodes, whichever link fails.";
-constexpr char const* no_vote_promise =
-    "There is no third vote. No group runs on both nodes, but no group fails over when a node is lost.";
-
 // Each element gets one line, so that a problem's line number leads back to the element's origin.
 class XmlWriter {
 public:
@@ -72,12 +62,6 @@ private:
     }
 };
 
-bool holds_data(Element const& group) {
-    return std::any_of(group.children.begin(), group.children.end(), [](Element const& member) {
-        return is_one_of(member.tag, "filesystem mirror lvm luks zfs vm") || !member.get("promotable").empty();
-    });
-}
-
 }  // namespace
 
 Element Draft::node_element(NodeAddresses const& node) {
@@ -93,38 +77,29 @@ Element Draft::node_element(NodeAddresses const& node) {
     return result;
 }
 
-// Returns the promise that the chosen vote gives.
-std::string Draft::add_quorum(Element& cluster) {
+ThirdVote Draft::add_quorum(Element& cluster) {
     Element quorum = element("quorum", whole_file());
-    std::string promise = lease_promise;
     if (!options_.quorum_disk.empty() || !options_.witness.empty()) {
-        quorum.set("disk", options_.quorum_disk).set("url", options_.witness);
-    } else if (fences_both_nodes) {
-        if (!options_.gateway.empty()) report(whole_file(), Level::note, "--gateway is not used, because fencing promises more");
-        quorum.set("fence", "yes");
-        promise = fence_promise;
-    } else if (!options_.gateway.empty()) {
-        quorum.set("gateway", options_.gateway);
-        promise = gateway_promise;
-        for (Element const& fence : std::exchange(fences, {}))
-            report(fence.origin, Level::differs,
-                   "only one node has a fence device, which the gateway vote cannot use. It is left out");
-        for (Element const& group : groups) {
-            if (!holds_data(group) && group.get("shares-data").empty()) continue;
-            report(group.origin, Level::differs,
-                   "group " + group.get("name") +
-                       " has shared or replicated data, so the gateway vote does not let the group fail over when a node is "
-                       "lost. Use --witness URL or --quorum-disk PATH");
-        }
-    } else {
-        report(whole_file(), Level::differs,
-               "without a third vote, no group fails over when a node is lost. Add --gateway ADDRESS (a router that both nodes "
-               "can ping), --witness URL or --quorum-disk PATH");
-        return no_vote_promise;
+        cluster.children.push_back(quorum.set("disk", options_.quorum_disk).set("url", options_.witness));
+        return options_.witness.empty() ? ThirdVote::disk : ThirdVote::witness;
     }
-    cluster.children.push_back(quorum);
-    report(whole_file(), Level::note, promise);
-    return promise;
+    if (fences_both_nodes) {
+        if (!options_.gateway.empty()) report(whole_file(), Level::note, "--gateway is not used, because fencing promises more");
+        report(whole_file(), Level::note,
+               "the standby waits for the 'timeout' of its own <fence> before it fences the owner, so keep that timeout short");
+        cluster.children.push_back(quorum.set("fence", "yes"));
+        return ThirdVote::fence;
+    }
+    if (!options_.gateway.empty()) {
+        for (Element const& fence : std::exchange(fences, {}))
+            report(fence.origin, Level::differs, "the gateway vote cannot use a fence device, so the device is left out");
+        cluster.children.push_back(quorum.set("gateway", options_.gateway));
+        return ThirdVote::gateway;
+    }
+    report(whole_file(), Level::differs,
+           "without a third vote, no group fails over when a node is lost. Add --gateway ADDRESS (a router that both nodes can "
+           "ping), --witness URL or --quorum-disk PATH");
+    return ThirdVote::none;
 }
 
 // The translators move the secrets that they expect into files. This function catches a secret in any other attribute.
@@ -141,11 +116,34 @@ void Draft::remove_remaining_secrets(Element& element) {
     for (Element& child : element.children) remove_remaining_secrets(child);
 }
 
+// `origins` has one entry for each line of `xml`.
+void Draft::validate(std::string const& xml, std::vector<Place> const& origins, ThirdVote vote) {
+    auto const origin_of = [&](int line) {
+        auto const index = static_cast<std::size_t>(line - 1);
+        return index < origins.size() ? origins[index] : whole_file();
+    };
+    ParseResult const parsed = parse_config(xml, "the result");
+    for (Problem const& problem : parsed.problems) {
+        if (problem.warning || origin_of(problem.line).file.empty()) continue;
+        report(origin_of(problem.line), Level::error,
+               "line " + std::to_string(problem.line) + " of the result is not valid: " + problem.message);
+    }
+    if (!parsed.spec || vote != ThirdVote::gateway) return;
+    for (GroupSpec const& group : parsed.spec->groups) {
+        if (fails_over_on_gateway(group)) continue;
+        report(origin_of(group.line), Level::differs,
+               "on the gateway vote, " + group.name + " does not fail over when its node is lost, because " +
+                   std::string(why_no_gateway_failover(group)) + ". Use --witness URL or --quorum-disk PATH");
+    }
+}
+
 Imported Draft::finish() {
     std::string const name = options_.cluster_name.empty() ? cluster_name : options_.cluster_name;
     Element cluster = element("cluster", whole_file()).set("name", name.empty() ? "imported" : valid_name(name));
     for (NodeAddresses const& node : nodes) cluster.children.push_back(node_element(node));
-    std::string const promise = add_quorum(cluster);
+    ThirdVote const vote = add_quorum(cluster);
+    std::string const promise = "Third vote: " + std::string(third_vote_name(vote)) + ". " + std::string(promise_of(vote));
+    report(whole_file(), Level::note, promise);
     cluster.children.insert(cluster.children.end(), fences.begin(), fences.end());
     if (!options_.without_groups) cluster.children.insert(cluster.children.end(), groups.begin(), groups.end());
     remove_remaining_secrets(cluster);
@@ -153,12 +151,7 @@ Imported Draft::finish() {
     XmlWriter writer;
     writer.comment(promise, whole_file());
     writer.write(cluster, "");
-    for (Problem const& problem : parse_config(writer.text, "the result").problems) {
-        auto const index = static_cast<std::size_t>(problem.line - 1);
-        Place const origin = index < writer.origins.size() ? writer.origins[index] : whole_file();
-        if (problem.warning || origin.file.empty()) continue;
-        report(origin, Level::error, "line " + std::to_string(problem.line) + " of the result is not valid: " + problem.message);
-    }
+    validate(writer.text, writer.origins, vote);
     Imported result{std::move(writer.text), {findings_.begin(), findings_.end()}, {}};
     for (auto const& [file, content] : secrets_) result.secrets.push_back({file, content});
     return result;
