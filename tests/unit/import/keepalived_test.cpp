@@ -172,7 +172,7 @@ TEST(ImportKeepalived, ASecretReachesOnlyASecretFile) {
     Imported const imported =
         keepalived({instance("authentication {\n auth_pass hunter1\n}\nnotify \"/bin/tell --password hunter2\" nobody")});
     EXPECT_THAT(imported.xml + findings_of(imported, Level::ignored), Not(HasSubstr("hunter")));
-    EXPECT_THAT(imported.xml, HasSubstr(R"(command="/bin/sh /etc/clusterd/secrets/tell-command")"));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(command="/bin/sh /etc/clusterd/secrets/runuser-command")"));
     ASSERT_EQ(imported.secrets.size(), 1U);
     EXPECT_EQ(imported.secrets[0].content, "exec env -- runuser -u nobody -- /bin/tell --password hunter2 \"$@\"\n");
 }
