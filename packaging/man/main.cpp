@@ -103,7 +103,7 @@ std::string clusterctl_page() {
     for (CLI::Option const* each : options_of(app)) page.item(spelled(*each), with_default(*each));
     page.item("`-h`, `--help`", "Show help, including the options of the command if one is given");
     page.part("EXIT STATUS");
-    page.item("0", "The command succeeded.").item("1", "The command failed.").item("2", "The command line is not valid.").item("3", "The daemon cannot be reached.").item("4", "The wait timed out. The command is still running in the daemon.").item("5", "The command was refused. The message gives the reason.");
+    page.item("0", "The command succeeded.").item("1", "The command failed.").item("2", "The command line is not valid.").item("3", "The daemon cannot be reached.").item("4", "The wait timed out. The command is still running in the daemon.").item("5", "The command was refused. The message gives the reason.").item("6", "`import` printed a valid configuration that would behave differently from the original.");
     page.text("With `--json`, a failure also prints one object on standard output, with the members `error`, `code`, `exit_code` and `problems`.");
     page.part("ENVIRONMENT").item("`CLUSTERD_CONFIG`", "the file that `check` and `report` read instead of /etc/clusterd/cluster.xml");
     page.item("`CLUSTERD_SOCKET`", "the path of the daemon's socket, if `--socket` is not given").item("`VISUAL`, `EDITOR`", "the editor that `edit` runs");

@@ -1,6 +1,7 @@
 // The whole command line of clusterctl, in one place: it is parsed here, the man page is written from it (packaging/man) and the shells
 // complete by it (complete.cpp).
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
+#include "clusterd/programs/clusterctl/importing/import_verb.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/editing/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/exporting/export_verb.hpp"
@@ -171,6 +172,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_editing(verbs, options, chosen);
     add_plan(verbs, options, chosen);
     add_check(verbs, options, chosen);
+    add_import(verbs, options, chosen);
     add_rehearse(verbs, options, chosen);
     add_standby(verbs, options, chosen);
     add_metrics(verbs, options, chosen);
