@@ -8,6 +8,7 @@
 #include "clusterd/programs/clusterctl/failure.hpp"
 #include "clusterd/programs/clusterctl/name_advice.hpp"
 #include "clusterd/programs/clusterctl/output.hpp"
+#include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 #include "clusterd/programs/clusterctl/tool.hpp"
 #include "clusterd/programs/clusterctl/usage.hpp"
 #include "clusterd/programs/clusterctl/witness/witness_verb.hpp"
@@ -163,6 +164,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_globals(app, options);
     add_remote(app, options);
     Syntax const verbs(app);
+    setup::add_setup_and_join(verbs, options, chosen);
     add_status(verbs, options, chosen);
     add_commands(verbs, options, chosen);
     add_history(verbs, options, chosen);
@@ -197,6 +199,7 @@ int run_command_line(int argc, char** argv) {
     Chosen chosen;
     describe(app, options, chosen);
     if (argc > 1 && std::string_view(argv[1]) == complete_argument) return complete(app, options, {argv + 2, argv + argc});
+    if (argc == 2 && argv[1] == setup::helper_argument) return setup::run_helper();
     try {
         return parse_command_line(app, options, argc, argv) ? run_chosen(app, options, chosen) : exit_done;
     } catch (Stop const& stop) {

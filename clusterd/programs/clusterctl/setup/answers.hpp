@@ -1,0 +1,75 @@
+// The user's choices, from the command line and from the questions on a terminal, and their validation. Pure.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
+#include "config/values.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace clusterd::tool::setup {
+
+enum class Vote : std::uint8_t { none, disk, witness, etcd, fence, gateway };
+
+// An empty text means that the user has not chosen yet.
+struct Answers {
+    std::string peer, address, port, group, name, timing;
+    std::vector<std::string> services;
+    std::vector<std::string> links;  // Each is LOCAL,PEER.
+
+    std::string quorum_disk, witness, etcd, fence_agent, gateway;
+    std::string etcd_ca_file, etcd_certificate_file, etcd_key_file, etcd_header_file;
+    std::vector<std::string> fence_parameters;    // Each is [NODE:]NAME=VALUE.
+    std::vector<std::string> fence_secret_files;  // Each is [NODE:]NAME=FILE.
+    std::vector<std::string> fence_secrets;       // Each is [NODE:]NAME=SECRET, as typed or as read from one of those files.
+    std::string fence_timeout;
+    std::string shares_data;
+    std::string overwrite;
+
+    bool yes = false, dry_run = false, join = false, skip_test = false;
+
+    Vote vote() const;
+    std::vector<std::string> units() const;  // The services, with the suffix .service.
+};
+
+// The address of --address. The length is 0 if the user gave no prefix length.
+Result<IpPrefix> parse_virtual_address(std::string const& text);
+
+// [USER@]HOST, with only the characters that are safe in every ssh configuration.
+std::optional<Error> check_host(std::string const& text);
+std::string host_without_user(std::string const& text);
+
+// As with check_host(), each error continues a sentence that begins with the text.
+std::optional<Error> check_service(std::string const& text);
+std::optional<Error> check_absolute_path(std::string const& text);
+std::optional<Error> check_etcd(std::string const& text);
+std::optional<Error> check_fence_agent(std::string const& text);
+std::optional<Error> check_gateway(std::string const& text);
+std::optional<Error> check_port(std::string const& text);
+std::optional<Error> check_timing(std::string const& text);
+
+// A port number, or 0 for "none".
+Result<int> parse_service_port(std::string const& text);
+
+// A profile's name, or the length of a permit, from which the other times follow. The profile is empty in the second case.
+Result<Timing> parse_timing_choice(std::string const& text);
+
+struct FenceParameter {
+    std::string node;  // It is empty if the parameter applies to both nodes.
+    std::string name, value;
+};
+// The error never repeats the value.
+Result<FenceParameter> parse_fence_parameter(std::string const& text);
+
+// The URLs of --etcd, separated by spaces. A URL without a path gets the cluster's name as its path.
+Result<std::string> etcd_urls(std::string const& text, std::string const& cluster);
+
+// The first error in the choices that have been made. The message names the option.
+std::optional<Error> check_answers(Answers const& answers);
+
+// The first choice that is missing although setup cannot propose an answer.
+std::optional<Error> check_complete(Answers const& answers);
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,43 @@
+// Setup's screen: its progress, and its questions on a terminal.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/programs/clusterctl/terminal.hpp"
+
+#include <cstdio>
+#include <functional>
+#include <optional>
+
+namespace clusterd::tool::setup {
+
+using Validator = std::function<std::optional<Error>(std::string const&)>;
+
+class Dialog {
+public:
+    // With `json`, everything goes to standard error. With `yes`, or without a terminal, no question is asked.
+    Dialog(bool json, bool yes);
+
+    bool asks() const { return asks_; }
+
+    // Prints a paragraph, wrapped on a terminal. `label` fills the start of the first line, and the other lines are indented by it.
+    void say(std::string const& text, std::string const& label = {}, Tone tone = Tone::plain) const;
+    // Prints whole lines without wrapping them.
+    void print(std::string const& lines) const;
+
+    // Repeats the question until the answer is valid. An empty answer takes the proposal. If no question may be asked, the result
+    // is the proposal. All questions throw Stop after Ctrl-C and at the end of the input.
+    std::string ask(std::string const& question, std::string const& proposal, Validator const& validate) const;
+    // The answer is not shown, and may be empty.
+    std::string ask_secret(std::string const& question) const;
+    // There is no proposal.
+    bool ask_yes_or_no(std::string const& question) const;
+
+private:
+    std::string read_answer(std::string const& prompt) const;
+
+    std::FILE* out_;
+    Paint paint_;
+    bool asks_;
+};
+
+}  // namespace clusterd::tool::setup

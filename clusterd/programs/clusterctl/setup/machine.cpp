@@ -1,0 +1,65 @@
+// The class Machine. See machine.hpp.
+#include "clusterd/programs/clusterctl/setup/machine.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/daemon.hpp"
+
+#include <fmt/format.h>
+
+#include <condition_variable>
+
+namespace clusterd::tool::setup {
+
+Machine::Machine(std::string label, std::unique_ptr<Channel> channel, os::ChildProcess process)
+    : name(std::move(label)), channel_(std::move(channel)), process_(std::move(process)) {
+    keepalive_ = std::jthread([this](std::stop_token const& stop) {
+        std::mutex mutex;
+        std::unique_lock lock(mutex);
+        std::condition_variable_any timer;
+        while (!timer.wait_for(lock, stop, std::chrono::seconds(2), [&] { return stop.stop_requested(); })) channel_->send("");
+    });
+}
+
+Machine::~Machine() {
+    keepalive_.request_stop();
+    channel_->finish_sending();
+    keepalive_.join();
+    // A helper that is still undoing its changes must not be killed.
+    if (process_ && !process_.wait_for(std::chrono::seconds(2))) process_.detach();
+}
+
+Response Machine::call(Request request) {
+    return exchange(std::move(request), true);
+}
+
+Response Machine::call_to_the_end(Request request) {
+    return exchange(std::move(request), false);
+}
+
+Response Machine::exchange(Request request, bool interruptible) {
+    Stop const interruption{exit_interrupted, "setup was interrupted"};
+    if (interruptible && interrupted) throw interruption;
+    request.id = ++last_id_;
+    Instant const deadline = boot_now() + std::chrono::minutes(10);
+    lost_ = lost_ || !channel_->send(request_line(request));
+    while (!lost_) {
+        if (interruptible && interrupted) throw interruption;
+        auto const line = channel_->receive(std::chrono::milliseconds(100));
+        lost_ = channel_->has_ended() || boot_now() > deadline;
+        if (!line) continue;
+        auto response = parse_response_line(*line);
+        if (!response || response->id == 0)
+            throw Stop{exit_failed, fmt::format("{} has a different version of clusterd ({}). Install the same package on all machines",
+                                                name, response ? response->error : response.error())};
+        // An older id belongs to a request that was interrupted.
+        if (response->id != request.id) continue;
+        if (response->error.empty()) return std::move(*response);
+        throw Stop{response->refused ? exit_refused : exit_failed, fmt::format("on {}, {}", name, response->error)};
+    }
+    // The helper must notice the loss too, even if only this direction is broken.
+    keepalive_.request_stop();
+    channel_->finish_sending();
+    throw Stop{exit_failed, "the connection to " + name + " was lost"};
+}
+
+}  // namespace clusterd::tool::setup

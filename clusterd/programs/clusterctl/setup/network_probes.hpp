@@ -1,0 +1,43 @@
+// The helper's tests of the network. They send packets only to the addresses that the user or the peer has named. Each function
+// throws Stop with the cause and the next step if its test fails.
+#pragma once
+
+#include "clusterd/core/model/time.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
+
+#include <string>
+#include <thread>
+
+namespace clusterd::tool::setup {
+
+// A TCP socket that listens on the links' port. clusterd can take the port while a connection that it accepted is still open.
+UniqueFd listen_on_link_port(std::string const& address);
+
+// While it exists, it accepts TCP connections on the links' port and acknowledges the UDP packets of the peer.
+class LinkEcho {
+public:
+    LinkEcho(std::string const& own_address, std::string const& peer_address);
+
+private:
+    UniqueFd tcp_, udp_;
+    std::jthread thread_;
+};
+
+// Tests UDP, TCP and packets of `mtu` bytes against the peer's LinkEcho. Returns the worst round trip.
+Duration probe_link(std::string const& own_address, std::string const& peer_address, int mtu);
+
+void require_unused_address(std::string const& address, std::string const& interface);
+
+// Returns the round trip.
+Duration ping_address(std::string const& address);
+
+// Connects from `source`, or from any address if `source` is empty. The error is only the cause, such as "Connection refused".
+UniqueFd connect_tcp(std::string const& address, int port, std::string const& source = {});
+
+// The first address of a host name, or nothing.
+std::string resolve_host(std::string const& host);
+
+// The address that this machine uses to reach `address`. No packet is sent.
+std::string source_address_for(std::string const& address);
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,97 @@
+// The plan for a new pair, and the rules that derive it from the user's answers and the facts about both machines. Pure.
+#pragma once
+
+#include "clusterd/programs/clusterctl/setup/answers.hpp"
+#include "clusterd/programs/clusterctl/setup/facts.hpp"
+
+#include <array>
+
+namespace clusterd::tool::setup {
+
+inline constexpr int link_port = 7780;
+inline constexpr char const* configuration_directory = "/etc/clusterd/";
+
+// In every array of two, the machine on which setup runs comes first.
+using PairFacts = std::array<MachineFacts, 2>;
+using Warnings = std::vector<std::string>;
+
+struct PlannedLink {
+    std::array<OwnAddress, 2> ends;
+};
+
+// A file that both nodes get in /etc/clusterd.
+struct PlannedFile {
+    std::string name, content;
+    bool secret = true;
+};
+
+struct PlannedFenceParameter {
+    std::string name, value;
+    std::string file;  // If the value is secret, the configuration names this file instead.
+};
+
+struct Plan {
+    std::string cluster, group;
+    std::array<std::string, 2> nodes;
+    std::vector<PlannedLink> links;
+    IpPrefix address;
+    std::array<std::string, 2> interfaces;
+    std::vector<std::string> units;
+    int port = 0;  // The first unit is checked on this port. It is 0 if there is no health check.
+    bool shares_data = false;
+    Timing timing;
+
+    Vote vote = Vote::none;
+    std::string vote_target;  // The device, the witness's URL, etcd's URLs, the fence agent or the gateway.
+    WitnessSpec access;
+    std::array<std::vector<PlannedFenceParameter>, 2> fence_parameters;  // Of the device that fences this node.
+    std::string fence_timeout;  // It is empty for the default.
+    std::vector<PlannedFile> files;
+
+    Warnings warnings;
+};
+
+// Fails if the two machines cannot form a pair.
+Result<Done> compare_machines(PairFacts const& facts, Warnings& warnings);
+
+// Fails if a requested unit cannot become a resource.
+Result<Done> compare_units(PairFacts const& facts, bool shares_data, Warnings& warnings);
+
+// One reading of both machines' clocks. The peer read its clocks at some time within `uncertainty` of the local reading.
+struct ClockSample {
+    Duration wall_offset{}, boot_offset{};  // The peer's clock minus the local clock.
+    Duration local_time{}, uncertainty{};
+};
+Result<Done> compare_clocks(ClockSample const& first, ClockSample const& last, Warnings& warnings);
+
+// Sets the plan's address and interfaces.
+Result<Done> place_address(std::string const& address, PairFacts const& facts, Plan& plan);
+
+// The links of --link, or else one link for each subnet that both machines are in. Links away from the clients' network come first.
+Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const& chosen, PairFacts const& facts, Plan const& plan);
+
+// The lowest port on which clients could reach the first unit at the virtual address, or 0.
+int proposed_port(PairFacts const& facts, Plan const& plan);
+
+std::string proposed_cluster_name(PairFacts const& facts);
+std::string proposed_group_name(Plan const& plan);
+
+bool timing_is_enough(Timing const& timing, Delays const& delays);
+
+struct TimingProposal {
+    std::string choice;  // As for --timing.
+    std::string reason;
+};
+TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, Vote vote);
+
+// Sets the plan's fence parameters, and adds the files that hold the secret ones.
+Result<Done> plan_fence_devices(Answers const& answers, Plan& plan);
+
+// Setup freezes the owner to test a real takeover, unless that would power off a machine or the group would not fail over.
+bool tests_a_takeover(Plan const& plan);
+
+// How an existing cluster differs from what the answers ask for. Choices that the user left open are not compared.
+// `witness_address` is the address of answers.witness, if it is known.
+std::vector<std::string> differences_from(Spec const& spec, Answers const& answers, std::string const& witness_address);
+
+}  // namespace clusterd::tool::setup

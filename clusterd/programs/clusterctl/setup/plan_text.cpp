@@ -1,0 +1,106 @@
+// Describes a plan to the user. See plan_output.hpp.
+#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::setup {
+namespace {
+
+std::string vote_description(Plan const& plan) {
+    switch (plan.vote) {
+        case Vote::disk:
+            return "the quorum disk " + plan.vote_target;
+        case Vote::witness:
+            return "the witness " + plan.vote_target;
+        case Vote::etcd:
+            return "etcd at " + plan.vote_target;
+        case Vote::fence:
+            return "a fence device for each node, through " + plan.vote_target;
+        case Vote::gateway:
+        case Vote::none:
+            break;
+    }
+    return "the gateway " + plan.vote_target;
+}
+
+std::string group_description(Plan const& plan) {
+    std::string text = fmt::format("{}: {}/{} on {}", plan.group, format_address(plan.address.address), plan.address.length,
+                                   plan.interfaces[0]);
+    if (plan.interfaces[0] != plan.interfaces[1]) text += fmt::format(" ({} on {})", plan.interfaces[1], plan.nodes[1]);
+    for (std::string const& unit : plan.units) {
+        text += ", " + unit;
+        if (unit == plan.units.front() && plan.port != 0) text += fmt::format(" (checked on port {})", plan.port);
+    }
+    return text;
+}
+
+}  // namespace
+
+std::string promise_of(Plan const& plan) {
+    if (plan.vote == Vote::fence)
+        return "The group never runs on both nodes. A node takes over only after a fence device has powered off the other node. The standby first waits for as long as a fencing may take (--fence-timeout). If "
+               "a device loses power together with its node, the takeover waits for 'clusterctl fence confirm'.";
+    if (plan.vote == Vote::gateway && plan.shares_data)
+        return "WEAKER: the group does not fail over when a node is lost, because its service shares data and a gateway cannot "
+               "prove that the other node has stopped. The group still moves if its service fails, or when you move it.";
+    if (plan.vote == Vote::gateway)
+        return "WEAKER: the group fails over when a node is lost, but it can run on both nodes if both reach the gateway and not "
+               "each other. One owner remains when the nodes meet again.";
+    return "The group never runs on both nodes, and it fails over when a node is lost.";
+}
+
+std::vector<PlanRow> describe_plan(Plan const& plan) {
+    std::vector<PlanRow> rows{{"Cluster", fmt::format("{}, with the nodes {} and {}", plan.cluster, plan.nodes[0], plan.nodes[1])}};
+    for (PlannedLink const& link : plan.links)
+        rows.push_back({"Link", fmt::format("{} ({}) to {} ({})", link.ends[0].address, link.ends[0].interface, link.ends[1].address,
+                                            link.ends[1].interface)});
+    rows.push_back({"Group", group_description(plan)});
+    std::string const permit = "a permit of " + format_duration(plan.timing.permit);
+    rows.push_back({"Timing", plan.timing.profile.empty() ? permit : fmt::format("profile {}, with {}", plan.timing.profile, permit)});
+    rows.push_back({"Third vote", vote_description(plan)});
+    rows.push_back({"Promise", promise_of(plan)});
+    return rows;
+}
+
+std::vector<std::string> units_to_release(MachineFacts const& machine) {
+    std::vector<std::string> units;
+    for (UnitFacts const& unit : machine.units) units.insert(units.end(), unit.triggers.begin(), unit.triggers.end());
+    for (UnitFacts const& unit : machine.units) units.push_back(unit.name);
+    return units;
+}
+
+std::vector<std::string> describe_changes(Plan const& plan, Answers const& answers, PairFacts const& facts) {
+    std::vector<std::string> changes;
+    if (plan.vote == Vote::witness) changes.push_back("Start the witness on " + answers.witness + ", and add this pair to it.");
+    if (plan.vote != Vote::fence && plan.vote != Vote::gateway)
+        changes.push_back("Initialise " + vote_description(plan) +
+                          (answers.overwrite.empty() ? "." : ". ITS PRESENT CONTENT IS DESTROYED, and setup cannot undo that."));
+    std::vector<std::string> files{"key", "cluster.xml"};
+    if (plan.vote == Vote::witness) files.insert(files.end(), {"witness-header", "witness.crt"});
+    for (PlannedFile const& file : plan.files) files.push_back(file.name);
+    changes.push_back(fmt::format("Write these files to /etc/clusterd on both nodes: {}.", fmt::join(files, ", ")));
+    std::vector<std::string> units = units_to_release(facts[0]);
+    for (std::string const& unit : units_to_release(facts[1]))
+        if (std::find(units.begin(), units.end(), unit) == units.end()) units.push_back(unit);
+    if (!units.empty())
+        changes.push_back(fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service. Each node keeps "
+                                      "its own copy of the service's files.",
+                                      fmt::join(units, ", ")));
+    changes.emplace_back("Enable and start clusterd on both nodes.");
+    if (answers.skip_test) return changes;
+    changes.push_back(tests_a_takeover(plan)
+                          ? fmt::format("Test a failover: freeze clusterd on {} until {} takes over, and move the group back.",
+                                        plan.nodes[0], plan.nodes[1])
+                          : fmt::format("Test a move of the group to {} and back. No node is powered off.", plan.nodes[1]));
+    return changes;
+}
+
+std::string_view vote_name(Vote vote) {
+    constexpr std::array names{"none", "disk", "witness", "etcd", "fence", "gateway"};
+    return names.at(static_cast<std::size_t>(vote));
+}
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,120 @@
+// Writes the configuration file of a plan. See plan_output.hpp.
+#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::setup {
+namespace {
+
+// ` name="value"`, or nothing if the value is empty.
+std::string xml_attribute(std::string_view name, std::string_view value) {
+    std::string escaped;
+    for (char const c : value) {
+        if (c == '&' || c == '<' || c == '>' || c == '"' || static_cast<unsigned char>(c) < 0x20)
+            escaped += fmt::format("&#{};", static_cast<int>(c));
+        else
+            escaped += c;
+    }
+    return value.empty() ? "" : fmt::format(" {}=\"{}\"", name, escaped);
+}
+
+std::string nodes_xml(Plan const& plan) {
+    std::string xml = "  <!-- The two machines. Their links carry heartbeats, on UDP and TCP port 7780. -->\n";
+    for (std::size_t node = 0; node < 2; ++node) {
+        xml += "  <node" + xml_attribute("name", plan.nodes[node]) + ">";
+        for (PlannedLink const& link : plan.links) xml += " <link" + xml_attribute("address", link.ends[node].address) + "/>";
+        xml += " </node>\n";
+    }
+    return xml;
+}
+
+std::string fences_xml(Plan const& plan) {
+    std::string xml;
+    for (std::size_t node = 0; node < 2; ++node) {
+        xml += "  <fence" + xml_attribute("name", "power-" + plan.nodes[node].substr(0, longest_name - 6)) +
+               xml_attribute("node", plan.nodes[node]) + xml_attribute("agent", plan.vote_target) + xml_attribute("timeout", plan.fence_timeout) + ">\n";
+        for (PlannedFenceParameter const& parameter : plan.fence_parameters[node]) {
+            xml += "    <param" + xml_attribute("name", parameter.name);
+            xml += parameter.file.empty() ? xml_attribute("value", parameter.value) : xml_attribute("value-file", parameter.file);
+            xml += "/>\n";
+        }
+        xml += "  </fence>\n";
+    }
+    return xml;
+}
+
+std::string quorum_xml(Plan const& plan) {
+    if (plan.vote == Vote::fence)
+        return "  <!-- A node that loses its peer powers the peer off before it takes over. -->\n  <quorum fence=\"yes\"/>\n" +
+               fences_xml(plan);
+    if (plan.vote == Vote::gateway)
+        return "  <!-- The router is the third vote. Split brain is possible if both nodes reach it, but not each other. -->\n"
+               "  <quorum" +
+               xml_attribute("gateway", plan.vote_target) + "/>\n";
+    char const* const kind = plan.vote == Vote::disk ? "disk" : plan.vote == Vote::etcd ? "etcd" : "url";
+    return "  <!-- The third vote decides which node continues if the nodes lose contact. -->\n  <quorum" +
+           xml_attribute(kind, plan.vote_target) + xml_attribute("header-file", plan.access.header_file) +
+           xml_attribute("ca-file", plan.access.ca_file) + xml_attribute("certificate-file", plan.access.certificate_file) +
+           xml_attribute("certificate-key-file", plan.access.certificate_key_file) + "/>\n";
+}
+
+std::string timing_xml(Timing const& timing) {
+    std::string const start = "  <!-- A lost node is replaced when its permit has expired. A longer permit tolerates longer pauses. -->\n  <timing";
+    if (!timing.profile.empty()) return start + xml_attribute("profile", timing.profile) + "/>\n";
+    return start + xml_attribute("heartbeat", format_duration(timing.heartbeat)) +
+           xml_attribute("suspect", format_duration(timing.suspect)) + xml_attribute("permit", format_duration(timing.permit)) +
+           xml_attribute("kill", format_duration(timing.kill)) + "/>\n";
+}
+
+std::string interface_xml(Plan const& plan) {
+    auto const& [first, second] = plan.interfaces;
+    return xml_attribute("interface", first == second ? first : plan.nodes[0] + "=" + first + " " + plan.nodes[1] + "=" + second);
+}
+
+std::string network_xml(Plan const& plan) {
+    return "  <!-- A node whose cable to this network is unplugged gives its groups to the other node. -->\n"
+           "  <network name=\"clients\"" + interface_xml(plan) + "/>\n";
+}
+
+std::string health_xml(Plan const& plan) {
+    static constexpr std::array web_servers{"nginx.service", "apache2.service", "httpd.service", "lighttpd.service"};
+    std::string const address = format_address(plan.address.address);
+    if (plan.port != 80 || std::find(web_servers.begin(), web_servers.end(), plan.units.front()) == web_servers.end())
+        return "      <health type=\"tcp\"" + xml_attribute("address", address) + xml_attribute("port", std::to_string(plan.port)) + "/>\n";
+    std::string const url = plan.address.address.v6 ? "http://[" + address + "]/" : "http://" + address + "/";
+    // A proxy responds with 502 while its back end is down, and a failover would not help then.
+    return "      <!-- Any response counts as healthy. To be stricter, change the URL and the status. -->\n"
+           "      <health type=\"http\"" +
+           xml_attribute("url", url) + " status=\"200-599\"/>\n";
+}
+
+std::string group_xml(Plan const& plan) {
+    std::string const stem = plan.group.substr(0, longest_name - 12);
+    std::string xml = "  <!-- The resources of a group run on one node, and move together. -->\n  <group" +
+                      xml_attribute("name", plan.group) + xml_attribute("preferred", plan.nodes[0]) +
+                      xml_attribute("shares-data", plan.shares_data ? "yes" : "") + ">\n";
+    xml += "    <ip-address" + xml_attribute("name", stem + "-ip") +
+           xml_attribute("address", fmt::format("{}/{}", format_address(plan.address.address), plan.address.length)) +
+           interface_xml(plan) + "/>\n";
+    for (std::size_t index = 0; index < plan.units.size(); ++index) {
+        std::string const& unit = plan.units[index];
+        // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
+        xml += "    <service" + xml_attribute("name", index == 0 ? stem + "-server" : fmt::format("{}-server-{}", stem, index + 1)) +
+               xml_attribute("unit", unit) + xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
+               xml_attribute("depends", stem + "-ip");
+        xml += index == 0 && plan.port != 0 ? ">\n" + health_xml(plan) + "    </service>\n" : "/>\n";
+    }
+    return xml + "  </group>\n";
+}
+
+}  // namespace
+
+std::string configuration_of(Plan const& plan) {
+    return "<!-- Written by 'clusterctl setup'. To change the running cluster, use 'clusterctl edit'. -->\n<cluster" +
+           xml_attribute("name", plan.cluster) + " version=\"1\">\n" + nodes_xml(plan) + "\n" + quorum_xml(plan) + "\n" +
+           timing_xml(plan.timing) + "\n" + network_xml(plan) + "\n" + group_xml(plan) + "</cluster>\n";
+}
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,159 @@
+// See procedure.hpp.
+#include "clusterd/programs/clusterctl/setup/procedure.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
+#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/session.hpp"
+#include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "clusterd/wire/api.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd::tool::setup {
+namespace {
+
+void read_fence_secrets(Answers& answers) {
+    for (std::string const& text : answers.fence_secret_files) {
+        auto const content = read_secret_file(value_or_stop(parse_fence_parameter(text)).value);
+        std::string const key = text.substr(0, text.find('='));
+        // The user may have typed the secret itself in place of the file's name, so the message must not repeat the name.
+        if (!content)
+            throw Stop{exit_usage, "--fence-secret " + key + " must name a file that belongs to root, has mode 0600 and holds the secret"};
+        answers.fence_secrets.push_back(key + "=" + content->substr(0, content->find('\n')));
+    }
+}
+
+void print_warnings(Dialog const& dialog, Warnings const& warnings) {
+    for (std::string const& warning : warnings) dialog.say(warning, "Warning: ", Tone::warn);
+}
+
+void print_plan(Session const& session) {
+    Dialog const& dialog = session.dialog;
+    dialog.print("\n");
+    for (PlanRow const& row : describe_plan(session.plan)) dialog.say(row.text, fmt::format("{:<12}", row.label));
+    dialog.print("\nSetup will make these changes:\n");
+    int number = 0;
+    for (std::string const& change : describe_changes(session.plan, session.answers, session.facts))
+        dialog.say(change, fmt::format("  {}. ", ++number));
+    dialog.print("\n");
+    print_warnings(dialog, session.plan.warnings);
+    if (!session.plan.warnings.empty()) dialog.print("\n");
+}
+
+std::string result_json(Session const& session) {
+    Plan const& plan = session.plan;
+    std::string warnings;
+    for (Warnings const* const list : {&plan.warnings, &session.final_warnings})
+        for (std::string const& warning : *list) warnings += (warnings.empty() ? "" : ",") + json_text(warning);
+    auto const time = [](std::int64_t ms) { return ms < 0 ? "null" : std::to_string(ms); };
+    std::string test = "null";
+    if (session.test)
+        test = fmt::format(R"({{"kind":"{}","client_ms":{},"timeline_ms":{}}})", tests_a_takeover(plan) ? "failover" : "move",
+                           time(session.test->client_ms), time(session.test->timeline_ms));
+    return fmt::format(R"({{"changed":{},"dry_run":{},"cluster":{},"nodes":[{},{}],"group":{},"third_vote":"{}","promise":{},)"
+                       R"("permit_ms":{},"test":{},"warnings":[{}],"configuration":{}}})",
+                       !session.answers.dry_run, session.answers.dry_run, json_text(plan.cluster), json_text(plan.nodes[0]),
+                       json_text(plan.nodes[1]), json_text(plan.group), vote_name(plan.vote), json_text(promise_of(plan)),
+                       plan.timing.permit / std::chrono::milliseconds(1), test, warnings, json_text(configuration_of(plan)));
+}
+
+void print_result(Session const& session) {
+    Dialog const& dialog = session.dialog;
+    Plan const& plan = session.plan;
+    dialog.print("\n");
+    dialog.say(fmt::format("The cluster {} is running. Clients reach the group {} at {}.", plan.cluster, plan.group,
+                           format_address(plan.address.address)),
+               "", Tone::good);
+    char const* const kind = tests_a_takeover(plan) ? "failover" : "move";
+    if (session.test && session.test->client_ms >= 0)
+        dialog.say(fmt::format("In the test {}, a client got no response for {}.", kind, for_people(session.test->client_ms)));
+    else if (session.test && session.test->timeline_ms >= 0)
+        dialog.say(fmt::format("The test {} took {}.", kind, for_people(session.test->timeline_ms)));
+    dialog.say(promise_of(plan));
+    print_warnings(dialog, session.final_warnings);
+    dialog.say("'clusterctl status' shows the cluster, and 'clusterctl edit' changes it.");
+}
+
+// Returns the name of the cluster if the machines are already set up.
+std::optional<std::string> make_plan(Session& session) {
+    session.step = "inspect this machine";
+    session.nodes[0] = connect_locally();
+    inspect_nodes(session, {});
+    session.nodes[0]->call({.action = Action::lock});
+    session.step.clear();
+    if (auto cluster = find_existing_cluster(session)) return cluster;
+    ask_for_peer(session);
+    connect_to_peer(session);
+    session.nodes[1]->call({.action = Action::lock});
+    if (MachineFacts const& peer = session.facts[1]; !peer.cluster_remnant.empty())
+        throw Stop{exit_refused, fmt::format("{} already has {}. To add this machine to that cluster, see \"Replace a node\" in "
+                                             "/usr/share/doc/clusterd/tasks.md. Otherwise see \"Start again\" in setup.md",
+                                             peer.name, peer.cluster_remnant)};
+    session.step.clear();
+    ask_for_service(session);
+    ask_for_vote(session);
+    survey(session);
+    session.step.clear();
+    print_plan(session);
+    return std::nullopt;
+}
+
+// Runs a phase. If the phase fails, the error names the step and ends with the result of `clean_up`.
+void run_phase(Session const& session, std::function<void()> const& phase, std::function<std::string()> const& clean_up) {
+    Stop failure;
+    try {
+        return phase();
+    } catch (Stop const& stop) {
+        failure = stop;
+    } catch (std::exception const& error) {
+        failure.message = error.what();
+    }
+    failure.message = trim_end(failure.message, ". \n");
+    if (failure.code != exit_interrupted && !session.step.empty())
+        failure.message = fmt::format("setup failed at the step \"{}\": {}", session.step, failure.message);
+    failure.result = fmt::format(R"({{"step":{}}})", session.step.empty() ? "null" : json_text(session.step));
+    failure.message += ".\n" + clean_up();
+    throw failure;
+}
+
+}  // namespace
+
+int run_setup(Options const& options, Answers answers) {
+    if (auto const error = check_answers(answers)) throw Stop{exit_usage, error->message};
+    Dialog const dialog(options.json, answers.yes);
+    if (auto const error = check_complete(answers); error && !dialog.asks()) throw Stop{exit_usage, error->message};
+    if (!dialog.asks() && !answers.yes && !answers.dry_run)
+        throw Stop{exit_usage, "there is no terminal on which to confirm the plan. Add --dry-run to see the plan, or --yes to accept it"};
+    if (!options.remote.empty()) throw Stop{exit_usage, "setup does not work with --remote. Run setup on one of the two machines"};
+    if (::geteuid() != 0) throw Stop{exit_refused, "setup changes both machines, so it needs root. Run the command with sudo"};
+    read_fence_secrets(answers);
+    catch_interrupts({SIGHUP});
+    std::signal(SIGPIPE, SIG_IGN);
+
+    ConnectOptions const connect_options{answers.join, options.timeout};
+    Session session{std::move(answers), dialog, connect_options};
+    std::optional<std::string> existing;
+    auto const plan_and_confirm = [&] {
+        existing = make_plan(session);
+        if (!existing && !session.answers.dry_run && dialog.asks() && !dialog.ask_yes_or_no("Make these changes?"))
+            throw Stop{exit_failed, "setup was cancelled"};
+    };
+    run_phase(session, plan_and_confirm, [] { return "Nothing was changed."; });
+    if (existing) {
+        dialog.say("The cluster " + *existing + " is already set up. Nothing was changed.");
+        if (options.json) std::printf("{\"changed\":false,\"cluster\":%s}\n", json_text(*existing).c_str());
+        return exit_done;
+    }
+    if (session.answers.dry_run) {
+        dialog.print(configuration_of(session.plan) + "\nThis was a dry run. Nothing was changed.\n");
+    } else {
+        run_phase(session, [&] { install(session); }, [&] { return roll_back(session); });
+        print_result(session);
+    }
+    if (options.json) std::puts(result_json(session).c_str());
+    return exit_done;
+}
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,12 @@
+// The order of setup's phases, and what setup prints before and after the changes.
+#pragma once
+
+#include "clusterd/programs/clusterctl/setup/answers.hpp"
+#include "clusterd/programs/clusterctl/tool.hpp"
+
+namespace clusterd::tool::setup {
+
+// Returns the exit code, or throws Stop after it has undone its changes.
+int run_setup(Options const& options, Answers answers);
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,52 @@
+// The state of one run of `clusterctl setup`, and its phases.
+#pragma once
+
+#include "clusterd/programs/clusterctl/setup/machine.hpp"
+#include "clusterd/programs/clusterctl/setup/plan.hpp"
+
+namespace clusterd::tool::setup {
+
+struct Session {
+    Answers answers;
+    Dialog dialog;
+    ConnectOptions connect_options;
+
+    std::array<std::unique_ptr<Machine>, 2> nodes = {};
+    std::unique_ptr<Machine> witness = {};
+    std::string witness_address = {};
+
+    PairFacts facts = {};
+    Delays delays = {};
+    Plan plan = {};
+
+    std::string step = {};  // The step in progress, such as "test the links". An error message names it.
+    std::optional<DrillOutput> test = {};
+    Warnings final_warnings = {};  // What the status of the new pair warns about.
+};
+
+// All phases throw Stop if they fail.
+
+// questions.cpp. Each function asks only for the answers that are missing, and does nothing without a terminal.
+void ask_for_peer(Session& session);
+void ask_for_service(Session& session);
+void ask_for_vote(Session& session);
+
+// survey.cpp. These phases change nothing.
+void connect_to_peer(Session& session);
+void inspect_nodes(Session& session, std::vector<std::string> const& units);
+// Tests the machines, the network and the third vote, and completes the plan.
+void survey(Session& session);
+
+// survey_vote.cpp. Sets the plan's vote, and tests the vote from both nodes.
+void survey_vote(Session& session);
+
+// existing_cluster.cpp. If this machine already belongs to the pair that the answers describe, returns the cluster's name. Throws
+// Stop if the machine belongs to another cluster.
+std::optional<std::string> find_existing_cluster(Session& session);
+
+// installation.cpp. Makes the changes, and tests the pair.
+void install(Session& session);
+// Undoes the changes on all machines, and returns sentences about the state in which the machines are left.
+std::string roll_back(Session& session);
+
+}  // namespace clusterd::tool::setup

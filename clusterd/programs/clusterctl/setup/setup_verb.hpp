@@ -1,0 +1,14 @@
+// `clusterctl setup` and `clusterctl join`: from two bare machines to a tested pair. docs/setup.md describes both commands.
+#pragma once
+
+#include "clusterd/programs/clusterctl/tool.hpp"
+
+namespace clusterd::tool::setup {
+
+void add_setup_and_join(Syntax const& app, Options const& options, Chosen& chosen);
+
+// `clusterctl --setup-helper` serves setup's requests on its standard input and output. Only setup runs it.
+inline constexpr std::string_view helper_argument = "--setup-helper";
+int run_helper();
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,192 @@
+// Tests the two machines and the network between them, and completes the plan. See session.hpp.
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/session.hpp"
+#include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "config/advice.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+namespace clusterd::tool::setup {
+namespace {
+
+using std::chrono::microseconds;
+
+std::string in_milliseconds(Duration time) {
+    return fmt::format("{:.1f} ms", std::chrono::duration<double, std::milli>(time).count());
+}
+
+// The reading with the shortest round trip is the most exact one.
+ClockSample sample_clocks(Machine& peer) {
+    ClockSample best{.uncertainty = Duration::max()};
+    for (int round = 0; round < 5; ++round) {
+        Duration const wall = std::chrono::system_clock::now().time_since_epoch();
+        Duration const before{boot_now().ns};
+        Response const clocks = peer.call({.action = Action::read_clocks});
+        Duration const half = (Duration{boot_now().ns} - before) / 2;
+        if (half < best.uncertainty)
+            best = {microseconds(clocks.numbers.at(0)) - wall - half, microseconds(clocks.numbers.at(1)) - before - half, before + half, half};
+    }
+    return best;
+}
+
+// A user that only one machine's running service shows is looked up on both machines.
+void inspect_accounts(Session& session) {
+    std::set<std::string> users;
+    for (MachineFacts const& machine : session.facts)
+        for (UnitFacts const& unit : machine.units) users.insert(unit.users.begin(), unit.users.end());
+    if (users.empty()) return;
+    for (std::size_t node = 0; node < 2; ++node) {
+        Response const response = session.nodes[node]->call({.action = Action::inspect, .users = {users.begin(), users.end()}});
+        session.facts[node].accounts = response.facts.value().accounts;
+    }
+}
+
+void test_link(Session& session, PlannedLink const& link) {
+    auto const on_both = [&](Action action, auto const& use) {
+        for (std::size_t node = 0; node < 2; ++node)
+            use(session.nodes[node]->call({.action = action,
+                                           .target = link.ends[1 - node].address,
+                                           .source = link.ends[node].address,
+                                           .number = std::min(link.ends[0].mtu, link.ends[1].mtu)}));
+    };
+    Duration worst{};
+    on_both(Action::start_echo, [](Response const&) {});
+    on_both(Action::probe_link, [&](Response const& probe) { worst = std::max<Duration>(worst, microseconds(probe.numbers.at(0))); });
+    session.delays.round_trip = std::max(session.delays.round_trip, worst);
+    session.dialog.say(fmt::format("The link from {} to {} works in both directions (MTU {}, round trip {}).", link.ends[0].address,
+                                   link.ends[1].address, std::min(link.ends[0].mtu, link.ends[1].mtu), in_milliseconds(worst)));
+}
+
+void warn_about_links(Plan& plan) {
+    for (PlannedLink const& link : plan.links) {
+        if (link.ends[0].mtu != link.ends[1].mtu)
+            plan.warnings.push_back(fmt::format("{} of {} has an MTU of {}, but {} of {} has {}. Make the MTUs equal.",
+                                                link.ends[0].interface, plan.nodes[0], link.ends[0].mtu, link.ends[1].interface,
+                                                plan.nodes[1], link.ends[1].mtu));
+        for (OwnAddress const& end : link.ends)
+            if (!end.permanent)
+                plan.warnings.push_back(end.address + " is a dynamic address. Reserve it, because the link fails if the address changes.");
+    }
+}
+
+void test_links(Session& session) {
+    Plan& plan = session.plan;
+    std::vector<std::string> failures;
+    for (PlannedLink const& link : value_or_stop(candidate_links(session.answers.links, session.facts, plan))) {
+        try {
+            test_link(session, link);
+            plan.links.push_back(link);
+        } catch (Stop const& stop) {
+            bool const lost = session.nodes[0]->is_lost() || session.nodes[1]->is_lost();
+            if (lost || stop.code == exit_interrupted || !session.answers.links.empty()) throw;
+            failures.push_back(stop.message);
+        }
+        for (auto const& node : session.nodes) node->call({.action = Action::stop_echoes});
+    }
+    if (plan.links.empty()) throw Stop{exit_failed, failures.back()};
+    for (std::string const& failure : failures) plan.warnings.push_back("A possible link is not used: " + failure + ".");
+    warn_about_links(plan);
+}
+
+void choose_port(Session& session) {
+    Plan& plan = session.plan;
+    if (plan.units.empty()) return;
+    std::string choice = session.answers.port;
+    int const proposal = proposed_port(session.facts, plan);
+    if (choice.empty())
+        choice = session.dialog.ask("TCP port for the health check of " + plan.units.front() + ", or 'none'",
+                                    proposal == 0 ? "none" : std::to_string(proposal), check_port);
+    plan.port = value_or_stop(parse_service_port(choice));
+    if (plan.port == 0 && session.answers.port.empty() && !session.dialog.asks())
+        plan.warnings.push_back(plan.units.front() + " gets no health check, because it does not listen on a TCP port that clients "
+                                                     "could reach at the virtual address. If it will, name the port with --port.");
+}
+
+void choose_timing(Session& session) {
+    Delays& delays = session.delays;
+    for (auto const& node : session.nodes) {
+        Response const measured = node->call({.action = Action::measure_delays});
+        delays.disk_sync = std::max<Duration>(delays.disk_sync, microseconds(measured.numbers.at(0)));
+        delays.scheduling = std::max<Duration>(delays.scheduling, microseconds(measured.numbers.at(1)));
+    }
+    std::string const vote = session.plan.vote == Vote::fence ? "" : ", third vote " + in_milliseconds(delays.vote);
+    session.dialog.say(fmt::format("The longest measured delays are: disk sync {}, scheduling {}{}.", in_milliseconds(delays.disk_sync),
+                                   in_milliseconds(delays.scheduling), vote));
+    std::string choice = session.answers.timing;
+    if (choice.empty()) {
+        TimingProposal const proposal = proposed_timing(delays, session.facts, session.plan.vote);
+        session.dialog.say(fmt::format("Setup proposes the timing '{}'. {}", proposal.choice, proposal.reason));
+        choice = session.dialog.ask("Timing (default, fast, wan, or a permit such as 3s)", proposal.choice, check_timing);
+    }
+    session.plan.timing = value_or_stop(parse_timing_choice(choice));
+    if (!timing_is_enough(session.plan.timing, delays))
+        session.plan.warnings.emplace_back("The timing leaves little margin for the measured delays, so needless failovers are possible.");
+}
+
+void check_configuration(Plan& plan) {
+    ParseResult result = parse_config(configuration_of(plan), "cluster.xml");
+    if (result.spec) std::ranges::move(advice_on(*result.spec), std::back_inserter(result.problems));
+    std::string errors;
+    for (Problem const& problem : result.problems) {
+        if (problem.warning) plan.warnings.push_back(problem.message);
+        if (!problem.warning) errors += "\n  " + problem.message;
+    }
+    char const* const advice = plan.vote == Vote::fence ? "\nGive a secret parameter as --fence-secret NAME=FILE" : "";
+    if (!result.spec) throw Stop{exit_failed, "the configuration would not be valid:" + errors + advice};
+}
+
+}  // namespace
+
+void inspect_nodes(Session& session, std::vector<std::string> const& units) {
+    for (std::size_t node = 0; node < 2; ++node) {
+        if (!session.nodes[node]) continue;
+        session.facts[node] = session.nodes[node]->call({.action = Action::inspect, .list = units}).facts.value();
+        session.nodes[node]->name = session.plan.nodes[node] = session.facts[node].name;
+    }
+}
+
+void connect_to_peer(Session& session) {
+    session.step = "connect to " + session.answers.peer;
+    session.nodes[1] = connect_to(session.answers.peer, session.connect_options, session.dialog);
+    inspect_nodes(session, {});
+    session.step = "compare the machines";
+    value_or_stop(compare_machines(session.facts, session.plan.warnings));
+    session.dialog.say(fmt::format("Connected to {}. Both machines have clusterd {}.", session.facts[1].name, session.facts[1].version));
+}
+
+void survey(Session& session) {
+    Answers const& answers = session.answers;
+    Plan& plan = session.plan;
+    ClockSample const first_clocks = sample_clocks(*session.nodes[1]);
+    session.step = "check the service";
+    plan.units = answers.units();
+    plan.shares_data = answers.shares_data == "yes";
+    inspect_nodes(session, plan.units);
+    inspect_accounts(session);
+    value_or_stop(compare_units(session.facts, plan.shares_data, plan.warnings));
+
+    session.step = "check the virtual IP address";
+    value_or_stop(place_address(answers.address, session.facts, plan));
+    session.nodes[0]->call({.action = Action::probe_address, .target = format_address(plan.address.address), .source = plan.interfaces[0]});
+    choose_port(session);
+    plan.group = answers.group.empty() ? proposed_group_name(plan) : answers.group;
+    plan.cluster = answers.name.empty() ? session.dialog.ask("Name of the cluster", proposed_cluster_name(session.facts), check_name)
+                                        : answers.name;
+
+    session.step = "test the links";
+    test_links(session);
+    session.step = "check the third vote";
+    survey_vote(session);
+    session.step = "choose the timing";
+    choose_timing(session);
+    session.step = "compare the clocks";
+    value_or_stop(compare_clocks(first_clocks, sample_clocks(*session.nodes[1]), plan.warnings));
+    session.step = "check the configuration";
+    check_configuration(plan);
+}
+
+}  // namespace clusterd::tool::setup
