@@ -172,8 +172,10 @@ void install(Session& session) {
         test_failover(session, status);
         status = wait_until_ready(session);
     }
-    for (StatusFinding const& finding : diagnosis_of(status).findings)
-        if (finding.severity != Severity::info) session.final_warnings.push_back(finding.message + " " + finding.next);
+    for (StatusFinding const& finding : diagnosis_of(status).findings) {
+        bool const caused_by_test = finding.cause == Cause::cpu_starved && session.test;
+        if (finding.severity != Severity::info && !caused_by_test) session.final_warnings.push_back(finding.message + " " + finding.next);
+    }
 
     session.step = "finish";
     for (Machine* const machine : machines_of(session)) {

@@ -59,6 +59,15 @@ std::string result_json(Session const& session) {
                        plan.timing.permit / std::chrono::milliseconds(1), test, warnings, json_text(configuration_of(plan)));
 }
 
+std::string test_summary(DrillOutput const& test, bool takeover) {
+    std::string text = takeover ? "The test failover " : "The test move ";
+    text += test.timeline_ms < 0 ? "succeeded" : "took " + for_people(test.timeline_ms);
+    if (test.client_ms < 0) return text + ".";
+    text += ", and a client got no response for " + for_people(test.client_ms) + ".";
+    // The service of a frozen node keeps responding until shortly before the permit expires.
+    return takeover ? text + " After a power cut, clients wait for the whole failover." : text;
+}
+
 void print_result(Session const& session) {
     Dialog const& dialog = session.dialog;
     Plan const& plan = session.plan;
@@ -66,11 +75,7 @@ void print_result(Session const& session) {
     dialog.say(fmt::format("The cluster {} is running. Clients reach the group {} at {}.", plan.cluster, plan.group,
                            format_address(plan.address.address)),
                "", Tone::good);
-    char const* const kind = tests_a_takeover(plan) ? "failover" : "move";
-    if (session.test && session.test->client_ms >= 0)
-        dialog.say(fmt::format("In the test {}, a client got no response for {}.", kind, for_people(session.test->client_ms)));
-    else if (session.test && session.test->timeline_ms >= 0)
-        dialog.say(fmt::format("The test {} took {}.", kind, for_people(session.test->timeline_ms)));
+    if (session.test) dialog.say(test_summary(*session.test, tests_a_takeover(plan)));
     dialog.say(promise_of(plan));
     print_warnings(dialog, session.final_warnings);
     dialog.say("'clusterctl status' shows the cluster, and 'clusterctl edit' changes it.");

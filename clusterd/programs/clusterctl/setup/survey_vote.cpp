@@ -35,6 +35,9 @@ void survey_disk(Session& session) {
     if (!disks[0].text.empty() && session.answers.overwrite.empty())
         throw Stop{exit_refused, fmt::format("{0} contains {1}. Use an empty disk, or add '--overwrite {0}' to destroy that content", path,
                                              disks[0].text)};
+    if (session.plan.links.size() == 1)
+        session.plan.warnings.emplace_back("The pair has only one link. If the owner's cable is unplugged, the owner can still win the "
+                                           "quorum disk, and clients then reach no node. Connect the machines with a second cable.");
     if (path.starts_with("/dev/sd") || path.starts_with("/dev/vd") || path.starts_with("/dev/xvd") || path.starts_with("/dev/nvme"))
         session.plan.warnings.push_back(path + " can be another disk after a reboot. Prefer the disk's path in /dev/disk/by-id.");
 }

@@ -1,0 +1,27 @@
+// Any bytes as a line between `clusterctl setup` and its helper, and as a value of setup's options. An accepted message must survive
+// being written and read again, and nothing may be opened without the join code.
+#include "clusterd/programs/clusterctl/setup/answers.hpp"
+#include "clusterd/programs/clusterctl/setup/join_cipher.hpp"
+#include "clusterd/programs/clusterctl/setup/messages.hpp"
+
+#include <cstdlib>
+
+extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t size) {
+    using namespace clusterd::tool::setup;
+    std::string const line(reinterpret_cast<char const*>(data), size);
+    if (auto const request = parse_request_line(line); request && !parse_request_line(request_line(*request))) std::abort();
+    if (auto const response = parse_response_line(line); response && !parse_response_line(response_line(*response))) std::abort();
+    static_cast<void>(parse_witness_output(line));
+    static_cast<void>(parse_drill_output(line));
+
+    static JoinCipher const fresh(JoinCipher::Side::setup);
+    JoinCipher cipher = fresh;
+    cipher.accept_hello(line, "00000000-00000000-00000000-00000000");
+    if (cipher.open(line)) std::abort();
+
+    if (!check_host(line) && (line.starts_with('-') || line.find_first_of(" \n$`'\"\\;|&<>()%") != std::string::npos)) std::abort();
+    if (auto const parameter = parse_fence_parameter(line); parameter && parameter->value.find('\n') != std::string::npos) std::abort();
+    static_cast<void>(etcd_urls(line, "shop"));
+    static_cast<void>(parse_timing_choice(line));
+    return 0;
+}
