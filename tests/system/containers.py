@@ -451,6 +451,7 @@ def main():
     parser.add_argument("--fileserver", action="store_true", help="shares of Samba and nfs-ganesha (fileserver.py)")
     parser.add_argument("--console", action="store_true", help="the units of the web console, with PAM (web_console.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
+    parser.add_argument("--setup", nargs="*", metavar="SCENARIO", help="clusterctl setup and join, with every third vote (setup_pairs.py, setup_failures.py)")
     parser.add_argument("--example", action="append", default=[], metavar="NAME", help="an example of config/examples with the software it is about (examples.py)")
     parser.add_argument("--examples", action="store_true", help="all of them, one after the other")
     options = parser.parse_args()
@@ -486,6 +487,14 @@ def main():
     if options.package:
         import package
         world, steps = package.PackageWorld(options.bin), package.STEPS
+    if options.setup is not None:
+        import setup_failures
+        import setup_pairs
+        import setup_world
+        scenarios = {each.__name__: each for each in setup_failures.SCENARIOS + setup_pairs.SCENARIOS}
+        if not set(options.setup) <= set(scenarios):
+            parser.error(f"the scenarios of --setup are {', '.join(scenarios)}")
+        world, steps = setup_world.SetupWorld(options.bin), [(name, scenarios[name]) for name in options.setup or scenarios]
     return in_a_world(world, steps, options.logs)
 
 

@@ -12,7 +12,7 @@ from tools import LabError, run, wait_for
 
 TOP = os.path.join(HERE, "../..")
 QUORUM, ANOTHER = "/dev/disk/by-id/scsi-36001405a", "/dev/disk/by-id/scsi-36001405c"
-CLIENT, SERVICE = "10.0.0.9", "10.0.0.100"
+ROUTER, CLIENT, SERVICE = "10.0.0.1", "10.0.0.9", "10.0.0.100"
 ADDRESSES = {"alpha": "10.0.0.11", "beta": "10.0.0.12"}
 MOST_EXPOSED = 8.6  # of `systemd-analyze security`; what runs for resources inherits the unit's limits, so they can't be tight: a filesystem may need its module
 
@@ -38,11 +38,12 @@ def blocks_of(name, wanted):
     for kind, text, title in re.findall(r"^```(\w*)\n(.*?)^```$|^## ([^\n]*)$", page, re.M | re.S):
         if title:
             heading = title
+        elif heading != wanted:
+            continue
         elif kind == "sh":
             found.append(Block(heading, text))
         elif kind == "text":
             found[-1].shown = text
-    found = [each for each in found if each.heading == wanted]
     expect(found, f"commands under '{wanted}' in docs/{name}", "none")
     return found
 
@@ -61,18 +62,20 @@ def lacks(shown, said):
 # ---- the world
 
 class PackageWorld(World):
+    addresses, revisions = ADDRESSES, (1, 2)
+
     def up(self):
         os.mkdir(self.base, mode=0o700)
         run(["mount", "-t", "tmpfs", "-o", "mode=755", self.run_name, self.base])
         run(["ip", "-batch", "-"], input=f"link set lo up\nlink add {BRIDGE} address 02:79:00:00:00:fe type bridge mcast_snooping 0\n"
-            f"address add {CLIENT}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
-        self.packages = [self.build(revision) for revision in (1, 2)]
+            f"address add {CLIENT}/24 dev {BRIDGE}\naddress add {ROUTER}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n")
+        self.packages = [self.build(revision) for revision in self.revisions]
         images = {path: os.path.join(self.base, os.path.basename(path)) for path in (QUORUM, ANOTHER)}
         for image in images.values():
             with open(image, "wb") as file:
                 file.truncate(16 << 20)
         run(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", os.path.join(self.base, "id")])
-        for number, (name, address) in enumerate(ADDRESSES.items(), 1):
+        for number, (name, address) in enumerate(self.addresses.items(), 1):
             loops = {path: Loop(image) for path, image in images.items()}
             self.loops += loops.values()
             node = self.nodes[name] = Machine(self.base, self.run_name, name, number, loops[QUORUM].device)
@@ -89,7 +92,7 @@ class PackageWorld(World):
         network = node.root + "/etc/systemd/network/10-host0.network"
         with open(network) as file:
             text = file.read()
-        node.write("/etc/systemd/network/10-host0.network", text.replace("Name=host0", "Name=eth0"))
+        node.write("/etc/systemd/network/10-host0.network", text.replace("Name=host0", "Name=eth0") + f"Gateway={ROUTER}\n")
         run(["systemctl", "--root", node.root, "enable", "eth0.service", "ssh.service"])
         for name in ("id", "id.pub"):
             with open(os.path.join(self.base, name)) as file:
@@ -197,8 +200,18 @@ def same_as_from_source(world, node):
 
 
 def set_up(world):
-    for heading in ("The key", "The quorum disk", "The configuration", "Start", "Move the group"):
+    # The package would have started nginx, but these machines already had the package's files.
+    for node in world.nodes.values():
+        node.systemctl("enable", "--now", "nginx")
+    for heading in ("See the plan", "Set up the pair", "Move the group"):
         world.play(heading)
+
+
+def by_hand(world):
+    """docs/install.md: the pair is dissolved, and set up again without `setup`, with the quorum disk that docs/tasks.md assumes."""
+    world.play("Start again", "setup.md")
+    world.play("Set up a cluster manually", "install.md")
+    both_up(world)
 
 
 def pull_the_plug(world):
@@ -309,9 +322,10 @@ def nothing_left(node):
 STEPS = [
     ("two bare machines", bare),
     ("Install", install),
-    ("From the key to a running pair", set_up),
+    ("One command to a running pair", set_up),
     ("Simulate a power cut", pull_the_plug),
     ("Upgrade of both nodes", upgrade),
+    ("A pair with a quorum disk, set up manually", by_hand),
     ("Tasks: work on a node, replace it, replace the quorum disk, change what is fixed", tasks),
     ("Removal and purge", remove),
 ]

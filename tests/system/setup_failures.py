@@ -1,0 +1,103 @@
+"""`clusterctl setup` when something is wrong: it must name the step and the cause, and leave the machines as they were. Played by
+containers.py --setup."""
+import os
+import signal
+
+from package import ANOTHER, CLIENT, QUORUM
+from probe import expect
+from setup_world import QUICK, THIRD, Terminal
+from tools import run
+
+WITH_DISK = [*QUICK, "--quorum-disk", QUORUM]
+
+
+def replaced(option, value, command=WITH_DISK):
+    changed = list(command)
+    changed[changed.index(option) + 1] = value
+    return changed
+
+
+def fails(world, command, code, *phrases):
+    output = world.setup(command, code)
+    for phrase in phrases:
+        expect(phrase in output, f"'{phrase}' in the output", output)
+
+
+def refusals(world):
+    """Faults that setup finds before it changes anything."""
+    beta = world["beta"]
+    with world.unchanged():
+        fails(world, QUICK, 2, "the third vote is missing")
+        fails(world, replaced("--peer", "10.0.0.12;touch /etc/clusterd/x"), 2, "--peer")
+        fails(world, replaced("--peer", "10.0.0.11"), 1, "names this machine")
+        fails(world, replaced("--service", "ngnix"), 1, "check the service", "not installed on alpha")
+        fails(world, replaced("--address", CLIENT), 1, "another host")
+        fails(world, replaced("--quorum-disk", "/dev/$(touch /etc/clusterd/x)"), 1, "check the third vote")
+        fails(world, [*QUICK, "--gateway", "10.0.0.2", "--shares-data", "no"], 1, "does not respond to ping")
+        fails(world, [*QUICK, "--witness", "10.0.0.12"], 1, "must be a third machine")
+        with world.switch_drops("ip saddr 10.0.0.12 udp dport 7780"):
+            fails(world, WITH_DISK, 1, "test the links", "UDP packets from 10.0.0.12 to 10.0.0.11")
+        with world.switch_drops("ip saddr 10.0.0.11 tcp dport 7780"):
+            fails(world, WITH_DISK, 1, "a TCP connection from 10.0.0.11 to 10.0.0.12")
+        with world.switch_drops("ip saddr 10.0.0.12 ip protocol udp ip length > 1400"):
+            fails(world, WITH_DISK, 1, "larger than 1400 bytes")
+        run(["mkfs.ext4", "-q", os.path.join(world.base, os.path.basename(ANOTHER))])
+        fails(world, replaced("--quorum-disk", ANOTHER), 5, "ext4")
+        os.rename(beta.root + "/usr/bin/clusterctl", beta.root + "/usr/bin/clusterctl.away")
+        fails(world, WITH_DISK, 1, "Install the clusterd package there")
+        os.rename(beta.root + "/usr/bin/clusterctl.away", beta.root + "/usr/bin/clusterctl")
+        fails(world, replaced("--quorum-disk", "/srv/quorum"), 1, "the disk is not shared", "All changes were undone")
+        expect(not os.path.exists(world["alpha"].root + "/srv/quorum"), "no quorum file", "it is left")
+
+
+def install_shop(world):
+    """A service with a socket and its own user. It cannot start on beta, where that user also has another uid."""
+    for uid, node in enumerate(world.pair(), 2001):
+        node.run(["useradd", "--uid", uid, "shop"])
+        program = "/bin/sleep infinity" if node.name == "alpha" else "/usr/bin/no-such-program"
+        node.write("/etc/systemd/system/shop.service", f"[Service]\nType=exec\nUser=shop\nExecStart={program}\n"
+                   "[Install]\nWantedBy=multi-user.target\nAlias=store.service\n")
+        node.write("/etc/systemd/system/shop.socket", "[Socket]\nListenStream=8080\n[Install]\nWantedBy=sockets.target\n")
+        node.systemctl("daemon-reload")
+        node.systemctl("enable", "--now", "shop.socket")
+    world["alpha"].systemctl("enable", "--now", "shop.service")
+
+
+def failed_test(world):
+    """The last step fails, so every change must be undone."""
+    install_shop(world)
+    with world.unchanged():
+        fails(world, replaced("--service", "shop"), 1, "user shop has the uid", "shop.socket, shop.service", "test a failover",
+              "All changes were undone")
+
+
+def failed_witness(world):
+    with world.unchanged():
+        fails(world, [*QUICK, "--witness", THIRD, "--port", "81"], 1, "start the pair", "All changes were undone")
+
+
+def interruptions(world):
+    with world.unchanged():
+        terminal = Terminal(world["alpha"], WITH_DISK)
+        terminal.wait("Testing a failover")
+        terminal.type("\x03")
+        terminal.wait("Undoing")
+        terminal.type("\x03")
+        expect("All changes were undone" in terminal.finish(130), "a complete undo after Ctrl-C", "none")
+    with world.unchanged(limit=180):
+        terminal = Terminal(world["alpha"], WITH_DISK)
+        terminal.wait("Testing a failover")
+        world["alpha"].signal(world["alpha"].run(["pgrep", "-xf", " ".join(WITH_DISK)]).stdout.strip(), signal.SIGKILL)
+        terminal.finish(-signal.SIGKILL)
+
+
+def lost_connection(world):
+    """The switch drops the packets of ssh, so beta must undo its changes by itself."""
+    with world.unchanged(limit=180):
+        terminal = Terminal(world["alpha"], WITH_DISK)
+        terminal.wait("Testing a failover")
+        with world.switch_drops("tcp dport 22", "tcp sport 22"):
+            expect("beta cannot be reached" in terminal.finish(1), "a note about beta", "none")
+
+
+SCENARIOS = [refusals, failed_test, failed_witness, interruptions, lost_connection]
