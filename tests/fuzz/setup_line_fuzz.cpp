@@ -1,5 +1,5 @@
-// Any bytes as a line between `clusterctl setup` and its helper, and as a value of setup's options. An accepted message must survive
-// being written and read again, and nothing may be opened without the join code.
+// Any bytes as a line between `clusterctl setup` and its helper, and as a value of setup's options. An accepted message must
+// survive being written and read again, and nothing may be opened without the join code.
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/programs/clusterctl/setup/join_cipher.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
@@ -20,7 +20,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (cipher.open(line)) std::abort();
 
     if (!check_host(line) && (line.starts_with('-') || line.find_first_of(" \n$`'\"\\;|&<>()%") != std::string::npos)) std::abort();
-    if (auto const parameter = parse_fence_parameter(line); parameter && parameter->value.find('\n') != std::string::npos) std::abort();
+    if (auto const parameter = parse_fence_parameter(line); parameter && parameter->value.find('\n') != std::string::npos)
+        std::abort();
     static_cast<void>(etcd_urls(line, "shop"));
     static_cast<void>(parse_timing_choice(line));
     return 0;

@@ -38,7 +38,7 @@ if [[ " $* " == *" --package "* ]]; then
   done
 fi
 if [[ " $* " == *" --setup "* ]]; then
-  for program in sshd ssh-keygen etcd fence_redfish; do
+  for program in sshd ssh-keygen sudo etcd fence_redfish; do
     command -v "$program" >/dev/null || { echo "containers: SKIPPED: $program is missing: run 'sudo packaging/install-deps --system'." >&2; exit 77; }
   done
 fi

@@ -53,7 +53,7 @@ def refusals(world):
 def install_shop(world):
     """A service with a socket and its own user. It cannot start on beta, where that user also has another uid."""
     for uid, node in enumerate(world.pair(), 2001):
-        node.run(["useradd", "--uid", uid, "shop"])
+        node.run(["useradd", "--uid", uid, "shop"], check=False)
         program = "/bin/sleep infinity" if node.name == "alpha" else "/usr/bin/no-such-program"
         node.write("/etc/systemd/system/shop.service", f"[Service]\nType=exec\nUser=shop\nExecStart={program}\n"
                    "[Install]\nWantedBy=multi-user.target\nAlias=store.service\n")
@@ -73,7 +73,7 @@ def failed_test(world):
 
 def failed_witness(world):
     with world.unchanged():
-        fails(world, [*QUICK, "--witness", THIRD, "--port", "81"], 1, "start the pair", "All changes were undone")
+        fails(world, [*QUICK, "--witness", THIRD, "--service", "broken"], 1, "start the pair", "All changes were undone")
 
 
 def interruptions(world):

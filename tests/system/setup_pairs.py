@@ -36,7 +36,8 @@ def set_up(world, vote):
     expect(done.returncode == 0, "setup to succeed", done.stdout + done.stderr)
     result = json.loads(done.stdout)
     expect(result["changed"] and result["test"]["client_ms"] >= 0, "a change and a measured test", result)
-    say(f"SETUP {result['third_vote']}: {seconds:.1f} s with the timing {TIMING}; test: {result['test']}; warnings: {result['warnings']}")
+    say(f"SETUP {result['third_vote']}: {seconds:.1f} s with the timing {TIMING}; test: {result['test']}")
+    show("\n".join(result["warnings"]))
     expect(seconds < 60, "a pair in under a minute", seconds)
     expect(settled_owner(world) == "alpha", "the group on alpha", "on beta")
     for node in world.pair():
@@ -44,7 +45,8 @@ def set_up(world, vote):
     processes = [node.pids("clusterd-worker", "nginx") for node in world.pair()]
     configuration = world["alpha"].run(["clusterctl", "show", "config"]).stdout
     again = json.loads(world["alpha"].run([*command, "--json"]).stdout)
-    expect(again["changed"] is False and processes == [node.pids("clusterd-worker", "nginx") for node in world.pair()], "no change", again)
+    expect(again["changed"] is False, "no change", again)
+    expect(processes == [node.pids("clusterd-worker", "nginx") for node in world.pair()], "the same processes", "others")
     expect(configuration == world["alpha"].run(["clusterctl", "show", "config"]).stdout, "the same configuration", "another")
 
 
@@ -109,10 +111,10 @@ def quorum_disk(world):
 def second_cable(world):
     """Setup finds a direct cable, and the group then leaves a node that loses the clients' network. The peer is reached with sudo."""
     alpha, beta = world.pair()
-    run(["ip", "link", "add", "direct", "netns", alpha.init[0], "type", "veth", "peer", "name", "cross", "netns", beta.init[0]])
+    run(f"ip link add direct netns {alpha.init[0]} type veth peer name cross netns {beta.init[0]}".split())
     for node, name in ((alpha, "direct"), (beta, "cross")):
         node.run(["ip", "-batch", "-"], input=f"address add fd50::{node.number}/64 dev {name} nodad\nlink set {name} up\n")
-    beta.run(["sh", "-ec", "useradd -m admin; cp -r /root/.ssh /home/admin; chown -R admin /home/admin"])
+    beta.run(["sh", "-ec", "useradd -m -p '*' admin; cp -r /root/.ssh /home/admin; chown -R admin /home/admin"])
     beta.write("/etc/sudoers.d/admin", "admin ALL=NOPASSWD: ALL\n", 0o440)
     output = world.setup(["admin@10.0.0.12" if word == "10.0.0.12" else word for word in QUICK] + ["--quorum-disk", QUORUM])
     expect("fd50::1 (direct) to fd50::2 (cross)" in output and "only one link" not in output, "two links", output)
@@ -130,7 +132,7 @@ def witness(world):
     cut_power(world)
     world.start_again()
     with world.unchanged():
-        expect("--overwrite alpha-beta" in world.setup([*QUICK, "--witness", THIRD], 5), "the old pair's data to be kept", "no advice")
+        expect("--overwrite alpha-beta" in world.setup([*QUICK, "--witness", THIRD], 5), "a refusal with advice", "none")
     world.setup([*QUICK, "--witness", THIRD, "--overwrite", "alpha-beta", "--no-test"])
     world.start_again()
 
@@ -158,7 +160,7 @@ def etcd(world):
     vote = start_etcd(world)
     # The failed attempt must leave nothing in etcd that would make the next one fail.
     with world.unchanged():
-        world.setup([*QUICK, *vote, "--port", "81"], 1)
+        world.setup([*QUICK, *vote, "--service", "broken"], 1)
     set_up(world, vote)
     cut_link(world)
     cut_power(world)
@@ -168,7 +170,8 @@ def etcd(world):
 
 def fence_options(world, password):
     world["alpha"].write("/root/password", password + "\n", 0o600)
-    parameters = [f"ip={CLIENT}", "username=cluster", "ssl_insecure=1", "alpha:systems_uri=/Systems/alpha", "beta:systems_uri=/Systems/beta"]
+    parameters = [f"ip={CLIENT}", "username=cluster", "ssl_insecure=1"]
+    parameters += [f"{node.name}:systems_uri=/Systems/{node.name}" for node in world.pair()]
     return ["--fence-agent", "fence_redfish", "--fence-secret", "password=/root/password", "--fence-timeout", "15s",
             *(word for parameter in parameters for word in ("--fence-param", parameter))]
 
@@ -221,8 +224,8 @@ def questions(world):
             terminal.answer(question, answer)
         expect("ecret" not in terminal.finish(1), "the password to stay hidden", "it is on the screen")
     terminal = until_the_vote()
-    for question, answer in (("Third vote", "5"), (rf"router \[{ROUTER}\]", ""), ("share data", ""), ("share data", "no"), ("port", ""),
-                             ("Name of the cluster", "shop"), ("Timing", TIMING), ("Make these changes", "yes")):
+    for question, answer in (("Third vote", "5"), (rf"router \[{ROUTER}\]", ""), ("share data", ""), ("share data", "no"),
+                             ("port", ""), ("Name of the cluster", "shop"), ("Timing", TIMING), ("Make these changes", "yes")):
         terminal.answer(question, answer)
     screen = terminal.finish(0)
     expect("WEAKER" in screen and "a client got no response for" in screen, "the promise and the measurement", screen)

@@ -1,5 +1,5 @@
-"""The site in which setup_pairs.py and setup_failures.py run `clusterctl setup`: three bare machines with the Debian package, ssh and
-nginx, a shared disk, a router, and a management controller for each node."""
+"""The site in which setup_pairs.py and setup_failures.py run `clusterctl setup`: three bare machines with the Debian package, ssh
+and nginx, a shared disk, a router, and a management controller for each node."""
 import base64
 import contextlib
 import fcntl
@@ -74,9 +74,10 @@ class Terminal:
     def __init__(self, node, arguments):
         self.master, slave = pty.openpty()
         fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 40, 100, 0, 0))
-        command = ["nsenter", "-t", str(node.init[0]), "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--", "env", "-i", "LANG=C.UTF-8",
-                   "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "setsid", "--ctty", "--wait", *arguments]
-        self.process = subprocess.Popen(command, stdin=slave, stdout=slave, stderr=slave, preexec_fn=dies_with_us, env=environment())
+        command = ["nsenter", "-t", str(node.init[0]), "-m", "-u", "-i", "-n", "-p", "-C", "-r", "-w", "--", "env", "-i",
+                   "LANG=C.UTF-8", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "setsid", "--ctty", "--wait", *arguments]
+        self.process = subprocess.Popen(command, stdin=slave, stdout=slave, stderr=slave, preexec_fn=dies_with_us,
+                                        env=environment())
         os.close(slave)
         self.name, self.screen, self.seen = node.name, "", 0
 
@@ -137,6 +138,7 @@ class SetupWorld(PackageWorld):
             node.run(["dpkg", "--no-triggers", "--install", "/root/clusterd.deb"], timeout=300)
             node.write("/var/www/html/index.html", node.name + "\n")
         for node in self.pair():
+            node.write("/etc/systemd/system/broken.service", "[Service]\nType=exec\nExecStart=/usr/bin/no-such-program\n")
             node.systemctl("enable", "--now", "nginx")
 
     def build(self, revision):
@@ -200,7 +202,8 @@ class SetupWorld(PackageWorld):
 
     def link_cut(self):
         """Both nodes reach everything but each other."""
-        return self.switch_drops(*(f"iifname {self.port(a)} oifname {self.port(b)}" for a, b in (self.pair(), self.pair()[::-1])))
+        alpha, beta = (self.port(node) for node in self.pair())
+        return self.switch_drops(f"iifname {alpha} oifname {beta}", f"iifname {beta} oifname {alpha}")
 
     def port(self, node):
         """The switch's end of the node's cable."""

@@ -7,14 +7,17 @@ namespace {
 using testing::HasSubstr;
 
 TEST(SetupAnswers, AHostCannotBeAnOptionOrContainShellSyntax) {
-    for (char const* const host : {"beta", "admin@beta.example.com", "10.0.0.12", "fd00::12"}) EXPECT_FALSE(check_host(host)) << host;
-    for (char const* const host : {"", "-oProxyCommand=x", "a@-b", "a b", "a;b", "$(x)", "`x`", "a'b", "a%h", "a@", "@a", "a@b@c", "a\n"})
+    for (char const* const host : {"beta", "admin@beta.example.com", "10.0.0.12", "fd00::12"})
+        EXPECT_FALSE(check_host(host)) << host;
+    for (char const* const host :
+         {"", "-oProxyCommand=x", "a@-b", "a b", "a;b", "$(x)", "`x`", "a'b", "a%h", "a@", "@a", "a@b@c", "a\n"})
         EXPECT_TRUE(check_host(host)) << host;
 }
 
 TEST(SetupAnswers, AServiceCannotBeAPatternOrAnOption) {
     for (char const* const name : {"nginx", "nginx.service", "postgresql@15-main"}) EXPECT_FALSE(check_service(name)) << name;
-    for (char const* const name : {"", "*", "--all", "a b", "../x", "cups.socket", "clusterd"}) EXPECT_TRUE(check_service(name)) << name;
+    for (char const* const name : {"", "*", "--all", "a b", "../x", "cups.socket", "clusterd"})
+        EXPECT_TRUE(check_service(name)) << name;
     EXPECT_THAT((Answers{.services = {"nginx", "nginx.service", "php8.2-fpm"}}.units()),
                 testing::ElementsAre("nginx.service", "php8.2-fpm.service"));
 }
@@ -48,7 +51,8 @@ TEST(SetupAnswers, AFenceParameterCannotChooseTheAgentsAction) {
     auto const parameter = parse_fence_parameter("alpha:ip=fd00::1=x");
     ASSERT_TRUE(parameter);
     EXPECT_EQ(parameter->node + "|" + parameter->name + "|" + parameter->value, "alpha|ip|fd00::1=x");
-    for (char const* const text : {"action=off", "ip=x\naction=off", "ip", "=x", "ip="}) EXPECT_FALSE(parse_fence_parameter(text)) << text;
+    for (char const* const text : {"action=off", "ip=x\naction=off", "ip", "=x", "ip="})
+        EXPECT_FALSE(parse_fence_parameter(text)) << text;
 }
 
 }  // namespace

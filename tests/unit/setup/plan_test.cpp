@@ -23,7 +23,8 @@ TEST(SetupPlan, MachinesThatCannotFormAPairAreRefused) {
     EXPECT_THAT(comparison_error([](MachineFacts& peer) { peer.name = "ALPHA"; }), HasSubstr("both machines are called"));
     EXPECT_THAT(comparison_error([](MachineFacts& peer) { peer.key_id = "x"; }), HasSubstr("beta has a key"));
     EXPECT_THAT(comparison_error([](MachineFacts& peer) { peer.units[0].installed = false; }), HasSubstr("not installed on beta"));
-    EXPECT_THAT(comparison_error([](MachineFacts& peer) { peer.units[0].wrapped_units = {"a@1.service"}; }), HasSubstr("a@1.service"));
+    EXPECT_THAT(comparison_error([](MachineFacts& peer) { peer.units[0].wrapped_units = {"a@1.service"}; }),
+                HasSubstr("a@1.service"));
 }
 
 TEST(SetupPlan, DifferentUidsAreAnErrorOnlyIfTheServiceSharesData) {
@@ -81,6 +82,17 @@ TEST(SetupPlan, OnlyAPortThatClientsCouldReachIsProposed) {
     EXPECT_EQ(proposed_port(facts, sample_plan()), 0);
 }
 
+TEST(SetupPlan, ASocketThatListensOnBothMachinesStartsBeforeItsService) {
+    PairFacts facts = sample_machines();
+    facts[0].units[0].sockets = {"nginx.socket", "only-here.socket"};
+    facts[1].units[0].sockets = {"nginx.socket"};
+    Plan plan = sample_plan();
+    plan.sockets = sockets_in_use(facts);
+    EXPECT_THAT(plan.sockets, ElementsAre("nginx.socket"));
+    EXPECT_EQ(parsed_plan(plan).groups.at(0).resources.size(), 3U);
+    EXPECT_THAT(configuration_of(plan), HasSubstr("depends=\"web-ip web-socket-1\""));
+}
+
 TEST(SetupPlan, TheTimingFollowsTheMeasurementsAndTheKindOfMachine) {
     PairFacts facts = sample_machines();
     Delays const quick{1ms, 3ms, 1ms, 1ms};
@@ -116,7 +128,8 @@ TEST(SetupPlan, TextOfTheUserStaysTextInTheConfiguration) {
 }
 
 TEST(SetupPlan, FenceSecretsGoToFilesAndEachNodeNeedsItsOwnDevice) {
-    Answers answers{.fence_agent = "fence_ipmilan", .fence_parameters = {"username=u", "alpha:ip=10.0.0.201", "beta:ip=10.0.0.202"}};
+    Answers answers{.fence_agent = "fence_ipmilan",
+                    .fence_parameters = {"username=u", "alpha:ip=10.0.0.201", "beta:ip=10.0.0.202"}};
     answers.fence_secrets = {"password=s3cret"};
     Plan plan = sample_plan();
     plan.vote = Vote::fence;

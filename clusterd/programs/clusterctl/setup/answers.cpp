@@ -169,7 +169,8 @@ Result<FenceParameter> parse_fence_parameter(std::string const& text) {
     if (equals == std::string::npos) return Error{"a parameter has no '='. Write NAME=VALUE or NODE:NAME=VALUE"};
     std::string const key = text.substr(0, equals);
     std::size_t const colon = key.find(':');
-    FenceParameter parameter{colon == std::string::npos ? "" : key.substr(0, colon), key.substr(colon + 1), text.substr(equals + 1)};
+    FenceParameter parameter{colon == std::string::npos ? "" : key.substr(0, colon), key.substr(colon + 1),
+                             text.substr(equals + 1)};
     if (parameter.name.empty() || parameter.name.size() > longest_name || !has_only(parameter.name, "_-"))
         return Error{"'" + key + "' is not a parameter's name. Write NAME=VALUE or NODE:NAME=VALUE"};
     if (parameter.name == "action" || parameter.name == "option" || parameter.name == "operation")
@@ -205,7 +206,8 @@ std::optional<Error> check_answers(Answers const& answers) {
 
 std::optional<Error> check_complete(Answers const& answers) {
     if (answers.peer.empty()) return Error{"--peer is missing. Name the other machine, as in --peer 10.0.0.12"};
-    if (answers.address.empty()) return Error{"--address is missing. Name an unused address for clients, as in --address 10.0.0.100"};
+    if (answers.address.empty())
+        return Error{"--address is missing. Name an unused address for clients, as in --address 10.0.0.100"};
     if (answers.vote() == Vote::none)
         return Error{
             "the third vote is missing, and setup does not choose one for you. Add one of these options:\n"

@@ -56,7 +56,8 @@ void remove_daemon_leftovers() {
     for (fs::path const& directory : unit_files::unit_directories())
         for (fs::path const& unit : unit_files::entries_of_directory(directory))
             for (fs::path const& file : unit_files::entries_of_directory(unit))
-                if (unit.extension() == ".d" && file.filename().string().starts_with("zzz-clusterd")) unit_files::remove_drop_in(file);
+                if (unit.extension() == ".d" && file.filename().string().starts_with("zzz-clusterd"))
+                    unit_files::remove_drop_in(file);
     run_systemctl({"stop", unit_files::shutdown_target});
     fs::remove_all("/run/clusterd");
     run_systemctl({"daemon-reload"});
@@ -96,7 +97,8 @@ std::vector<std::string> Changes::add_witness(std::string const& address, std::s
     if (pair.created) undo_steps_.emplace_back([cluster] { run_clusterctl({"witness", "remove", "-", "--yes"}, cluster + "\n"); });
     for (std::string const& text : pair.urls)
         if (auto const url = parse_url(text); url && url->host == address) return {text, pair.header, pair.ca_certificate};
-    throw Stop{exit_failed, "the witness has no URL with the address " + address + ". 'clusterctl witness list' shows its addresses"};
+    throw Stop{exit_failed,
+               "the witness has no URL with the address " + address + ". 'clusterctl witness list' shows its addresses"};
 }
 
 std::string Changes::init_vote(InitRequest const& request) {
@@ -161,7 +163,8 @@ void Changes::start_daemon() {
 void Changes::stop_daemon() {
     if (!daemon_started_) return;
     run_systemctl({"stop", "clusterd.service"});
-    if (unit_properties("clusterd.service", "ActiveState")["ActiveState"] == "failed") run_systemctl({"reset-failed", "clusterd.service"});
+    if (unit_properties("clusterd.service", "ActiveState")["ActiveState"] == "failed")
+        run_systemctl({"reset-failed", "clusterd.service"});
 }
 
 void Changes::wait_for_peer_to_stop() {

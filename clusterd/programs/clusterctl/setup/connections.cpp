@@ -30,7 +30,7 @@ struct StartedHelper {
 // Ctrl-C reaches every process of the terminal, but ssh must live on to carry the requests that undo the changes.
 os::ChildProcess start_ignoring_the_terminal(os::ChildOptions options) {
     std::map<int, struct sigaction> saved;
-    struct sigaction ignore {};
+    struct sigaction ignore{};
     ignore.sa_handler = SIG_IGN;
     for (int const signal : {SIGINT, SIGQUIT, SIGHUP}) ::sigaction(signal, &ignore, &saved[signal]);
     options.inherit_signals = true;
@@ -53,7 +53,8 @@ StartedHelper start_helper(os::ChildOptions options, std::string const& label) {
     Instant const deadline = boot_now() + std::chrono::minutes(3);
     while (!channel->has_ended() && !interrupted && boot_now() < deadline) {
         auto const line = channel->receive(std::chrono::milliseconds(100));
-        if (line && line->ends_with(helper_greeting)) return {std::make_unique<Machine>(label, std::move(channel), std::move(process))};
+        if (line && line->ends_with(helper_greeting))
+            return {std::make_unique<Machine>(label, std::move(channel), std::move(process))};
     }
     // SIGTERM lets ssh restore the terminal after its password prompt.
     if (interrupted || !process.wait_for(std::chrono::seconds(2))) process.kill(SIGTERM);
@@ -112,7 +113,8 @@ std::unique_ptr<Machine> wait_for_join(std::string const& host, Duration timeout
         if (!interrupted) dialog.say("A connection without the right code was refused. Setup keeps waiting.");
     }
     if (interrupted) throw Stop{exit_interrupted, "setup was interrupted"};
-    throw Stop{exit_timed_out, fmt::format("{} did not join within {}. --timeout sets a longer time", host, format_duration(timeout))};
+    throw Stop{exit_timed_out,
+               fmt::format("{} did not join within {}. --timeout sets a longer time", host, format_duration(timeout))};
 }
 
 std::unique_ptr<Machine> reach_helper(std::string const& host, ConnectOptions const& options, Dialog const& dialog) {
@@ -128,7 +130,8 @@ std::unique_ptr<Machine> reach_helper(std::string const& host, ConnectOptions co
         throw Stop{exit_failed, host + " has an older version of clusterd. Install the same package on all machines"};
     std::string const failure = fmt::format("ssh to {} failed ({})", host, started.last_error);
     if (!dialog.asks())
-        throw Stop{exit_failed, fmt::format("{}. Make 'ssh {} true' work for root, or add --join to connect without ssh", failure, host)};
+        throw Stop{exit_failed,
+                   fmt::format("{}. Make 'ssh {} true' work for root, or add --join to connect without ssh", failure, host)};
     dialog.say(failure + ", so setup connects without ssh.");
     return wait_for_join(host_without_user(host), options.join_timeout, dialog);
 }
@@ -136,7 +139,8 @@ std::unique_ptr<Machine> reach_helper(std::string const& host, ConnectOptions co
 }  // namespace
 
 std::unique_ptr<Machine> connect_locally() {
-    StartedHelper started = start_helper({.argv = {own_program(), std::string(helper_argument)}, .own_process_group = true}, "this machine");
+    StartedHelper started =
+        start_helper({.argv = {own_program(), std::string(helper_argument)}, .own_process_group = true}, "this machine");
     if (!started.machine) throw Stop{exit_failed, "setup's helper process did not start: " + started.last_error};
     return std::move(started.machine);
 }
@@ -157,9 +161,10 @@ std::unique_ptr<Channel> connect_to_setup(std::string const& host, std::string c
     try {
         connection = connect_tcp(address, link_port);
     } catch (Stop const& stop) {
-        throw Stop{exit_failed, fmt::format("cannot connect to {0} on TCP port {1} ({2}). Make sure that 'clusterctl setup' is still "
-                                            "waiting there, and that the firewall of {0} allows that port",
-                                            host, link_port, stop.message)};
+        throw Stop{exit_failed,
+                   fmt::format("cannot connect to {0} on TCP port {1} ({2}). Make sure that 'clusterctl setup' is still "
+                               "waiting there, and that the firewall of {0} allows that port",
+                               host, link_port, stop.message)};
     }
     tune_join_socket(connection.get());
     auto channel = std::make_unique<Channel>(std::move(connection));

@@ -30,7 +30,8 @@ private:
 
 }  // namespace
 
-Dialog::Dialog(bool json, bool yes) : out_(json ? stderr : stdout), paint_(stdout_paint()), asks_(!yes && ::isatty(STDIN_FILENO) == 1) {
+Dialog::Dialog(bool json, bool yes)
+    : out_(json ? stderr : stdout), paint_(stdout_paint()), asks_(!yes && ::isatty(STDIN_FILENO) == 1) {
     if (json) paint_.colour = false;
 }
 

@@ -17,9 +17,10 @@ Spec running_configuration(Session& session) {
         xml = session.nodes[0]->call({.action = Action::query_daemon, .target = "/v1/config"}).text;
     } catch (Stop const& stop) {
         if (stop.code == exit_interrupted) throw;
-        throw Stop{exit_refused, fmt::format("{} already has {}, but clusterd does not respond. To use that cluster, run 'systemctl start "
-                                             "clusterd'. To replace it, see \"Start again\" in /usr/share/doc/clusterd/setup.md",
-                                             local.name, local.cluster_remnant)};
+        throw Stop{exit_refused,
+                   fmt::format("{} already has {}, but clusterd does not respond. To use that cluster, run 'systemctl start "
+                               "clusterd'. To replace it, see \"Start again\" in /usr/share/doc/clusterd/setup.md",
+                               local.name, local.cluster_remnant)};
     }
     ParseResult result = parse_config(xml, "the active configuration", Standing::counts);
     if (!result.spec) throw Stop{exit_failed, "the active configuration cannot be read. Run 'clusterctl show config'"};

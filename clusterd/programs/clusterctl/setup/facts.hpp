@@ -34,6 +34,7 @@ struct UnitFacts {
     bool masked = false;
     bool running = false;
     std::vector<std::string> triggers;       // The sockets, timers and paths that start the unit.
+    std::vector<std::string> sockets;        // The sockets among them that are listening now.
     std::vector<std::string> wrapped_units;  // The units that do the work, if this unit only starts other units.
     std::vector<std::string> users;          // The users that the unit runs as, other than root.
     std::vector<ListeningPort> ports;

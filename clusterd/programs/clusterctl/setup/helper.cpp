@@ -57,7 +57,8 @@ public:
             report_("Connected. Setup continues on the other machine. Leave this command running until it ends.");
         }
         try {
-            if (::geteuid() != 0) throw Stop{exit_failed, "the login is not root. Use root@HOST, or USER@HOST with a user who may use sudo"};
+            if (::geteuid() != 0)
+                throw Stop{exit_failed, "the login is not root. Use root@HOST, or USER@HOST with a user who may use sudo"};
             return request.action < Action::write_file ? observe(request) : change(request);
         } catch (Stop const& stop) {
             return {.error = stop.message, .refused = stop.code == exit_refused};
@@ -72,7 +73,8 @@ public:
         if (!has_changes_to_undo()) return outcome_;
         ::syslog(LOG_WARNING, "clusterctl setup was interrupted or is out of reach. Its changes on this machine are being undone.");
         undo(false);
-        for (std::string const& failure : outcome_.not_undone) ::syslog(LOG_ERR, "A change could not be undone: %s", failure.c_str());
+        for (std::string const& failure : outcome_.not_undone)
+            ::syslog(LOG_ERR, "A change could not be undone: %s", failure.c_str());
         return outcome_;
     }
 
@@ -160,7 +162,8 @@ private:
     void lock() {
         lock_.reset(::open(configuration_directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
         if (!lock_)
-            throw Stop{exit_failed, fmt::format("/etc/clusterd cannot be opened: {}. Run 'systemd-tmpfiles --create'", errno_text())};
+            throw Stop{exit_failed,
+                       fmt::format("/etc/clusterd cannot be opened: {}. Run 'systemd-tmpfiles --create'", errno_text())};
         if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0)
             throw Stop{exit_refused, "another setup is running, or is still undoing its changes. Try again in a minute"};
     }

@@ -188,7 +188,8 @@ void check_fence_device(std::string const& agent, std::vector<std::string> const
     for (std::string_view const line : split_lines(result.err))
         if (std::size_t const mark = line.find("ERROR: "); mark != std::string_view::npos && cause == result.failure)
             cause = line.substr(mark + 7, 300);
-    throw Stop{exit_failed, fmt::format("{} failed: {}. '{} -o metadata' lists the parameters", agent, trim_end(cause, ". "), agent)};
+    throw Stop{exit_failed,
+               fmt::format("{} failed: {}. '{} -o metadata' lists the parameters", agent, trim_end(cause, ". "), agent)};
 }
 
 }  // namespace clusterd::tool::setup

@@ -29,7 +29,8 @@ void write_on_both(Session& session, PlannedFile const& file) {
 void add_pair_to_witness(Session& session) {
     begin_step(session, "start the witness", "Starting the witness on " + session.witness->name);
     Plan& plan = session.plan;
-    Response const added = session.witness->call({.action = Action::add_witness, .target = session.witness_address, .source = plan.cluster});
+    Response const added =
+        session.witness->call({.action = Action::add_witness, .target = session.witness_address, .source = plan.cluster});
     plan.vote_target = added.list.at(0);
     plan.files.push_back({"witness-header", added.list.at(1) + "\n"});
     plan.files.push_back({"witness.crt", added.list.at(2), false});
@@ -49,9 +50,10 @@ void initialise_vote(Session& session) {
         uuid = session.nodes[0]->call(request).text;
     } catch (Stop const& stop) {
         if (stop.code != exit_refused || plan.vote == Vote::disk) throw;
-        throw Stop{exit_refused, fmt::format("{0} is already in use by a cluster. Choose another name with --name. If that cluster no "
-                                             "longer exists, add '--overwrite {1}'",
-                                             plan.vote_target, plan.cluster)};
+        throw Stop{exit_refused,
+                   fmt::format("{0} is already in use by a cluster. Choose another name with --name. If that cluster no "
+                               "longer exists, add '--overwrite {1}'",
+                               plan.vote_target, plan.cluster)};
     }
     // The peer can see the new identity only if both nodes use the same disk or server.
     request.action = Action::read_vote;
@@ -62,7 +64,8 @@ void initialise_vote(Session& session) {
         if (stop.code == exit_interrupted || plan.vote != Vote::disk || session.nodes[1]->is_lost()) throw;
         cause = "the disk is not shared, or a hypervisor caches it";
     }
-    throw Stop{exit_failed, fmt::format("{} does not see what {} wrote to {}: {}", plan.nodes[1], plan.nodes[0], plan.vote_target, cause)};
+    throw Stop{exit_failed,
+               fmt::format("{} does not see what {} wrote to {}: {}", plan.nodes[1], plan.nodes[0], plan.vote_target, cause)};
 }
 
 void release_service(Session& session) {
@@ -72,7 +75,8 @@ void release_service(Session& session) {
     for (MachineFacts const& machine : session.facts)
         for (UnitFacts const& unit : machine.units) ran_on_both = ran_on_both && unit.running;
     for (std::size_t const node : {1U, 0U})
-        session.nodes[node]->call({.action = Action::release_units, .list = units_to_release(session.facts[node]), .flag = ran_on_both});
+        session.nodes[node]->call(
+            {.action = Action::release_units, .list = units_to_release(session.facts[node]), .flag = ran_on_both});
 }
 
 Diagnosis diagnosis_of(Status const& status) {
@@ -81,7 +85,9 @@ Diagnosis diagnosis_of(Status const& status) {
 
 bool vote_works(Status const& status, Vote vote) {
     if (vote != Vote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
-    auto const can_fence_peer = [&](FenceStatus const& fence) { return fence.node != status.self && fence.state == FenceState::ready; };
+    auto const can_fence_peer = [&](FenceStatus const& fence) {
+        return fence.node != status.self && fence.state == FenceState::ready;
+    };
     return std::any_of(status.fences.begin(), status.fences.end(), can_fence_peer);
 }
 
@@ -90,8 +96,8 @@ bool is_ready(Status const& status, Plan const& plan) {
     auto const& resources = status.groups.front().resources;
     auto const is_healthy = [](ResourceStatus const& resource) { return resource.report.health == Health::ok; };
     if (plan.port != 0 && std::none_of(resources.begin(), resources.end(), is_healthy)) return false;
-    return status.permit == PermitSource::joined && status.nodes[0].state == NodeState::up && status.nodes[1].state == NodeState::up &&
-           vote_works(status, plan.vote);
+    return status.permit == PermitSource::joined && status.nodes[0].state == NodeState::up &&
+           status.nodes[1].state == NodeState::up && vote_works(status, plan.vote);
 }
 
 // A new pair must work without any restart, so the first failure ends the wait.
@@ -109,6 +115,7 @@ void throw_if_resource_failed(Status const& status) {
 // Returns the status of this machine's node.
 Status wait_until_ready(Session& session) {
     Instant const deadline = boot_now() + std::chrono::seconds(60) + 4 * session.plan.timing.permit;
+    Instant next_report = boot_now() + std::chrono::seconds(10);
     std::string obstacle;
     while (boot_now() < deadline) {
         std::vector<Status> ready;
@@ -127,9 +134,14 @@ Status wait_until_ready(Session& session) {
                 continue;
             }
             Diagnosis const diagnosis = diagnosis_of(*status);
-            obstacle = node->name + " reports: " + (diagnosis.findings.empty() ? diagnosis.headline : diagnosis.findings.front().message);
+            obstacle =
+                node->name + " reports: " + (diagnosis.findings.empty() ? diagnosis.headline : diagnosis.findings.front().message);
         }
         if (ready.size() == 2) return ready.front();
+        if (boot_now() > next_report) {
+            session.dialog.say(obstacle, "Still waiting: ");
+            next_report = boot_now() + std::chrono::seconds(20);
+        }
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
     }
     throw Stop{exit_timed_out, "the pair did not become ready; " + obstacle};
@@ -151,6 +163,19 @@ std::vector<Machine*> machines_of(Session const& session) {
     return machines;
 }
 
+// Returns whether the action succeeded on both nodes. The request `undo` reports the cause of a failure later.
+bool tell_both_nodes(Session& session, Action action) {
+    bool succeeded = true;
+    for (std::size_t const node : {1U, 0U}) {
+        try {
+            session.nodes[node]->call_to_the_end({.action = action});
+        } catch (Stop const&) {
+            succeeded = false;
+        }
+    }
+    return succeeded;
+}
+
 }  // namespace
 
 void install(Session& session) {
@@ -161,7 +186,8 @@ void install(Session& session) {
     if (plan.vote != Vote::fence && plan.vote != Vote::gateway) initialise_vote(session);
 
     begin_step(session, "write the key and the configuration", "Writing the key and the configuration");
-    write_on_both(session, {"key", session.facts[0].key_id.empty() ? new_key_text() : value_or_stop(os::read_file(key_path, 4096))});
+    write_on_both(session,
+                  {"key", session.facts[0].key_id.empty() ? new_key_text() : value_or_stop(os::read_file(key_path, 4096))});
     write_on_both(session, {"cluster.xml", configuration_of(plan), false});
     release_service(session);
 
@@ -174,7 +200,8 @@ void install(Session& session) {
     }
     for (StatusFinding const& finding : diagnosis_of(status).findings) {
         bool const caused_by_test = finding.cause == Cause::cpu_starved && session.test;
-        if (finding.severity != Severity::info && !caused_by_test) session.final_warnings.push_back(finding.message + " " + finding.next);
+        if (finding.severity != Severity::info && !caused_by_test)
+            session.final_warnings.push_back(finding.message + " " + finding.next);
     }
 
     session.step = "finish";
@@ -186,15 +213,9 @@ void install(Session& session) {
 
 std::string roll_back(Session& session) {
     session.dialog.say("Undoing the changes");
-    bool all_stopped = true;
-    for (Machine* const machine : machines_of(session)) {
-        try {
-            machine->call_to_the_end({.action = Action::stop_daemon});
-        } catch (Stop const&) {
-            // The request `undo` tries again, and reports the cause.
-            all_stopped = all_stopped && machine == session.witness.get();
-        }
-    }
+    // An interrupted request must end first. The test failover would wait in vain for a peer that has been stopped.
+    tell_both_nodes(session, Action::identify);
+    bool const all_stopped = tell_both_nodes(session, Action::stop_daemon);
     std::string remains;
     for (Machine* const machine : machines_of(session)) {
         try {
@@ -206,10 +227,12 @@ std::string roll_back(Session& session) {
             else if (machine->was_told_to_keep)
                 remains += machine->name + " may have kept its changes.\n";
             else
-                remains += machine->name + " cannot be reached. If it is still running, it undoes its own changes within two minutes.\n";
+                remains +=
+                    machine->name + " cannot be reached. If it is still running, it undoes its own changes within two minutes.\n";
         }
     }
-    if (remains.empty()) return session.answers.overwrite.empty() ? "All changes were undone." : "All changes except --overwrite were undone.";
+    if (remains.empty())
+        return session.answers.overwrite.empty() ? "All changes were undone." : "All changes except --overwrite were undone.";
     return remains + "All other changes were undone. \"Start again\" in /usr/share/doc/clusterd/setup.md lists what to check.";
 }
 

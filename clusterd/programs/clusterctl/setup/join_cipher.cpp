@@ -16,7 +16,8 @@ constexpr std::string_view join_hello_prefix = "clusterd join 1 ";
 std::optional<std::vector<std::uint8_t>> bytes_of_hex(std::string_view text) {
     std::vector<std::uint8_t> bytes(text.size() / 2 + 1);
     std::size_t size = 0;
-    if (text.empty() || sodium_hex2bin(bytes.data(), bytes.size(), text.data(), text.size(), nullptr, &size, nullptr) != 0) return {};
+    if (text.empty() || sodium_hex2bin(bytes.data(), bytes.size(), text.data(), text.size(), nullptr, &size, nullptr) != 0)
+        return {};
     bytes.resize(size);
     return bytes;
 }
@@ -76,7 +77,8 @@ bool JoinCipher::accept_hello(std::string_view line, std::string_view code) {
     Bytes sending{};
     auto const exchange = side_ == Side::setup ? crypto_kx_server_session_keys : crypto_kx_client_session_keys;
     if (exchange(receiving.data(), sending.data(), public_key_.data(), secret_key_.data(), other->data()) != 0) return false;
-    crypto_generichash(receiving_key_.data(), receiving_key_.size(), receiving.data(), receiving.size(), as_unsigned(code), code.size());
+    crypto_generichash(receiving_key_.data(), receiving_key_.size(), receiving.data(), receiving.size(), as_unsigned(code),
+                       code.size());
     crypto_generichash(sending_key_.data(), sending_key_.size(), sending.data(), sending.size(), as_unsigned(code), code.size());
     return true;
 }
@@ -92,7 +94,8 @@ std::optional<std::string> JoinCipher::open(std::string_view sealed) {
     if (!bytes || bytes->size() < crypto_secretbox_MACBYTES) return std::nullopt;
     std::string line(bytes->size() - crypto_secretbox_MACBYTES, '\0');
     auto* const plain = reinterpret_cast<std::uint8_t*>(line.data());
-    if (crypto_secretbox_open_easy(plain, bytes->data(), bytes->size(), nonce_of_line(received_).data(), receiving_key_.data()) != 0)
+    if (crypto_secretbox_open_easy(plain, bytes->data(), bytes->size(), nonce_of_line(received_).data(), receiving_key_.data()) !=
+        0)
         return std::nullopt;
     ++received_;
     return line;

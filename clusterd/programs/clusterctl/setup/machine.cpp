@@ -49,8 +49,9 @@ Response Machine::exchange(Request request, bool interruptible) {
         if (!line) continue;
         auto response = parse_response_line(*line);
         if (!response || response->id == 0)
-            throw Stop{exit_failed, fmt::format("{} has a different version of clusterd ({}). Install the same package on all machines",
-                                                name, response ? response->error : response.error())};
+            throw Stop{exit_failed,
+                       fmt::format("{} has a different version of clusterd ({}). Install the same package on all machines", name,
+                                   response ? response->error : response.error())};
         // An older id belongs to a request that was interrupted.
         if (response->id != request.id) continue;
         if (response->error.empty()) return std::move(*response);

@@ -47,8 +47,8 @@ UniqueFd bound_socket(std::string const& address, int port, int type) {
     if (type == SOCK_STREAM) ::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     if (fd && ::bind(fd.get(), as_sockaddr(own.address), own.size) == 0) return fd;
     char const* const advice = errno == EADDRINUSE ? ". 'ss -tulpn' shows which program uses the port" : "";
-    throw Stop{exit_failed, fmt::format("{} port {} of {} cannot be opened: {}{}", type == SOCK_STREAM ? "TCP" : "UDP", port, address,
-                                        errno_text(), advice)};
+    throw Stop{exit_failed, fmt::format("{} port {} of {} cannot be opened: {}{}", type == SOCK_STREAM ? "TCP" : "UDP", port,
+                                        address, errno_text(), advice)};
 }
 
 // Sends numbered UDP packets that routers must not fragment, and waits for each one's acknowledgement.
@@ -58,7 +58,8 @@ public:
         Endpoint const peer = checked_endpoint(peer_address, link_port);
         v6_ = peer.address.ss_family == AF_INET6;
         int const never_fragment = IP_PMTUDISC_DO;
-        ::setsockopt(fd_.get(), v6_ ? IPPROTO_IPV6 : IPPROTO_IP, v6_ ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &never_fragment, sizeof(int));
+        ::setsockopt(fd_.get(), v6_ ? IPPROTO_IPV6 : IPPROTO_IP, v6_ ? IPV6_MTU_DISCOVER : IP_MTU_DISCOVER, &never_fragment,
+                     sizeof(int));
         if (::connect(fd_.get(), as_sockaddr(peer.address), peer.size) != 0)
             throw Stop{exit_failed, fmt::format("{} cannot be reached from {}: {}", peer_address, own_address, errno_text())};
     }
@@ -103,16 +104,18 @@ void require_full_size_packets(UdpProbe& probe, int mtu, Duration round_trip, st
         int const size = (passes + lost) / 2;
         (probe.round_trip(size, 2, 2 * round_trip + std::chrono::milliseconds(100)) ? passes : lost) = size;
     }
-    throw Stop{exit_failed, fmt::format("packets {} are lost if they are larger than {} bytes, but the interfaces have an MTU of {}. "
-                                        "Lower the MTU on both machines, or raise it on the switches between them",
-                                        path, passes, mtu)};
+    throw Stop{exit_failed,
+               fmt::format("packets {} are lost if they are larger than {} bytes, but the interfaces have an MTU of {}. "
+                           "Lower the MTU on both machines, or raise it on the switches between them",
+                           path, passes, mtu)};
 }
 
 }  // namespace
 
 UniqueFd listen_on_link_port(std::string const& address) {
     UniqueFd fd = bound_socket(address, link_port, SOCK_STREAM);
-    if (::listen(fd.get(), 16) != 0) throw Stop{exit_failed, fmt::format("TCP port {} cannot be opened: {}", link_port, errno_text())};
+    if (::listen(fd.get(), 16) != 0)
+        throw Stop{exit_failed, fmt::format("TCP port {} cannot be opened: {}", link_port, errno_text())};
     return fd;
 }
 
@@ -145,7 +148,8 @@ Duration probe_link(std::string const& own_address, std::string const& peer_addr
     try {
         connect_tcp(peer_address, link_port, own_address);
     } catch (Stop const& stop) {
-        throw Stop{exit_failed, fmt::format("a TCP connection {} on port {} fails ({}). {}", path, link_port, stop.message, advice)};
+        throw Stop{exit_failed,
+                   fmt::format("a TCP connection {} on port {} fails ({}). {}", path, link_port, stop.message, advice)};
     }
     require_full_size_packets(probe, mtu, worst, path);
     return worst;
@@ -154,9 +158,11 @@ Duration probe_link(std::string const& own_address, std::string const& peer_addr
 void require_unused_address(std::string const& address, std::string const& interface) {
     auto const link = value_or_stop(net::find_link(interface));
     if (!link) throw Stop{exit_failed, "the interface " + interface + " no longer exists"};
-    auto const holder = value_or_stop(net::who_else_has(value_or_stop(parse_address(address)), *link, std::chrono::milliseconds(300)));
+    auto const holder =
+        value_or_stop(net::who_else_has(value_or_stop(parse_address(address)), *link, std::chrono::milliseconds(300)));
     if (holder)
-        throw Stop{exit_failed, fmt::format("another host ({}) already uses {}. Choose an unused address", net::format_mac(*holder), address)};
+        throw Stop{exit_failed,
+                   fmt::format("another host ({}) already uses {}. Choose an unused address", net::format_mac(*holder), address)};
 }
 
 Duration ping_address(std::string const& address) {
@@ -173,7 +179,8 @@ Duration ping_address(std::string const& address) {
         std::string packet = echo_request(family, sequence, cookie);
         ::send(fd.get(), packet.data(), packet.size(), 0);
         packet.resize(256);
-        while (wait_for(fd.get(), POLLIN, start + std::chrono::seconds(1)) && ::recv(fd.get(), packet.data(), packet.size(), 0) > 0) {
+        while (wait_for(fd.get(), POLLIN, start + std::chrono::seconds(1)) &&
+               ::recv(fd.get(), packet.data(), packet.size(), 0) > 0) {
             auto const reply = read_echo_reply(packet, family, family == AF_INET);
             if (reply && reply->cookie == cookie) return boot_now() - start;
         }
@@ -189,7 +196,8 @@ UniqueFd connect_tcp(std::string const& address, int port, std::string const& so
     if (error == EINPROGRESS) {
         socklen_t size = sizeof error;
         error = ETIMEDOUT;
-        if (wait_for(fd.get(), POLLOUT, boot_now() + std::chrono::seconds(4))) ::getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
+        if (wait_for(fd.get(), POLLOUT, boot_now() + std::chrono::seconds(4)))
+            ::getsockopt(fd.get(), SOL_SOCKET, SO_ERROR, &error, &size);
     }
     if (error != 0) throw Stop{exit_failed, errno_text(error)};
     ::fcntl(fd.get(), F_SETFL, 0);

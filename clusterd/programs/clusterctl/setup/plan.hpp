@@ -37,7 +37,8 @@ struct Plan {
     IpPrefix address;
     std::array<std::string, 2> interfaces;
     std::vector<std::string> units;
-    int port = 0;  // The first unit is checked on this port. It is 0 if there is no health check.
+    std::vector<std::string> sockets;  // The services may get their connections from these units, so the cluster runs them too.
+    int port = 0;                      // The first unit is checked on this port. It is 0 if there is no health check.
     bool shares_data = false;
     Timing timing;
 
@@ -45,7 +46,7 @@ struct Plan {
     std::string vote_target;  // The device, the witness's URL, etcd's URLs, the fence agent or the gateway.
     WitnessSpec access;
     std::array<std::vector<PlannedFenceParameter>, 2> fence_parameters;  // Of the device that fences this node.
-    std::string fence_timeout;  // It is empty for the default.
+    std::string fence_timeout;                                           // It is empty for the default.
     std::vector<PlannedFile> files;
 
     Warnings warnings;
@@ -72,6 +73,9 @@ Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const&
 
 // The lowest port on which clients could reach the first unit at the virtual address, or 0.
 int proposed_port(PairFacts const& facts, Plan const& plan);
+
+// The socket units that are listening for the services on both machines.
+std::vector<std::string> sockets_in_use(PairFacts const& facts);
 
 std::string proposed_cluster_name(PairFacts const& facts);
 std::string proposed_group_name(Plan const& plan);

@@ -12,7 +12,8 @@ namespace {
 
 Result<Done> check_unit(UnitFacts const& unit, std::string const& node) {
     if (unit.masked) return Error{fmt::format("{0} is masked on {1}. Run this there: systemctl unmask {0}", unit.name, node)};
-    if (!unit.installed) return Error{fmt::format("{} is not installed on {}. Install the service on both machines", unit.name, node)};
+    if (!unit.installed)
+        return Error{fmt::format("{} is not installed on {}. Install the service on both machines", unit.name, node)};
     if (unit.real_name != unit.name)
         return Error{fmt::format("{} is an alias on {}. Use the unit's real name: --service {}", unit.name, node, unit.real_name)};
     if (!unit.wrapped_units.empty())
@@ -43,10 +44,12 @@ Result<Done> compare_machines(PairFacts const& facts, Warnings& warnings) {
     if (facts[0].boot_id == facts[1].boot_id) return Error{"--peer names this machine. Name the other machine of the pair"};
     for (MachineFacts const& machine : facts) {
         if (!machine.has_systemd)
-            return Error{machine.name + " does not run systemd. Set up the pair manually, as /usr/share/doc/clusterd/install.md describes"};
+            return Error{machine.name +
+                         " does not run systemd. Set up the pair manually, as /usr/share/doc/clusterd/install.md describes"};
         if (auto const error = check_name(machine.name))
-            return Error{fmt::format("the host name '{}' {}. Put a line such as NODE=alpha into /etc/default/clusterd on that machine",
-                                     machine.name, error->message)};
+            return Error{
+                fmt::format("the host name '{}' {}. Put a line such as NODE=alpha into /etc/default/clusterd on that machine",
+                            machine.name, error->message)};
     }
     auto const same_letter = [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); };
     if (std::equal(facts[0].name.begin(), facts[0].name.end(), facts[1].name.begin(), facts[1].name.end(), same_letter))
@@ -73,7 +76,8 @@ Result<Done> compare_units(PairFacts const& facts, bool shares_data, Warnings& w
 
 Result<Done> compare_clocks(ClockSample const& first, ClockSample const& last, Warnings& warnings) {
     double const elapsed = in_seconds(last.local_time - first.local_time);
-    double const drift = std::abs(in_seconds(last.boot_offset - first.boot_offset)) - in_seconds(first.uncertainty + last.uncertainty);
+    double const drift =
+        std::abs(in_seconds(last.boot_offset - first.boot_offset)) - in_seconds(first.uncertainty + last.uncertainty);
     double const percent = elapsed > 0 ? 100 * drift / elapsed : 0;
     std::string const rates = fmt::format("clocks run at rates that differ by {:.1f}%", percent);
     std::string const remedy = "If chrony is correcting a clock, wait until it has finished, and set 'maxslewrate 1000'";
@@ -81,9 +85,10 @@ Result<Done> compare_clocks(ClockSample const& first, ClockSample const& last, W
     if (percent >= 0.2) warnings.push_back(fmt::format("The machines' {}. {}.", rates, remedy));
     double const offset = std::abs(in_seconds(last.wall_offset));
     if (offset - in_seconds(last.uncertainty) > 2)
-        warnings.push_back(fmt::format("The machines' clocks differ by {:.0f} s, so the event history will be misleading. Turn on "
-                                       "time synchronisation on both machines.",
-                                       offset));
+        warnings.push_back(
+            fmt::format("The machines' clocks differ by {:.0f} s, so the event history will be misleading. Turn on "
+                        "time synchronisation on both machines.",
+                        offset));
     return Done{};
 }
 

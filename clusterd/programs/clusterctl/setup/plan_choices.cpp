@@ -15,8 +15,8 @@ constexpr int timing_safety_factor = 4;
 
 Result<Done> add_fence_parameter(FenceParameter const& parameter, bool secret, Plan& plan) {
     if (!parameter.node.empty() && parameter.node != plan.nodes[0] && parameter.node != plan.nodes[1])
-        return Error{fmt::format("the fence parameter '{}' is for the node '{}', but the nodes are called {} and {}", parameter.name,
-                                 parameter.node, plan.nodes[0], plan.nodes[1])};
+        return Error{fmt::format("the fence parameter '{}' is for the node '{}', but the nodes are called {} and {}",
+                                 parameter.name, parameter.node, plan.nodes[0], plan.nodes[1])};
     for (std::size_t node = 0; node < 2; ++node) {
         if (!parameter.node.empty() && parameter.node != plan.nodes[node]) continue;
         auto& parameters = plan.fence_parameters[node];
@@ -81,7 +81,8 @@ GroupSpec const* group_with_address(Spec const& spec, std::string const& address
         for (ResourceSpec const& resource : group.resources) {
             if (resource.type != "ip-address") continue;
             for (std::string const& word : split_blanks(resource.attributes.at("address"))) {
-                bool const same_length = address.find('/') == std::string::npos || word.ends_with(address.substr(address.find('/')));
+                bool const same_length =
+                    address.find('/') == std::string::npos || word.ends_with(address.substr(address.find('/')));
                 if (is_same_address(word, address) && same_length) return &group;
             }
         }
@@ -164,9 +165,10 @@ Result<Done> plan_fence_devices(Answers const& answers, Plan& plan) {
         return std::any_of(others.begin(), others.end(), [&](auto const& p) { return p.name == own.name && p.value == own.value; });
     };
     if (local.size() == peer.size() && std::all_of(local.begin(), local.end(), is_shared))
-        return Error{fmt::format("both fence devices have the same parameters, so both would power off the same machine. Give each "
-                                 "node its own address or plug, as in --fence-param {}:ip=10.0.0.201 --fence-param {}:ip=10.0.0.202",
-                                 plan.nodes[0], plan.nodes[1])};
+        return Error{
+            fmt::format("both fence devices have the same parameters, so both would power off the same machine. Give each "
+                        "node its own address or plug, as in --fence-param {}:ip=10.0.0.201 --fence-param {}:ip=10.0.0.202",
+                        plan.nodes[0], plan.nodes[1])};
     return Done{};
 }
 

@@ -29,7 +29,8 @@ OwnAddress const* find_own_address(MachineFacts const& machine, std::string cons
 
 std::string networks_of(MachineFacts const& machine) {
     std::vector<std::string> networks;
-    for (OwnAddress const& own : machine.addresses) networks.push_back(fmt::format("{}/{} on {}", own.address, own.prefix, own.interface));
+    for (OwnAddress const& own : machine.addresses)
+        networks.push_back(fmt::format("{}/{} on {}", own.address, own.prefix, own.interface));
     return networks.empty() ? "no address" : fmt::format("{}", fmt::join(networks, ", "));
 }
 
@@ -52,7 +53,8 @@ Result<std::vector<PlannedLink>> chosen_links(std::vector<std::string> const& ch
 // An address that both machines have, such as that of a container bridge, does not lead to the other machine.
 bool could_be_link(PlannedLink const& link, PairFacts const& facts) {
     return subnet_contains(link.ends[0], link.ends[1].address) && subnet_contains(link.ends[1], link.ends[0].address) &&
-           find_own_address(facts[0], link.ends[1].address) == nullptr && find_own_address(facts[1], link.ends[0].address) == nullptr;
+           find_own_address(facts[0], link.ends[1].address) == nullptr &&
+           find_own_address(facts[1], link.ends[0].address) == nullptr;
 }
 
 }  // namespace
@@ -64,9 +66,10 @@ Result<Done> place_address(std::string const& address, PairFacts const& facts, P
     std::string const text = format_address(wanted->address);
     for (std::size_t node = 0; node < 2; ++node) {
         if (OwnAddress const* const own = find_own_address(facts[node], text))
-            return Error{fmt::format("{} is already configured on {} of {}. Choose an unused address, or stop the program that manages "
-                                     "this address, such as keepalived",
-                                     text, own->interface, facts[node].name)};
+            return Error{
+                fmt::format("{} is already configured on {} of {}. Choose an unused address, or stop the program that manages "
+                            "this address, such as keepalived",
+                            text, own->interface, facts[node].name)};
         OwnAddress const* best = nullptr;
         for (OwnAddress const& own : facts[node].addresses)
             if (subnet_contains(own, text) && (best == nullptr || own.prefix > best->prefix)) best = &own;
@@ -77,7 +80,8 @@ Result<Done> place_address(std::string const& address, PairFacts const& facts, P
         if (plan.address.length == 0) plan.address.length = best->prefix;
     }
     std::string const whole = fmt::format("{}/{}", text, plan.address.length);
-    if (auto const usable = parse_address_prefix(whole); !usable) return Error{fmt::format("--address {} {}", whole, usable.error())};
+    if (auto const usable = parse_address_prefix(whole); !usable)
+        return Error{fmt::format("--address {} {}", whole, usable.error())};
     return Done{};
 }
 
@@ -99,9 +103,19 @@ Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const&
         if (used.insert(link.ends[0].interface).second) links.push_back(link);
     if (links.size() > config_max_links) links.erase(links.begin() + config_max_links - 1, links.end() - 1);
     if (links.empty())
-        return Error{fmt::format("the machines have no subnet in common: {} has {}, and {} has {}. Name a link with --link LOCAL,PEER",
-                                 facts[0].name, networks_of(facts[0]), facts[1].name, networks_of(facts[1]))};
+        return Error{
+            fmt::format("the machines have no subnet in common: {} has {}, and {} has {}. Name a link with --link LOCAL,PEER",
+                        facts[0].name, networks_of(facts[0]), facts[1].name, networks_of(facts[1]))};
     return links;
+}
+
+std::vector<std::string> sockets_in_use(PairFacts const& facts) {
+    std::array<std::set<std::string>, 2> listening;
+    for (std::size_t node = 0; node < 2; ++node)
+        for (UnitFacts const& unit : facts[node].units) listening[node].insert(unit.sockets.begin(), unit.sockets.end());
+    std::vector<std::string> common;
+    std::ranges::set_intersection(listening[0], listening[1], std::back_inserter(common));
+    return common;
 }
 
 int proposed_port(PairFacts const& facts, Plan const& plan) {

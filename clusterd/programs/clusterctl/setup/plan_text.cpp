@@ -27,9 +27,10 @@ std::string vote_description(Plan const& plan) {
 }
 
 std::string group_description(Plan const& plan) {
-    std::string text = fmt::format("{}: {}/{} on {}", plan.group, format_address(plan.address.address), plan.address.length,
-                                   plan.interfaces[0]);
+    std::string text =
+        fmt::format("{}: {}/{} on {}", plan.group, format_address(plan.address.address), plan.address.length, plan.interfaces[0]);
     if (plan.interfaces[0] != plan.interfaces[1]) text += fmt::format(" ({} on {})", plan.interfaces[1], plan.nodes[1]);
+    for (std::string const& socket : plan.sockets) text += ", " + socket;
     for (std::string const& unit : plan.units) {
         text += ", " + unit;
         if (unit == plan.units.front() && plan.port != 0) text += fmt::format(" (checked on port {})", plan.port);
@@ -41,7 +42,8 @@ std::string group_description(Plan const& plan) {
 
 std::string promise_of(Plan const& plan) {
     if (plan.vote == Vote::fence)
-        return "The group never runs on both nodes. A node takes over only after a fence device has powered off the other node. The standby first waits for as long as a fencing may take (--fence-timeout). If "
+        return "The group never runs on both nodes. A node takes over only after a fence device has powered off the other node. "
+               "The standby first waits for as long as a fencing may take (--fence-timeout). If "
                "a device loses power together with its node, the takeover waits for 'clusterctl fence confirm'.";
     if (plan.vote == Vote::gateway && plan.shares_data)
         return "WEAKER: the group does not fail over when a node is lost, because its service shares data and a gateway cannot "
@@ -55,11 +57,12 @@ std::string promise_of(Plan const& plan) {
 std::vector<PlanRow> describe_plan(Plan const& plan) {
     std::vector<PlanRow> rows{{"Cluster", fmt::format("{}, with the nodes {} and {}", plan.cluster, plan.nodes[0], plan.nodes[1])}};
     for (PlannedLink const& link : plan.links)
-        rows.push_back({"Link", fmt::format("{} ({}) to {} ({})", link.ends[0].address, link.ends[0].interface, link.ends[1].address,
-                                            link.ends[1].interface)});
+        rows.push_back({"Link", fmt::format("{} ({}) to {} ({})", link.ends[0].address, link.ends[0].interface,
+                                            link.ends[1].address, link.ends[1].interface)});
     rows.push_back({"Group", group_description(plan)});
     std::string const permit = "a permit of " + format_duration(plan.timing.permit);
-    rows.push_back({"Timing", plan.timing.profile.empty() ? permit : fmt::format("profile {}, with {}", plan.timing.profile, permit)});
+    rows.push_back(
+        {"Timing", plan.timing.profile.empty() ? permit : fmt::format("profile {}, with {}", plan.timing.profile, permit)});
     rows.push_back({"Third vote", vote_description(plan)});
     rows.push_back({"Promise", promise_of(plan)});
     return rows;
@@ -86,9 +89,10 @@ std::vector<std::string> describe_changes(Plan const& plan, Answers const& answe
     for (std::string const& unit : units_to_release(facts[1]))
         if (std::find(units.begin(), units.end(), unit) == units.end()) units.push_back(unit);
     if (!units.empty())
-        changes.push_back(fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service. Each node keeps "
-                                      "its own copy of the service's files.",
-                                      fmt::join(units, ", ")));
+        changes.push_back(
+            fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service. Each node keeps "
+                        "its own copy of the service's files.",
+                        fmt::join(units, ", ")));
     changes.emplace_back("Enable and start clusterd on both nodes.");
     if (answers.skip_test) return changes;
     changes.push_back(tests_a_takeover(plan)

@@ -34,7 +34,8 @@ std::string fences_xml(Plan const& plan) {
     std::string xml;
     for (std::size_t node = 0; node < 2; ++node) {
         xml += "  <fence" + xml_attribute("name", "power-" + plan.nodes[node].substr(0, longest_name - 6)) +
-               xml_attribute("node", plan.nodes[node]) + xml_attribute("agent", plan.vote_target) + xml_attribute("timeout", plan.fence_timeout) + ">\n";
+               xml_attribute("node", plan.nodes[node]) + xml_attribute("agent", plan.vote_target) +
+               xml_attribute("timeout", plan.fence_timeout) + ">\n";
         for (PlannedFenceParameter const& parameter : plan.fence_parameters[node]) {
             xml += "    <param" + xml_attribute("name", parameter.name);
             xml += parameter.file.empty() ? xml_attribute("value", parameter.value) : xml_attribute("value-file", parameter.file);
@@ -61,7 +62,8 @@ std::string quorum_xml(Plan const& plan) {
 }
 
 std::string timing_xml(Timing const& timing) {
-    std::string const start = "  <!-- A lost node is replaced when its permit has expired. A longer permit tolerates longer pauses. -->\n  <timing";
+    std::string const start =
+        "  <!-- A lost node is replaced when its permit has expired. A longer permit tolerates longer pauses. -->\n  <timing";
     if (!timing.profile.empty()) return start + xml_attribute("profile", timing.profile) + "/>\n";
     return start + xml_attribute("heartbeat", format_duration(timing.heartbeat)) +
            xml_attribute("suspect", format_duration(timing.suspect)) + xml_attribute("permit", format_duration(timing.permit)) +
@@ -75,14 +77,16 @@ std::string interface_xml(Plan const& plan) {
 
 std::string network_xml(Plan const& plan) {
     return "  <!-- A node whose cable to this network is unplugged gives its groups to the other node. -->\n"
-           "  <network name=\"clients\"" + interface_xml(plan) + "/>\n";
+           "  <network name=\"clients\"" +
+           interface_xml(plan) + "/>\n";
 }
 
 std::string health_xml(Plan const& plan) {
     static constexpr std::array web_servers{"nginx.service", "apache2.service", "httpd.service", "lighttpd.service"};
     std::string const address = format_address(plan.address.address);
     if (plan.port != 80 || std::find(web_servers.begin(), web_servers.end(), plan.units.front()) == web_servers.end())
-        return "      <health type=\"tcp\"" + xml_attribute("address", address) + xml_attribute("port", std::to_string(plan.port)) + "/>\n";
+        return "      <health type=\"tcp\"" + xml_attribute("address", address) + xml_attribute("port", std::to_string(plan.port)) +
+               "/>\n";
     std::string const url = plan.address.address.v6 ? "http://[" + address + "]/" : "http://" + address + "/";
     // A proxy responds with 502 while its back end is down, and a failover would not help then.
     return "      <!-- Any response counts as healthy. To be stricter, change the URL and the status. -->\n"
@@ -98,12 +102,20 @@ std::string group_xml(Plan const& plan) {
     xml += "    <ip-address" + xml_attribute("name", stem + "-ip") +
            xml_attribute("address", fmt::format("{}/{}", format_address(plan.address.address), plan.address.length)) +
            interface_xml(plan) + "/>\n";
+    std::string needs = stem + "-ip";
+    for (std::size_t index = 0; index < plan.sockets.size(); ++index) {
+        std::string const name = fmt::format("{}-socket-{}", stem, index + 1);
+        xml += "    <service" + xml_attribute("name", name) + xml_attribute("unit", plan.sockets[index]) +
+               xml_attribute("depends", stem + "-ip") + "/>\n";
+        needs += " " + name;
+    }
     for (std::size_t index = 0; index < plan.units.size(); ++index) {
         std::string const& unit = plan.units[index];
         // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
-        xml += "    <service" + xml_attribute("name", index == 0 ? stem + "-server" : fmt::format("{}-server-{}", stem, index + 1)) +
+        xml += "    <service" +
+               xml_attribute("name", index == 0 ? stem + "-server" : fmt::format("{}-server-{}", stem, index + 1)) +
                xml_attribute("unit", unit) + xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
-               xml_attribute("depends", stem + "-ip");
+               xml_attribute("depends", needs);
         xml += index == 0 && plan.port != 0 ? ">\n" + health_xml(plan) + "    </service>\n" : "/>\n";
     }
     return xml + "  </group>\n";

@@ -20,7 +20,8 @@ void read_fence_secrets(Answers& answers) {
         std::string const key = text.substr(0, text.find('='));
         // The user may have typed the secret itself in place of the file's name, so the message must not repeat the name.
         if (!content)
-            throw Stop{exit_usage, "--fence-secret " + key + " must name a file that belongs to root, has mode 0600 and holds the secret"};
+            throw Stop{exit_usage,
+                       "--fence-secret " + key + " must name a file that belongs to root, has mode 0600 and holds the secret"};
         answers.fence_secrets.push_back(key + "=" + content->substr(0, content->find('\n')));
     }
 }
@@ -130,7 +131,8 @@ int run_setup(Options const& options, Answers answers) {
     Dialog const dialog(options.json, answers.yes);
     if (auto const error = check_complete(answers); error && !dialog.asks()) throw Stop{exit_usage, error->message};
     if (!dialog.asks() && !answers.yes && !answers.dry_run)
-        throw Stop{exit_usage, "there is no terminal on which to confirm the plan. Add --dry-run to see the plan, or --yes to accept it"};
+        throw Stop{exit_usage,
+                   "there is no terminal on which to confirm the plan. Add --dry-run to see the plan, or --yes to accept it"};
     if (!options.remote.empty()) throw Stop{exit_usage, "setup does not work with --remote. Run setup on one of the two machines"};
     if (::geteuid() != 0) throw Stop{exit_refused, "setup changes both machines, so it needs root. Run the command with sudo"};
     read_fence_secrets(answers);

@@ -23,9 +23,10 @@ void ask_for_fence_devices(Session& session) {
     Answers& answers = session.answers;
     Dialog const& dialog = session.dialog;
     if (!answers.fence_parameters.empty() || !answers.fence_secrets.empty()) return;
-    dialog.say(fmt::format("Describe the device that powers off each node, as NAME=VALUE with spaces between the parameters. An example "
-                           "is 'ip=10.0.0.201 username=cluster lanplus=1'. '{} -o metadata' lists all parameters.",
-                           answers.fence_agent));
+    dialog.say(
+        fmt::format("Describe the device that powers off each node, as NAME=VALUE with spaces between the parameters. An example "
+                    "is 'ip=10.0.0.201 username=cluster lanplus=1'. '{} -o metadata' lists all parameters.",
+                    answers.fence_agent));
     auto const validate = [](std::string const& text) -> std::optional<Error> {
         for (std::string const& word : split_blanks(text)) {
             auto const parameter = parse_fence_parameter(word);
@@ -35,7 +36,8 @@ void ask_for_fence_devices(Session& session) {
         return std::nullopt;
     };
     for (MachineFacts const& node : session.facts) {
-        for (std::string const& word : split_blanks(dialog.ask("Parameters for " + node.name + ", without the password", "", validate)))
+        for (std::string const& word :
+             split_blanks(dialog.ask("Parameters for " + node.name + ", without the password", "", validate)))
             answers.fence_parameters.push_back(node.name + ":" + word);
         std::string const password = dialog.ask_secret("Password of that device (Enter if there is none)");
         if (!password.empty()) answers.fence_secrets.push_back(node.name + ":password=" + password);
@@ -46,7 +48,8 @@ void choose_vote(Session& session) {
     Answers& answers = session.answers;
     Dialog const& dialog = session.dialog;
     dialog.print("\n");
-    dialog.say("When the two machines lose contact, a third vote decides which machine runs the service. What does your site have?");
+    dialog.say(
+        "When the two machines lose contact, a third vote decides which machine runs the service. What does your site have?");
     dialog.say("A third Linux machine with the clusterd package. Split brain is prevented.", "  1  ");
     dialog.say("An empty shared disk of at least 8 MiB. Split brain is prevented.", "  2  ");
     dialog.say("An etcd cluster. Split brain is prevented.", "  3  ");
@@ -66,19 +69,21 @@ void choose_vote(Session& session) {
 }  // namespace
 
 void ask_for_peer(Session& session) {
-    if (session.answers.peer.empty()) session.answers.peer = session.dialog.ask("Host name or address of the other machine", "", check_host);
+    if (session.answers.peer.empty())
+        session.answers.peer = session.dialog.ask("Host name or address of the other machine", "", check_host);
 }
 
 void ask_for_service(Session& session) {
     Answers& answers = session.answers;
     if (!session.dialog.asks()) return;
     if (answers.address.empty())
-        answers.address = session.dialog.ask("Virtual IP address (an unused address for clients)", "", [&](std::string const& text) {
-            if (auto const parsed = parse_virtual_address(text); !parsed) return std::optional(parsed.failure());
-            Plan trial;
-            auto const placed = place_address(text, session.facts, trial);
-            return placed ? std::nullopt : std::optional(Error{"cannot be used: " + placed.error()});
-        });
+        answers.address =
+            session.dialog.ask("Virtual IP address (an unused address for clients)", "", [&](std::string const& text) {
+                if (auto const parsed = parse_virtual_address(text); !parsed) return std::optional(parsed.failure());
+                Plan trial;
+                auto const placed = place_address(text, session.facts, trial);
+                return placed ? std::nullopt : std::optional(Error{"cannot be used: " + placed.error()});
+            });
     if (!answers.services.empty()) return;
     auto const validate = [&](std::string const& text) -> std::optional<Error> {
         if (text == "none") return std::nullopt;
@@ -88,7 +93,8 @@ void ask_for_service(Session& session) {
         auto const usable = compare_units(session.facts, false, ignored);
         return usable ? std::nullopt : std::optional(Error{"cannot be used: " + usable.error()});
     };
-    std::string const service = session.dialog.ask("systemd service that moves with the address, or 'none'", proposed_service(session), validate);
+    std::string const service =
+        session.dialog.ask("systemd service that moves with the address, or 'none'", proposed_service(session), validate);
     if (service != "none") answers.services = {service};
 }
 
@@ -99,7 +105,8 @@ void ask_for_vote(Session& session) {
     if (answers.vote() == Vote::fence) ask_for_fence_devices(session);
     if (answers.vote() != Vote::gateway || answers.services.empty() || !answers.shares_data.empty()) return;
     session.dialog.say(
-        "Split brain can destroy data that both machines write to, such as a shared disk, a network share or a replicated database. "
+        "Split brain can destroy data that both machines write to, such as a shared disk, a network share or a replicated "
+        "database. "
         "With only a router, a service that has such data does not fail over when a machine is lost.");
     answers.shares_data = session.dialog.ask_yes_or_no("Does the service share data between the machines?") ? "yes" : "no";
 }

@@ -13,7 +13,8 @@ namespace clusterd::tool::setup {
 namespace {
 
 int join_setup(Options const& options, std::string const& host, std::string code) {
-    if (auto const error = check_host(host)) throw Stop{exit_usage, "'" + host + "' is not an address. Copy the line that setup printed"};
+    if (auto const error = check_host(host))
+        throw Stop{exit_usage, "'" + host + "' is not an address. Copy the line that setup printed"};
     if (::geteuid() != 0) throw Stop{exit_refused, "join changes this machine, so it needs root. Run the command with sudo"};
     Dialog const dialog(options.json, false);
     catch_interrupts({SIGHUP});
@@ -25,10 +26,13 @@ int join_setup(Options const& options, std::string const& host, std::string code
     HelperOutcome const outcome = serve_setup(*channel, [&](std::string const& progress) { dialog.say(progress); });
     int const failure = interrupted ? exit_interrupted : exit_failed;
     if (outcome.end == HelperOutcome::End::never_contacted)
-        throw Stop{interrupted ? exit_interrupted : exit_refused, "setup on " + host + " did not accept the code. Copy the whole line again"};
-    if (outcome.end == HelperOutcome::End::unchanged) throw Stop{failure, "setup ended without changing this machine. See its output on " + host};
+        throw Stop{interrupted ? exit_interrupted : exit_refused,
+                   "setup on " + host + " did not accept the code. Copy the whole line again"};
+    if (outcome.end == HelperOutcome::End::unchanged)
+        throw Stop{failure, "setup ended without changing this machine. See its output on " + host};
     if (!outcome.not_undone.empty())
-        throw Stop{failure, fmt::format("setup did not finish, and these changes could not be undone: {}", fmt::join(outcome.not_undone, "; "))};
+        throw Stop{failure, fmt::format("setup did not finish, and these changes could not be undone: {}",
+                                        fmt::join(outcome.not_undone, "; "))};
     if (outcome.end == HelperOutcome::End::undone)
         throw Stop{failure, "setup did not finish, and its changes on this machine were undone. See its output on " + host};
     std::puts(options.json ? "{\"changed\":true}" : "Setup has finished, and this machine is ready.");
@@ -36,11 +40,13 @@ int join_setup(Options const& options, std::string const& host, std::string code
 }
 
 void add_vote_options(Syntax const& verb, Answers& answers) {
-    verb.add_option("--witness", answers.witness, "Third vote: set up a witness on this third machine, which needs the clusterd package")
+    verb.add_option("--witness", answers.witness,
+                    "Third vote: set up a witness on this third machine, which needs the clusterd package")
         .type_name("HOST");
     verb.add_option("--quorum-disk", answers.quorum_disk, "Third vote: an empty shared disk that has this path on both machines")
         .type_name("PATH");
-    auto const etcd = verb.add_option("--etcd", answers.etcd, "Third vote: the client URLs of an etcd cluster, separated by commas");
+    auto const etcd =
+        verb.add_option("--etcd", answers.etcd, "Third vote: the client URLs of an etcd cluster, separated by commas");
     etcd.type_name("URLS");
     auto const file = [&](char const* name, std::string& value, std::string const& what) {
         verb.add_option(name, value, "A file with " + what + ". Setup copies the file to both nodes").type_name("FILE").needs(etcd);
@@ -49,23 +55,28 @@ void add_vote_options(Syntax const& verb, Answers& answers) {
     file("--etcd-certificate-file", answers.etcd_certificate_file, "a client certificate for etcd");
     file("--etcd-key-file", answers.etcd_key_file, "the private key of that client certificate");
     file("--etcd-header-file", answers.etcd_header_file, "additional HTTP headers for etcd");
-    auto const agent = verb.add_option("--fence-agent", answers.fence_agent, "Third vote: fence devices with this agent, such as fence_ipmilan");
+    auto const agent =
+        verb.add_option("--fence-agent", answers.fence_agent, "Third vote: fence devices with this agent, such as fence_ipmilan");
     agent.type_name("PROGRAM");
-    verb.add_option("--fence-param", answers.fence_parameters,
-                    "A parameter of the device that powers off the named node, or of both devices. Repeat the option for each parameter")
+    verb.add_option(
+            "--fence-param", answers.fence_parameters,
+            "A parameter of the device that powers off the named node, or of both devices. Repeat the option for each parameter")
         .type_name("[NODE:]NAME=VALUE")
         .needs(agent);
-    verb.add_option("--fence-secret", answers.fence_secret_files, "Like --fence-param, for a secret value in the first line of a file")
+    verb.add_option("--fence-secret", answers.fence_secret_files,
+                    "Like --fence-param, for a secret value in the first line of a file")
         .type_name("[NODE:]NAME=FILE")
         .needs(agent);
     verb.add_option("--fence-timeout", answers.fence_timeout,
                     "How long a fencing may take. The standby waits this long before it fences the owner (default: 30s)")
         .type_name("DURATION")
         .needs(agent);
-    verb.add_option("--gateway", answers.gateway, "Third vote: only a router. This vote is weaker, and does not prevent every split brain")
+    verb.add_option("--gateway", answers.gateway,
+                    "Third vote: only a router. This vote is weaker, and does not prevent every split brain")
         .type_name("ADDRESS");
-    verb.add_option("--shares-data", answers.shares_data,
-                    "Whether the service writes to shared or replicated data. Such a service never fails over on the vote of a gateway")
+    verb.add_option(
+            "--shares-data", answers.shares_data,
+            "Whether the service writes to shared or replicated data. Such a service never fails over on the vote of a gateway")
         .type_name("yes|no");
     verb.add_option("--overwrite", answers.overwrite,
                     "Destroy the third vote's present content. To confirm, give the disk's path, or else the cluster's name")
@@ -76,15 +87,18 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const answers = std::make_shared<Answers>();
     auto const verb = app.add_subcommand("setup", "Turn this machine and another one into a running pair, and test a failover");
     verb.add_option("--peer", answers->peer, "The other machine, as HOST or USER@HOST for ssh").type_name("HOST");
-    verb.add_option("--address", answers->address, "The virtual IP address: an unused address that clients will use").type_name("ADDRESS");
-    verb.add_option("--service", answers->services, "A systemd service that moves with the address. Repeat the option for more services")
+    verb.add_option("--address", answers->address, "The virtual IP address: an unused address that clients will use")
+        .type_name("ADDRESS");
+    verb.add_option("--service", answers->services,
+                    "A systemd service that moves with the address. Repeat the option for more services")
         .type_name("UNIT");
     add_vote_options(verb, *answers);
     verb.add_option("--port", answers->port, "The TCP port for the first service's health check, or 'none' (default: detected)")
         .type_name("PORT");
     verb.add_option("--name", answers->name, "The cluster's name (default: both host names)").type_name("TEXT");
     verb.add_option("--group", answers->group, "The group's name (default: the first service's name)").type_name("TEXT");
-    verb.add_option("--link", answers->links, "A link for heartbeats. Repeat the option for more links (default: every shared subnet)")
+    verb.add_option("--link", answers->links,
+                    "A link for heartbeats. Repeat the option for more links (default: every shared subnet)")
         .type_name("LOCAL,PEER");
     verb.add_option("--timing", answers->timing, "default, fast, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");
@@ -92,8 +106,9 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");
     verb.add_flag("--dry-run", answers->dry_run, "Test the machines and print the plan and the configuration, but change nothing");
     verb.add_flag("--yes", answers->yes, "Ask no questions, and accept the proposed answers");
-    verb.footer("On a terminal, setup asks for what is missing. Example:\n"
-                "  clusterctl setup --peer 10.0.0.12 --address 10.0.0.100 --service nginx --witness 10.0.0.9");
+    verb.footer(
+        "On a terminal, setup asks for what is missing. Example:\n"
+        "  clusterctl setup --peer 10.0.0.12 --address 10.0.0.100 --service nginx --witness 10.0.0.9");
     verb.callback([&options, &chosen, answers] { chosen = [&options, answers] { return run_setup(options, *answers); }; });
 }
 
@@ -102,10 +117,12 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
 void add_setup_and_join(Syntax const& app, Options const& options, Chosen& chosen) {
     add_setup(app, options, chosen);
     auto const words = std::make_shared<std::array<std::string, 2>>();
-    auto const verb = app.add_subcommand("join", "Let a waiting 'clusterctl setup' on another machine set up this machine, without ssh");
+    auto const verb =
+        app.add_subcommand("join", "Let a waiting 'clusterctl setup' on another machine set up this machine, without ssh");
     verb.add_option("ADDRESS", words->at(0), "The address of the machine on which setup is waiting").required();
     verb.add_option("CODE", words->at(1), "The one-time code that setup printed. Omit the code to type it at a prompt");
-    verb.callback([&options, &chosen, words] { chosen = [&options, words] { return join_setup(options, words->at(0), words->at(1)); }; });
+    verb.callback(
+        [&options, &chosen, words] { chosen = [&options, words] { return join_setup(options, words->at(0), words->at(1)); }; });
 }
 
 int run_helper() {

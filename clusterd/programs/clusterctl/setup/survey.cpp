@@ -28,7 +28,8 @@ ClockSample sample_clocks(Machine& peer) {
         Response const clocks = peer.call({.action = Action::read_clocks});
         Duration const half = (Duration{boot_now().ns} - before) / 2;
         if (half < best.uncertainty)
-            best = {microseconds(clocks.numbers.at(0)) - wall - half, microseconds(clocks.numbers.at(1)) - before - half, before + half, half};
+            best = {microseconds(clocks.numbers.at(0)) - wall - half, microseconds(clocks.numbers.at(1)) - before - half,
+                    before + half, half};
     }
     return best;
 }
@@ -55,7 +56,8 @@ void test_link(Session& session, PlannedLink const& link) {
     };
     Duration worst{};
     on_both(Action::start_echo, [](Response const&) {});
-    on_both(Action::probe_link, [&](Response const& probe) { worst = std::max<Duration>(worst, microseconds(probe.numbers.at(0))); });
+    on_both(Action::probe_link,
+            [&](Response const& probe) { worst = std::max<Duration>(worst, microseconds(probe.numbers.at(0))); });
     session.delays.round_trip = std::max(session.delays.round_trip, worst);
     session.dialog.say(fmt::format("The link from {} to {} works in both directions (MTU {}, round trip {}).", link.ends[0].address,
                                    link.ends[1].address, std::min(link.ends[0].mtu, link.ends[1].mtu), in_milliseconds(worst)));
@@ -69,7 +71,8 @@ void warn_about_links(Plan& plan) {
                                                 plan.nodes[1], link.ends[1].mtu));
         for (OwnAddress const& end : link.ends)
             if (!end.permanent)
-                plan.warnings.push_back(end.address + " is a dynamic address. Reserve it, because the link fails if the address changes.");
+                plan.warnings.push_back(end.address +
+                                        " is a dynamic address. Reserve it, because the link fails if the address changes.");
     }
 }
 
@@ -102,8 +105,9 @@ void choose_port(Session& session) {
                                     proposal == 0 ? "none" : std::to_string(proposal), check_port);
     plan.port = value_or_stop(parse_service_port(choice));
     if (plan.port == 0 && session.answers.port.empty() && !session.dialog.asks())
-        plan.warnings.push_back(plan.units.front() + " gets no health check, because it does not listen on a TCP port that clients "
-                                                     "could reach at the virtual address. If it will, name the port with --port.");
+        plan.warnings.push_back(plan.units.front() +
+                                " gets no health check, because it does not listen on a TCP port that clients "
+                                "could reach at the virtual address. If it will, name the port with --port.");
 }
 
 void choose_timing(Session& session) {
@@ -114,8 +118,8 @@ void choose_timing(Session& session) {
         delays.scheduling = std::max<Duration>(delays.scheduling, microseconds(measured.numbers.at(1)));
     }
     std::string const vote = session.plan.vote == Vote::fence ? "" : ", third vote " + in_milliseconds(delays.vote);
-    session.dialog.say(fmt::format("The longest measured delays are: disk sync {}, scheduling {}{}.", in_milliseconds(delays.disk_sync),
-                                   in_milliseconds(delays.scheduling), vote));
+    session.dialog.say(fmt::format("The longest measured delays are: disk sync {}, scheduling {}{}.",
+                                   in_milliseconds(delays.disk_sync), in_milliseconds(delays.scheduling), vote));
     std::string choice = session.answers.timing;
     if (choice.empty()) {
         TimingProposal const proposal = proposed_timing(delays, session.facts, session.plan.vote);
@@ -124,7 +128,8 @@ void choose_timing(Session& session) {
     }
     session.plan.timing = value_or_stop(parse_timing_choice(choice));
     if (!timing_is_enough(session.plan.timing, delays))
-        session.plan.warnings.emplace_back("The timing leaves little margin for the measured delays, so needless failovers are possible.");
+        session.plan.warnings.emplace_back(
+            "The timing leaves little margin for the measured delays, so needless failovers are possible.");
 }
 
 void check_configuration(Plan& plan) {
@@ -155,7 +160,8 @@ void connect_to_peer(Session& session) {
     inspect_nodes(session, {});
     session.step = "compare the machines";
     value_or_stop(compare_machines(session.facts, session.plan.warnings));
-    session.dialog.say(fmt::format("Connected to {}. Both machines have clusterd {}.", session.facts[1].name, session.facts[1].version));
+    session.dialog.say(
+        fmt::format("Connected to {}. Both machines have clusterd {}.", session.facts[1].name, session.facts[1].version));
 }
 
 void survey(Session& session) {
@@ -167,15 +173,18 @@ void survey(Session& session) {
     plan.shares_data = answers.shares_data == "yes";
     inspect_nodes(session, plan.units);
     inspect_accounts(session);
+    plan.sockets = sockets_in_use(session.facts);
     value_or_stop(compare_units(session.facts, plan.shares_data, plan.warnings));
 
     session.step = "check the virtual IP address";
     value_or_stop(place_address(answers.address, session.facts, plan));
-    session.nodes[0]->call({.action = Action::probe_address, .target = format_address(plan.address.address), .source = plan.interfaces[0]});
+    session.nodes[0]->call(
+        {.action = Action::probe_address, .target = format_address(plan.address.address), .source = plan.interfaces[0]});
     choose_port(session);
     plan.group = answers.group.empty() ? proposed_group_name(plan) : answers.group;
-    plan.cluster = answers.name.empty() ? session.dialog.ask("Name of the cluster", proposed_cluster_name(session.facts), check_name)
-                                        : answers.name;
+    plan.cluster = answers.name.empty()
+                       ? session.dialog.ask("Name of the cluster", proposed_cluster_name(session.facts), check_name)
+                       : answers.name;
 
     session.step = "test the links";
     test_links(session);

@@ -33,11 +33,13 @@ void survey_disk(Session& session) {
     if (disks[0].numbers[0] != disks[1].numbers[0] || disks[0].text != disks[1].text)
         throw Stop{exit_failed, path + " is a different disk on each machine. Use the shared disk's path in /dev/disk/by-id"};
     if (!disks[0].text.empty() && session.answers.overwrite.empty())
-        throw Stop{exit_refused, fmt::format("{0} contains {1}. Use an empty disk, or add '--overwrite {0}' to destroy that content", path,
-                                             disks[0].text)};
+        throw Stop{exit_refused,
+                   fmt::format("{0} contains {1}. Use an empty disk, or add '--overwrite {0}' to destroy that content", path,
+                               disks[0].text)};
     if (session.plan.links.size() == 1)
-        session.plan.warnings.emplace_back("The pair has only one link. If the owner's cable is unplugged, the owner can still win the "
-                                           "quorum disk, and clients then reach no node. Connect the machines with a second cable.");
+        session.plan.warnings.emplace_back(
+            "The pair has only one link. If the owner's cable is unplugged, the owner can still win the "
+            "quorum disk, and clients then reach no node. Connect the machines with a second cable.");
     if (path.starts_with("/dev/sd") || path.starts_with("/dev/vd") || path.starts_with("/dev/xvd") || path.starts_with("/dev/nvme"))
         session.plan.warnings.push_back(path + " can be another disk after a reboot. Prefer the disk's path in /dev/disk/by-id.");
 }
@@ -60,7 +62,8 @@ void survey_witness(Session& session) {
     session.delays.vote += std::chrono::microseconds(session.witness->call({.action = Action::measure_delays}).numbers.at(0));
     // The witness names the final URL when the pair is added, because a running witness may have another port.
     bool const v6 = session.witness_address.find(':') != std::string::npos;
-    plan.vote_target = fmt::format("https://{}:7781/{}", v6 ? "[" + session.witness_address + "]" : session.witness_address, plan.cluster);
+    plan.vote_target =
+        fmt::format("https://{}:7781/{}", v6 ? "[" + session.witness_address + "]" : session.witness_address, plan.cluster);
     plan.access.header_file = std::string(configuration_directory) + "witness-header";
     plan.access.ca_file = std::string(configuration_directory) + "witness.crt";
 }
@@ -81,13 +84,16 @@ void survey_etcd(Session& session) {
     for (std::string const& text : split_blanks(plan.vote_target)) {
         Url const url = value_or_stop(parse_url(text));
         if (is_address_of_a_node(session, url.host))
-            plan.warnings.push_back("The etcd member " + url.host + " runs on a node. etcd must keep its majority without either node.");
+            plan.warnings.push_back("The etcd member " + url.host +
+                                    " runs on a node. etcd must keep its majority without either node.");
         try {
             for (auto const& node : session.nodes)
-                note_vote_delay(session, node->call({.action = Action::connect, .target = url.host, .number = url.port}).numbers.at(0));
+                note_vote_delay(session,
+                                node->call({.action = Action::connect, .target = url.host, .number = url.port}).numbers.at(0));
         } catch (Stop const& stop) {
             if (stop.code == exit_interrupted) throw;
-            throw Stop{stop.code, fmt::format("the etcd member {} cannot be reached ({}). Check the URL and the firewall", text, stop.message)};
+            throw Stop{stop.code, fmt::format("the etcd member {} cannot be reached ({}). Check the URL and the firewall", text,
+                                              stop.message)};
         }
     }
 }
@@ -106,7 +112,9 @@ void survey_fence_devices(Session& session) {
         } catch (Stop& stop) {
             // An agent may repeat its parameters in an error message.
             for (PlannedFenceParameter const& parameter : plan.fence_parameters[node])
-                for (std::size_t found = 0; !parameter.file.empty() && (found = stop.message.find(parameter.value, found)) != std::string::npos; found += 3)
+                for (std::size_t found = 0;
+                     !parameter.file.empty() && (found = stop.message.find(parameter.value, found)) != std::string::npos;
+                     found += 3)
                     stop.message.replace(found, parameter.value.size(), "***");
             throw;
         }
@@ -118,7 +126,8 @@ void survey_gateway(Session& session) {
     std::string const& gateway = session.plan.vote_target = format_address(value_or_stop(parse_address(session.answers.gateway)));
     if (is_address_of_a_node(session, gateway) || gateway == format_address(session.plan.address.address))
         throw Stop{exit_failed, "--gateway names an address of the pair itself. Name the router of the clients' network"};
-    for (auto const& node : session.nodes) note_vote_delay(session, node->call({.action = Action::ping, .target = gateway}).numbers.at(0));
+    for (auto const& node : session.nodes)
+        note_vote_delay(session, node->call({.action = Action::ping, .target = gateway}).numbers.at(0));
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ std::vector<ListeningPort> ports_of(std::vector<std::string> const& processes) {
 std::vector<std::string> users_of(std::vector<std::string> const& processes, std::string const& configured) {
     std::set<std::string> users{configured};
     for (std::string const& process : processes) {
-        struct stat status {};
+        struct stat status{};
         passwd const* const entry = ::stat(("/proc/" + process).c_str(), &status) == 0 ? ::getpwuid(status.st_uid) : nullptr;
         if (entry != nullptr) users.insert(entry->pw_name);
     }
@@ -80,6 +80,9 @@ UnitFacts inspect_unit(std::string const& unit) {
     facts.masked = properties["LoadState"] == "masked";
     facts.running = properties["ActiveState"] == "active";
     facts.triggers = split_blanks(properties["TriggeredBy"]);
+    for (std::string const& trigger : facts.triggers)
+        if (trigger.ends_with(".socket") && unit_properties(trigger, "ActiveState")["ActiveState"] == "active")
+            facts.sockets.push_back(trigger);
     if (properties["Type"] == "oneshot") facts.wrapped_units = split_blanks(properties["ConsistsOf"]);
     if (properties["DynamicUser"] != "yes") facts.users = users_of(processes, properties["User"]);
     facts.ports = ports_of(processes);
