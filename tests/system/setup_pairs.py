@@ -109,7 +109,7 @@ def quorum_disk(world):
 
 
 def second_cable(world):
-    """Setup finds a direct cable, and the group then leaves a node that loses the clients' network. The peer is reached with sudo."""
+    """Setup finds a direct cable, so the group leaves a node that loses the clients' network. The peer is reached with sudo."""
     alpha, beta = world.pair()
     run(f"ip link add direct netns {alpha.init[0]} type veth peer name cross netns {beta.init[0]}".split())
     for node, name in ((alpha, "direct"), (beta, "cross")):

@@ -194,7 +194,8 @@ class SetupWorld(PackageWorld):
     @contextlib.contextmanager
     def switch_drops(self, *matches):
         rules = "".join(f"{match} drop; " for match in matches)
-        run(["nft", "-f", "-"], input=f"table bridge fault {{ chain forward {{ type filter hook forward priority 0; {rules}}}; }}\n")
+        table = f"table bridge fault {{ chain forward {{ type filter hook forward priority 0; {rules}}}; }}\n"
+        run(["nft", "-f", "-"], input=table)
         try:
             yield
         finally:

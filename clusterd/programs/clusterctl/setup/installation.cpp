@@ -216,6 +216,7 @@ std::string roll_back(Session& session) {
     // An interrupted request must end first. The test failover would wait in vain for a peer that has been stopped.
     tell_both_nodes(session, Action::identify);
     bool const all_stopped = tell_both_nodes(session, Action::stop_daemon);
+    if (!all_stopped) session.dialog.say("A node has not confirmed that clusterd has stopped, so the undo can take a minute.");
     std::string remains;
     for (Machine* const machine : machines_of(session)) {
         try {
