@@ -54,7 +54,7 @@ def install_shop(world):
     """A service with a socket and its own user. It cannot start on beta, where that user also has another uid."""
     for uid, node in enumerate(world.pair(), 2001):
         node.run(["useradd", "--uid", uid, "shop"], check=False)
-        program = "/bin/sleep infinity" if node.name == "alpha" else "/usr/bin/no-such-program"
+        program = "/bin/sleep infinity" if node.name == "alpha" else "/usr/bin/no-such-sleep infinity"
         node.write("/etc/systemd/system/shop.service", f"[Service]\nType=exec\nUser=shop\nExecStart={program}\n"
                    "[Install]\nWantedBy=multi-user.target\nAlias=store.service\n")
         node.write("/etc/systemd/system/shop.socket", "[Socket]\nListenStream=8080\n[Install]\nWantedBy=sockets.target\n")
@@ -64,11 +64,17 @@ def install_shop(world):
 
 
 def failed_test(world):
-    """The last step fails, so every change must be undone."""
+    """The last step fails, so every change must be undone. The same command succeeds when the cause is fixed."""
     install_shop(world)
     with world.unchanged():
         fails(world, replaced("--service", "shop"), 1, "user shop has the uid", "shop.socket, shop.service", "test a failover",
-              "All changes were undone")
+              "failed on beta", "All changes were undone")
+    world["beta"].run(["ln", "-s", "sleep", "/usr/bin/no-such-sleep"])
+    world.setup(replaced("--service", "shop"))
+    for node in world.pair():
+        states = node.systemctl("is-enabled", "shop.socket", "shop.service", check=False).stdout.split()
+        expect(states == ["disabled", "disabled"], "the service and its socket to be disabled", states)
+    world.start_again()
 
 
 def failed_witness(world):

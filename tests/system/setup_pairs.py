@@ -256,13 +256,13 @@ def paused_machine(world):
     """On a virtual machine, the proposed timing rides out a pause of 4 s. The pause here does not stop the node's clock."""
     virtual = run(["systemd-detect-virt", "--vm"], check=False).returncode == 0
     began = time.monotonic()
-    output = world.setup([*BASIC, "--quorum-disk", QUORUM, "--yes", *([] if virtual else ["--timing", "wan"])])
-    say(f"SETUP disk: {time.monotonic() - began:.1f} s with the timing wan")
-    expect("profile wan" in output, "the profile wan", output)
+    output = world.setup([*BASIC, "--quorum-disk", QUORUM, "--yes", *([] if virtual else ["--timing", "vm"])])
+    say(f"SETUP disk: {time.monotonic() - began:.1f} s with the timing vm")
+    expect("a permit of 6s" in output and "test failover took" in output, "the timing vm", output)
     nginx = world["alpha"].pids("nginx")
     freezer = next(path for cgroup in world["alpha"].cgroups if os.path.exists(path := os.path.join(cgroup, "cgroup.freeze")))
     probe = Probe(world, SERVICE)
-    for state, seconds in (("1", 4), ("0", 16)):
+    for state, seconds in (("1", 4), ("0", 8)):
         with open(freezer, "w") as file:
             file.write(state)
         probe.watch(seconds)

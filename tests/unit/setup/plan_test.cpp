@@ -82,15 +82,15 @@ TEST(SetupPlan, OnlyAPortThatClientsCouldReachIsProposed) {
     EXPECT_EQ(proposed_port(facts, sample_plan()), 0);
 }
 
-TEST(SetupPlan, ASocketThatListensOnBothMachinesStartsBeforeItsService) {
+TEST(SetupPlan, ASocketThatListensOnBothMachinesRepresentsItsService) {
     PairFacts facts = sample_machines();
-    facts[0].units[0].sockets = {"nginx.socket", "only-here.socket"};
-    facts[1].units[0].sockets = {"nginx.socket"};
+    facts[0].units[0].socket_activated = true;
+    EXPECT_THAT(resource_units(facts), ElementsAre("nginx.service"));
+    facts[1].units[0].socket_activated = true;
     Plan plan = sample_plan();
-    plan.sockets = sockets_in_use(facts);
-    EXPECT_THAT(plan.sockets, ElementsAre("nginx.socket"));
-    EXPECT_EQ(parsed_plan(plan).groups.at(0).resources.size(), 3U);
-    EXPECT_THAT(configuration_of(plan), HasSubstr("depends=\"web-ip web-socket-1\""));
+    plan.units = resource_units(facts);
+    EXPECT_THAT(plan.units, ElementsAre("nginx.socket"));
+    EXPECT_THAT(differences_from(parsed_plan(plan), {.address = "10.0.0.100", .services = {"nginx"}}, ""), IsEmpty());
 }
 
 TEST(SetupPlan, TheTimingFollowsTheMeasurementsAndTheKindOfMachine) {
@@ -102,8 +102,8 @@ TEST(SetupPlan, TheTimingFollowsTheMeasurementsAndTheKindOfMachine) {
     EXPECT_EQ(proposed_timing({150ms, 3ms, 1ms, 1ms}, facts, Vote::disk).choice, "3s");
     EXPECT_EQ(proposed_timing({1ms, 3ms, 1ms, 200ms}, facts, Vote::witness).choice, "wan");
     facts[1].hypervisor = "kvm";
-    EXPECT_EQ(proposed_timing(quick, facts, Vote::disk).choice, "wan");
-    for (char const* const choice : {"default", "fast", "wan", "1s", "2.5s", "1min"}) {
+    EXPECT_EQ(proposed_timing(quick, facts, Vote::disk).choice, "vm");
+    for (char const* const choice : {"vm", "default", "fast", "wan", "1s", "2.5s", "1min"}) {
         Plan plan = sample_plan();
         plan.timing = *parse_timing_choice(choice);
         EXPECT_EQ(parsed_plan(plan).timing.suspect, plan.timing.suspect) << choice;
@@ -154,6 +154,9 @@ TEST(SetupPlan, OnlyTheGatewayHasAWeakerPromise) {
         plan.vote = vote;
         EXPECT_EQ(promise_of(plan).starts_with("WEAKER"), vote == Vote::gateway);
     }
+    plan.timing = *parse_timing_choice("wan");
+    EXPECT_FALSE(tests_a_takeover(plan));
+    plan.timing = *parse_timing_choice("vm");
     EXPECT_TRUE(tests_a_takeover(plan));
     plan.shares_data = true;
     EXPECT_FALSE(tests_a_takeover(plan));

@@ -53,7 +53,7 @@ std::optional<Error> check_timing(std::string const& text);
 // A port number, or 0 for "none".
 Result<int> parse_service_port(std::string const& text);
 
-// A profile's name, or the length of a permit, from which the other times follow. The profile is empty in the second case.
+// A profile's name, "vm", or the length of a permit. The result's profile is empty unless <timing> has a profile of that name.
 Result<Timing> parse_timing_choice(std::string const& text);
 
 struct FenceParameter {

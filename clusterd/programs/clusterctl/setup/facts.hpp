@@ -33,12 +33,17 @@ struct UnitFacts {
     bool installed = false;
     bool masked = false;
     bool running = false;
+    bool socket_activated = false;           // The socket unit of the same name is listening on a TCP port for this service.
     std::vector<std::string> triggers;       // The sockets, timers and paths that start the unit.
-    std::vector<std::string> sockets;        // The sockets among them that are listening now.
     std::vector<std::string> wrapped_units;  // The units that do the work, if this unit only starts other units.
     std::vector<std::string> users;          // The users that the unit runs as, other than root.
     std::vector<ListeningPort> ports;
 };
+
+// NAME.socket for NAME.service.
+inline std::string socket_of(std::string const& service) {
+    return service.substr(0, service.rfind('.')) + ".socket";
+}
 
 struct MachineFacts {
     std::string name;  // The name that clusterd.service will use for this node.

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
@@ -37,14 +38,6 @@ Response connect_to_host(std::string const& host, int port) {
     Instant const start = boot_now();
     connect_tcp(address, port);
     return {.numbers = {in_microseconds(boot_now() - start)}};
-}
-
-Response run_drill(Request const& request) {
-    std::vector<std::string> arguments{"--reason", "test by clusterctl setup", "drill", "--yes"};
-    if (request.flag) arguments.emplace_back("--hard");
-    arguments.push_back(request.target);
-    DrillOutput const output = value_or_stop(parse_drill_output(run_clusterctl(arguments)));
-    return {.numbers = {output.client_ms, output.timeline_ms}};
 }
 
 class Helper {
@@ -145,8 +138,15 @@ private:
                 report_("Starting clusterd");
                 changes_.start_daemon();
                 return {};
-            case Action::drill:
-                return run_drill(request);
+            case Action::start_drill:
+                drill_.emplace(request.target, request.flag);
+                return {};
+            case Action::poll_drill:
+                if (auto const output = drill_.value().poll()) return {.numbers = {output->client_ms, output->timeline_ms}};
+                return {};
+            case Action::stop_drill:
+                drill_.reset();
+                return {};
             case Action::stop_daemon:
                 changes_.stop_daemon();
                 return {};
@@ -173,6 +173,7 @@ private:
         report_("Undoing the changes");
         // A second Ctrl-C must not leave half of the changes in place.
         for (int const signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, SIG_IGN);
+        drill_.reset();
         outcome_ = {HelperOutcome::End::undone, changes_.undo(peer_has_stopped)};
     }
 
@@ -181,6 +182,7 @@ private:
     UniqueFd lock_;
     std::list<LinkEcho> echoes_;
     Changes changes_;
+    std::optional<BackgroundDrill> drill_;
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
 // Carries out the plan, tests the new pair, and undoes everything if a step fails. See session.hpp.
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
@@ -79,11 +80,16 @@ void release_service(Session& session) {
             {.action = Action::release_units, .list = units_to_release(session.facts[node]), .flag = ran_on_both});
 }
 
+Status status_of(Machine& node) {
+    return value_or_stop(parse_status(node.call({.action = Action::query_daemon, .target = "/v1/status"}).text));
+}
+
 Diagnosis diagnosis_of(Status const& status) {
     return diagnose(status, [](std::int64_t wall_ms) { return local_time(wall_ms, wall_now_ms()); });
 }
 
 bool vote_works(Status const& status, Vote vote) {
+    if (vote == Vote::gateway) return true;
     if (vote != Vote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
     auto const can_fence_peer = [&](FenceStatus const& fence) {
         return fence.node != status.self && fence.state == FenceState::ready;
@@ -122,7 +128,7 @@ Status wait_until_ready(Session& session) {
         for (auto const& node : session.nodes) {
             std::optional<Status> status;
             try {
-                status = value_or_stop(parse_status(node->call({.action = Action::query_daemon, .target = "/v1/status"}).text));
+                status = status_of(*node);
             } catch (Stop const& stop) {
                 if (stop.code == exit_interrupted || node->is_lost()) throw;
                 obstacle = stop.message;
@@ -150,9 +156,15 @@ Status wait_until_ready(Session& session) {
 void test_failover(Session& session, Status const& status) {
     bool const takeover = tests_a_takeover(session.plan);
     begin_step(session, takeover ? "test a failover" : "test a move", takeover ? "Testing a failover" : "Testing a move");
-    Machine& owner = *session.nodes[at(status.groups.front().owner.value_or(NodeIndex::a))];
-    Response const measured = owner.call({.action = Action::drill, .target = session.plan.group, .flag = takeover});
-    session.test = DrillOutput{measured.numbers.at(0), measured.numbers.at(1)};
+    NodeIndex const owner = status.groups.front().owner.value_or(NodeIndex::a);
+    session.nodes[at(owner)]->call({.action = Action::start_drill, .target = session.plan.group, .flag = takeover});
+    while (!session.test) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        // The drill itself would only time out, without a cause, if the service cannot start on the other node.
+        throw_if_resource_failed(status_of(*session.nodes[at(other(owner))]));
+        auto const measured = session.nodes[at(owner)]->call({.action = Action::poll_drill}).numbers;
+        if (!measured.empty()) session.test = DrillOutput{measured.at(0), measured.at(1)};
+    }
 }
 
 std::vector<Machine*> machines_of(Session const& session) {
@@ -193,15 +205,14 @@ void install(Session& session) {
 
     begin_step(session, "start the pair", "Starting clusterd on both nodes");
     for (auto const& node : session.nodes) node->call({.action = Action::start_daemon});
-    Status status = wait_until_ready(session);
+    Status const status = wait_until_ready(session);
+    // The warnings are taken before the test, because a node that was frozen warns about delays for a moment afterwards.
+    for (StatusFinding const& finding : diagnosis_of(status).findings)
+        if (finding.severity != Severity::info)
+            session.final_warnings.push_back(fmt::format("{}. {}", trim_end(finding.message, ". "), finding.next));
     if (!session.answers.skip_test) {
         test_failover(session, status);
-        status = wait_until_ready(session);
-    }
-    for (StatusFinding const& finding : diagnosis_of(status).findings) {
-        bool const caused_by_test = finding.cause == Cause::cpu_starved && session.test;
-        if (finding.severity != Severity::info && !caused_by_test)
-            session.final_warnings.push_back(finding.message + " " + finding.next);
+        wait_until_ready(session);
     }
 
     session.step = "finish";
@@ -213,8 +224,8 @@ void install(Session& session) {
 
 std::string roll_back(Session& session) {
     session.dialog.say("Undoing the changes");
-    // An interrupted request must end first. The test failover would wait in vain for a peer that has been stopped.
-    tell_both_nodes(session, Action::identify);
+    // A frozen node must be able to run again before its peer is stopped.
+    tell_both_nodes(session, Action::stop_drill);
     bool const all_stopped = tell_both_nodes(session, Action::stop_daemon);
     if (!all_stopped) session.dialog.say("A node has not confirmed that clusterd has stopped, so the undo can take a minute.");
     std::string remains;

@@ -37,13 +37,15 @@ Response Machine::call_to_the_end(Request request) {
 }
 
 Response Machine::exchange(Request request, bool interruptible) {
-    Stop const interruption{exit_interrupted, "setup was interrupted"};
-    if (interruptible && interrupted) throw interruption;
+    auto const stop_if_interrupted = [interruptible] {
+        if (interruptible && interrupted) throw Stop{exit_interrupted, "setup was interrupted"};
+    };
+    stop_if_interrupted();
     request.id = ++last_id_;
     Instant const deadline = boot_now() + std::chrono::minutes(10);
     lost_ = lost_ || !channel_->send(request_line(request));
     while (!lost_) {
-        if (interruptible && interrupted) throw interruption;
+        stop_if_interrupted();
         auto const line = channel_->receive(std::chrono::milliseconds(100));
         lost_ = channel_->has_ended() || boot_now() > deadline;
         if (!line) continue;

@@ -9,11 +9,12 @@ namespace clusterd::tool::setup {
 
 BOOST_DESCRIBE_ENUM(Action, identify, inspect, lock, read_clocks, measure_delays, start_echo, stop_echoes, probe_link,
                     probe_address, ping, connect, inspect_disk, check_fence, query_daemon, read_vote, write_file, add_witness,
-                    init_vote, release_units, start_daemon, drill, stop_daemon, undo, keep)
+                    init_vote, release_units, start_daemon, start_drill, poll_drill, stop_drill, stop_daemon, undo, keep)
 BOOST_DESCRIBE_STRUCT(OwnAddress, (), (interface, address, prefix, mtu, permanent))
 BOOST_DESCRIBE_STRUCT(UnitAccount, (), (name, uid, gid))
 BOOST_DESCRIBE_STRUCT(ListeningPort, (), (address, port))
-BOOST_DESCRIBE_STRUCT(UnitFacts, (), (name, real_name, installed, masked, running, triggers, sockets, wrapped_units, users, ports))
+BOOST_DESCRIBE_STRUCT(UnitFacts, (),
+                      (name, real_name, installed, masked, running, socket_activated, triggers, wrapped_units, users, ports))
 BOOST_DESCRIBE_STRUCT(MachineFacts, (),
                       (name, version, revision, boot_id, has_systemd, hypervisor, router, ssh_address, addresses, units, accounts,
                        key_id, cluster_remnant))

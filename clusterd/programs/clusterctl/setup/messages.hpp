@@ -44,7 +44,9 @@ enum class Action : std::uint8_t {
     init_vote,      // target; source: the cluster; flag: overwrite; list: the four files of WitnessSpec -> text: the UUID
     release_units,  // list: units to stop and disable; flag: they may run on both machines at once
     start_daemon,   //
-    drill,          // target: the group; flag: --hard -> numbers: the client's downtime and the timeline's length, in ms
+    start_drill,    // target: the group; flag: --hard
+    poll_drill,     // -> numbers, when the drill has ended: the client's downtime and the timeline's length, in milliseconds
+    stop_drill,     //
     // These actions end a setup.
     stop_daemon,  //
     undo,         // flag: clusterd has stopped on both nodes -> list: what could not be undone

@@ -37,8 +37,7 @@ struct Plan {
     IpPrefix address;
     std::array<std::string, 2> interfaces;
     std::vector<std::string> units;
-    std::vector<std::string> sockets;  // The services may get their connections from these units, so the cluster runs them too.
-    int port = 0;                      // The first unit is checked on this port. It is 0 if there is no health check.
+    int port = 0;  // The first unit is checked on this port. It is 0 if there is no health check.
     bool shares_data = false;
     Timing timing;
 
@@ -74,8 +73,9 @@ Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const&
 // The lowest port on which clients could reach the first unit at the virtual address, or 0.
 int proposed_port(PairFacts const& facts, Plan const& plan);
 
-// The socket units that are listening for the services on both machines.
-std::vector<std::string> sockets_in_use(PairFacts const& facts);
+// The units that become resources. A service that gets its clients from a socket unit on both machines is represented by that
+// socket, which starts and stops the service.
+std::vector<std::string> resource_units(PairFacts const& facts);
 
 std::string proposed_cluster_name(PairFacts const& facts);
 std::string proposed_group_name(Plan const& plan);
@@ -91,7 +91,8 @@ TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, Vot
 // Sets the plan's fence parameters, and adds the files that hold the secret ones.
 Result<Done> plan_fence_devices(Answers const& answers, Plan& plan);
 
-// Setup freezes the owner to test a real takeover, unless that would power off a machine or the group would not fail over.
+// Setup freezes the owner to test a real takeover, unless that would power off a machine, would take too long, or would not make
+// the group fail over.
 bool tests_a_takeover(Plan const& plan);
 
 // How an existing cluster differs from what the answers ask for. Choices that the user left open are not compared.

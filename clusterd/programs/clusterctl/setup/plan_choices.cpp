@@ -94,7 +94,9 @@ void compare_group(Spec const& spec, Answers const& answers, std::vector<std::st
     if (group == nullptr) return differences.push_back("it has no virtual IP address " + answers.address);
     if (!answers.group.empty() && answers.group != group->name) differences.push_back("the group is called " + group->name);
     for (std::string const& unit : answers.units()) {
-        auto const runs_unit = [&](ResourceSpec const& r) { return r.type == "service" && r.attributes.at("unit") == unit; };
+        auto const runs_unit = [&](ResourceSpec const& r) {
+            return r.type == "service" && (r.attributes.at("unit") == unit || r.attributes.at("unit") == socket_of(unit));
+        };
         if (std::none_of(group->resources.begin(), group->resources.end(), runs_unit))
             differences.push_back(fmt::format("group {} does not run {}", group->name, unit));
     }
@@ -138,11 +140,11 @@ bool timing_is_enough(Timing const& timing, Delays const& delays) {
 
 TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, Vote vote) {
     for (MachineFacts const& machine : facts)
-        if (!machine.hypervisor.empty())
-            return {"wan", fmt::format("{} runs on a virtual machine ({}), and this profile rides out a pause of up to 4 s for a "
-                                       "snapshot or a live migration. If your machines are never paused, choose 'default' for a "
-                                       "failover in about 1 s.",
-                                       machine.name, machine.hypervisor)};
+        if (!machine.hypervisor.empty() && timing_is_enough(*parse_timing_choice("vm"), delays))
+            return {"vm", fmt::format("{} runs on a virtual machine ({}). This timing rides out a pause of 4 s for a snapshot or a "
+                                      "live migration, and a failover takes about 6 s. If your machines are never paused, choose "
+                                      "'default' for a failover in about 1 s.",
+                                      machine.name, machine.hypervisor)};
     if (vote == Vote::etcd && timing_is_enough(*parse_timing_choice("5s"), delays))
         return {"5s", "etcd does not respond for 1 to 2 s while it elects a leader, and this permit outlasts an election."};
     if (timing_is_enough(*parse_timing_choice("default"), delays)) return {"default", "The measured delays leave a wide margin."};
@@ -173,6 +175,8 @@ Result<Done> plan_fence_devices(Answers const& answers, Plan& plan) {
 }
 
 bool tests_a_takeover(Plan const& plan) {
+    // systemd restarts a clusterd that is frozen for 10 s, so a longer permit would not expire during the test.
+    if (plan.timing.permit > std::chrono::seconds(6)) return false;
     return plan.vote != Vote::fence && !(plan.vote == Vote::gateway && plan.shares_data);
 }
 

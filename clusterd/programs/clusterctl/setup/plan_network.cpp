@@ -109,13 +109,13 @@ Result<std::vector<PlannedLink>> candidate_links(std::vector<std::string> const&
     return links;
 }
 
-std::vector<std::string> sockets_in_use(PairFacts const& facts) {
-    std::array<std::set<std::string>, 2> listening;
-    for (std::size_t node = 0; node < 2; ++node)
-        for (UnitFacts const& unit : facts[node].units) listening[node].insert(unit.sockets.begin(), unit.sockets.end());
-    std::vector<std::string> common;
-    std::ranges::set_intersection(listening[0], listening[1], std::back_inserter(common));
-    return common;
+std::vector<std::string> resource_units(PairFacts const& facts) {
+    std::vector<std::string> units;
+    for (std::size_t index = 0; index < facts[0].units.size(); ++index) {
+        UnitFacts const& unit = facts[0].units[index];
+        units.push_back(unit.socket_activated && facts[1].units.at(index).socket_activated ? socket_of(unit.name) : unit.name);
+    }
+    return units;
 }
 
 int proposed_port(PairFacts const& facts, Plan const& plan) {

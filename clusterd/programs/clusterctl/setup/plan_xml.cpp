@@ -102,20 +102,13 @@ std::string group_xml(Plan const& plan) {
     xml += "    <ip-address" + xml_attribute("name", stem + "-ip") +
            xml_attribute("address", fmt::format("{}/{}", format_address(plan.address.address), plan.address.length)) +
            interface_xml(plan) + "/>\n";
-    std::string needs = stem + "-ip";
-    for (std::size_t index = 0; index < plan.sockets.size(); ++index) {
-        std::string const name = fmt::format("{}-socket-{}", stem, index + 1);
-        xml += "    <service" + xml_attribute("name", name) + xml_attribute("unit", plan.sockets[index]) +
-               xml_attribute("depends", stem + "-ip") + "/>\n";
-        needs += " " + name;
-    }
     for (std::size_t index = 0; index < plan.units.size(); ++index) {
         std::string const& unit = plan.units[index];
         // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
         xml += "    <service" +
                xml_attribute("name", index == 0 ? stem + "-server" : fmt::format("{}-server-{}", stem, index + 1)) +
                xml_attribute("unit", unit) + xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
-               xml_attribute("depends", needs);
+               xml_attribute("depends", stem + "-ip");
         xml += index == 0 && plan.port != 0 ? ">\n" + health_xml(plan) + "    </service>\n" : "/>\n";
     }
     return xml + "  </group>\n";

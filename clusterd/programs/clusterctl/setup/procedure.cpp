@@ -121,7 +121,7 @@ void run_phase(Session const& session, std::function<void()> const& phase, std::
         failure.message = fmt::format("setup failed at the step \"{}\": {}", session.step, failure.message);
     failure.result = fmt::format(R"({{"step":{}}})", session.step.empty() ? "null" : json_text(session.step));
     failure.message += ".\n" + clean_up();
-    throw failure;
+    throw Stop{failure};
 }
 
 }  // namespace

@@ -124,7 +124,7 @@ void choose_timing(Session& session) {
     if (choice.empty()) {
         TimingProposal const proposal = proposed_timing(delays, session.facts, session.plan.vote);
         session.dialog.say(fmt::format("Setup proposes the timing '{}'. {}", proposal.choice, proposal.reason));
-        choice = session.dialog.ask("Timing (default, fast, wan, or a permit such as 3s)", proposal.choice, check_timing);
+        choice = session.dialog.ask("Timing (default, fast, vm, wan, or a permit such as 3s)", proposal.choice, check_timing);
     }
     session.plan.timing = value_or_stop(parse_timing_choice(choice));
     if (!timing_is_enough(session.plan.timing, delays))
@@ -169,11 +169,11 @@ void survey(Session& session) {
     Plan& plan = session.plan;
     ClockSample const first_clocks = sample_clocks(*session.nodes[1]);
     session.step = "check the service";
-    plan.units = answers.units();
+
     plan.shares_data = answers.shares_data == "yes";
-    inspect_nodes(session, plan.units);
+    inspect_nodes(session, answers.units());
     inspect_accounts(session);
-    plan.sockets = sockets_in_use(session.facts);
+    plan.units = resource_units(session.facts);
     value_or_stop(compare_units(session.facts, plan.shares_data, plan.warnings));
 
     session.step = "check the virtual IP address";

@@ -34,15 +34,22 @@ std::string own_program() {
     return std::filesystem::read_symlink("/proc/self/exe");
 }
 
-std::string run_clusterctl(std::vector<std::string> arguments, std::string_view input) {
+std::vector<std::string> clusterctl_command(std::vector<std::string> arguments) {
     // The socket is named so that no variable of the environment can lead the command to another cluster.
-    arguments.insert(arguments.begin(), {own_program(), "--json", "--socket", Options().socket, "--timeout", "100s"});
-    ProgramResult result = run_program(std::move(arguments), std::chrono::minutes(4), input);
-    if (result.failure.empty()) return std::move(result.out);
+    arguments.insert(arguments.begin(), {own_program(), "--json", "--socket", Options().socket, "--timeout", "2min"});
+    return arguments;
+}
+
+Stop clusterctl_failure(std::string_view errors, std::string const& otherwise) {
     constexpr std::string_view prefix = "clusterctl: ";
-    std::size_t const start = result.err.rfind(prefix);
-    std::string const message(start == std::string::npos ? result.failure : trim_end(result.err.substr(start + prefix.size())));
-    throw Stop{exit_failed, message};
+    std::size_t const start = errors.rfind(prefix);
+    return {exit_failed, start == std::string_view::npos ? otherwise : std::string(trim_end(errors.substr(start + prefix.size())))};
+}
+
+std::string run_clusterctl(std::vector<std::string> arguments, std::string_view input) {
+    ProgramResult result = run_program(clusterctl_command(std::move(arguments)), std::chrono::minutes(3), input);
+    if (!result.failure.empty()) throw clusterctl_failure(result.err, result.failure);
+    return std::move(result.out);
 }
 
 }  // namespace clusterd::tool::setup

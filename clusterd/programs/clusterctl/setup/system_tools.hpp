@@ -22,7 +22,11 @@ std::map<std::string, std::string> unit_properties(std::string const& unit, std:
 // The path of this program.
 std::string own_program();
 
-// Runs `clusterctl --json ARGUMENTS`, and returns its output.
+// The command line `clusterctl --json ARGUMENTS`, and the error that such a command has printed.
+std::vector<std::string> clusterctl_command(std::vector<std::string> arguments);
+Stop clusterctl_failure(std::string_view errors, std::string const& otherwise);
+
+// Runs that command, and returns its output.
 std::string run_clusterctl(std::vector<std::string> arguments, std::string_view input = {});
 
 }  // namespace clusterd::tool::setup

@@ -9,6 +9,7 @@
 
 #include <pwd.h>
 #include <sys/stat.h>
+#include <algorithm>
 #include <cstring>
 #include <set>
 
@@ -56,6 +57,23 @@ std::vector<ListeningPort> ports_of(std::vector<std::string> const& processes) {
     return ports;
 }
 
+// systemd prints each listener as in "Listen=[::]:8080 (Stream)".
+std::vector<ListeningPort> ports_of_socket(std::string const& socket, std::vector<std::string> const& triggers) {
+    if (std::find(triggers.begin(), triggers.end(), socket) == triggers.end()) return {};
+    if (unit_properties(socket, "ActiveState")["ActiveState"] != "active") return {};
+    std::vector<ListeningPort> ports;
+    std::string const listeners = run_systemctl({"show", "--property=Listen", "--value", "--", socket});
+    for (std::string_view const line : split_lines(listeners)) {
+        std::size_t const colon = line.rfind(':');
+        if (!line.ends_with(" (Stream)") || line.starts_with('/') || line.starts_with('@') || colon == std::string_view::npos)
+            continue;
+        std::string const address(trim(line.substr(0, colon), "[]"));
+        auto const port = parse_integer(line.substr(colon + 1, line.rfind(' ') - colon - 1));
+        if (port) ports.push_back({address == "::" || address == "0.0.0.0" ? "" : address, static_cast<int>(*port)});
+    }
+    return ports;
+}
+
 std::vector<std::string> users_of(std::vector<std::string> const& processes, std::string const& configured) {
     std::set<std::string> users{configured};
     for (std::string const& process : processes) {
@@ -80,12 +98,12 @@ UnitFacts inspect_unit(std::string const& unit) {
     facts.masked = properties["LoadState"] == "masked";
     facts.running = properties["ActiveState"] == "active";
     facts.triggers = split_blanks(properties["TriggeredBy"]);
-    for (std::string const& trigger : facts.triggers)
-        if (trigger.ends_with(".socket") && unit_properties(trigger, "ActiveState")["ActiveState"] == "active")
-            facts.sockets.push_back(trigger);
     if (properties["Type"] == "oneshot") facts.wrapped_units = split_blanks(properties["ConsistsOf"]);
     if (properties["DynamicUser"] != "yes") facts.users = users_of(processes, properties["User"]);
     facts.ports = ports_of(processes);
+    std::vector<ListeningPort> const socket_ports = ports_of_socket(socket_of(unit), facts.triggers);
+    facts.socket_activated = !socket_ports.empty();
+    if (facts.socket_activated) facts.ports = socket_ports;
     return facts;
 }
 
