@@ -119,6 +119,9 @@ void Changes::release_units(std::vector<std::string> const& units, bool ran_on_b
     for (std::string const& unit : units) {
         auto properties = unit_properties(unit, "ActiveState,UnitFileState");
         if (properties["ActiveState"] != "inactive" && properties["ActiveState"] != "failed") running.push_back(unit);
+        // The unit may fail under the cluster. A unit that is no longer loaded has no failure to reset.
+        if (properties["ActiveState"] != "failed")
+            undo_steps_.emplace_back([unit] { run_program({"systemctl", "reset-failed", "--", unit}, std::chrono::seconds(30)); });
         if (properties["UnitFileState"] == "enabled") enabled.push_back(unit);
         if (properties["UnitFileState"] == "enabled-runtime") enabled_until_reboot.push_back(unit);
     }

@@ -6,6 +6,7 @@
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "clusterd/wire/api.hpp"
 #include "clusterd/wire/diagnosis.hpp"
 #include "clusterd/wire/key.hpp"
 #include "clusterd/wire/status.hpp"
@@ -106,15 +107,24 @@ bool is_ready(Status const& status, Plan const& plan) {
            status.nodes[1].state == NodeState::up && vote_works(status, plan.vote);
 }
 
+// The status no longer shows the cause once a restart has begun, but the node's events do.
+std::string cause_of_failure(Machine& node, ResourceStatus const& resource) {
+    auto const events =
+        value_or_stop(parse_events(node.call({.action = Action::query_daemon, .target = "/v1/events?limit=200"}).text));
+    for (EventRecord const& event : events)
+        if (event.resource == resource.name && (event.kind == "restarted" || event.kind == "restarts-used-up"))
+            return event.message;
+    return resource.report.message.empty() ? "'journalctl -u clusterd' shows why" : resource.report.message;
+}
+
 // A new pair must work without any restart, so the first failure ends the wait.
-void throw_if_resource_failed(Status const& status) {
+void throw_if_resource_failed(Session& session, Status const& status) {
     for (GroupStatus const& group : status.groups)
         for (ResourceStatus const& resource : group.resources) {
-            ResourceReport const& report = resource.report;
-            if (report.state != ResourceState::failed && report.restarts_in_window == 0) continue;
-            throw Stop{exit_failed, fmt::format("the resource {} failed on {}: {}", resource.name,
-                                                status.nodes[at(group.owner.value_or(status.self))].name,
-                                                report.message.empty() ? "'journalctl -u clusterd' shows why" : report.message)};
+            if (resource.report.state != ResourceState::failed && resource.report.restarts_in_window == 0) continue;
+            Machine& owner = *session.nodes[at(group.owner.value_or(status.self))];
+            throw Stop{exit_failed, fmt::format("the resource {} failed on {} ({})", resource.name, owner.name,
+                                                cause_of_failure(owner, resource))};
         }
 }
 
@@ -134,7 +144,7 @@ Status wait_until_ready(Session& session) {
                 obstacle = stop.message;
                 break;
             }
-            throw_if_resource_failed(*status);
+            throw_if_resource_failed(session, *status);
             if (is_ready(*status, session.plan)) {
                 ready.push_back(std::move(*status));
                 continue;
@@ -161,7 +171,7 @@ void test_failover(Session& session, Status const& status) {
     while (!session.test) {
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
         // The drill itself would only time out, without a cause, if the service cannot start on the other node.
-        throw_if_resource_failed(status_of(*session.nodes[at(other(owner))]));
+        throw_if_resource_failed(session, status_of(*session.nodes[at(other(owner))]));
         auto const measured = session.nodes[at(owner)]->call({.action = Action::poll_drill}).numbers;
         if (!measured.empty()) session.test = DrillOutput{measured.at(0), measured.at(1)};
     }
