@@ -163,6 +163,25 @@ TEST(SetupPlan, OnlyTheGatewayHasAWeakerPromise) {
     EXPECT_THAT(promise_of(plan), HasSubstr("does not fail over"));
 }
 
+TEST(SetupPlan, EveryThirdVoteGivesAValidConfigurationThatASecondRunRecognises) {
+    std::vector<std::pair<Answers, std::string>> const votes{
+        {{.witness = "10.0.0.13"}, "https://10.0.0.13:7781/shop"},
+        {{.etcd = "http://10.0.0.21:2379,http://10.0.0.22:2379"}, "http://10.0.0.21:2379/shop http://10.0.0.22:2379/shop"},
+        {{.fence_agent = "fence_ipmilan", .fence_parameters = {"alpha:ip=10.0.0.201", "beta:ip=10.0.0.202"}}, "fence_ipmilan"},
+        {{.address = "10.0.0.100", .gateway = "10.0.0.1", .shares_data = "yes"}, "10.0.0.1"}};
+    for (auto const& [answers, target] : votes) {
+        Plan plan = sample_plan();
+        plan.vote = answers.vote();
+        plan.vote_target = target;
+        plan.shares_data = answers.shares_data == "yes";
+        EXPECT_EQ(static_cast<bool>(plan_fence_devices(answers, plan)), plan.vote == Vote::fence);
+        ParseResult const result = parse_config(configuration_of(plan), "cluster.xml");
+        ASSERT_TRUE(result.spec) << configuration_of(plan);
+        EXPECT_THAT(differences_from(*result.spec, answers, "10.0.0.13"), IsEmpty()) << target;
+        EXPECT_THAT(differences_from(*result.spec, {.gateway = "10.0.0.2"}, ""), ElementsAre(HasSubstr("third vote")));
+    }
+}
+
 TEST(SetupPlan, ASecondRunComparesOnlyTheGivenOptions) {
     Spec const spec = parsed_plan(sample_plan());
     Answers answers{.address = "10.0.0.100", .services = {"nginx"}, .quorum_disk = "/dev/disk/by-id/quorum"};

@@ -90,7 +90,7 @@ Diagnosis diagnosis_of(Status const& status) {
 }
 
 bool vote_works(Status const& status, Vote vote) {
-    if (vote == Vote::gateway) return true;
+    if (vote == Vote::gateway) return status.quorum.gateway_responds;
     if (vote != Vote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
     auto const can_fence_peer = [&](FenceStatus const& fence) {
         return fence.node != status.self && fence.state == FenceState::ready;

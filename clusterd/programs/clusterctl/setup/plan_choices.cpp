@@ -93,6 +93,8 @@ void compare_group(Spec const& spec, Answers const& answers, std::vector<std::st
     GroupSpec const* const group = group_with_address(spec, answers.address);
     if (group == nullptr) return differences.push_back("it has no virtual IP address " + answers.address);
     if (!answers.group.empty() && answers.group != group->name) differences.push_back("the group is called " + group->name);
+    if (!answers.shares_data.empty() && group->shares_data != (answers.shares_data == "yes"))
+        differences.push_back(fmt::format("group {} has shares-data=\"{}\"", group->name, group->shares_data ? "yes" : "no"));
     for (std::string const& unit : answers.units()) {
         auto const runs_unit = [&](ResourceSpec const& r) {
             return r.type == "service" && (r.attributes.at("unit") == unit || r.attributes.at("unit") == socket_of(unit));
