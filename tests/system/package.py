@@ -191,9 +191,9 @@ def same_as_from_source(world, node):
     source = {os.path.join("/", os.path.relpath(os.path.join(folder, name), stage)) for folder, _, names in os.walk(stage) for name in names}
     package = {path for path in node.run(["dpkg", "-L", "clusterd"]).stdout.splitlines() if not os.path.isdir(node.root + path)}
     packed = {re.sub(r"\.gz$", "", path) for path in package}
-    differs = source ^ packed
+    differs = {re.sub(r"\.gz$", "", path) for path in source} ^ packed
     expected = {"/usr/share/doc/clusterd/LICENSE", "/usr/share/doc/clusterd/copyright", "/usr/share/doc/clusterd/changelog", "/usr/share/doc/clusterd/changelog.Debian",
-                "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd", "/usr/libexec/clusterd/apt-hook",
+                "/usr/share/lintian/overrides/clusterd", "/etc/default/clusterd", "/etc/pam.d/clusterd", "/usr/libexec/clusterd/apt-hook",
                 "/etc/apt/apt.conf.d/80clusterd", "/etc/apt/apt.conf.d/99zz-clusterd", "/etc/needrestart/restart.d/clusterd.service"}
     expect(differs == expected, "the same files from `cmake --install` and from the package", sorted(differs ^ expected))
     say(f"{len(source & packed)} files, the same from `cmake --install` and from the package")
