@@ -79,6 +79,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   add_dependencies(unit_agents cluster-agent)   # run as a process
   unit_tests(agenthost)
   unit_tests(console)
+  add_library(setup ALIAS clusterctlverbs)   # tests/unit/setup tests a part of clusterctl
+  unit_tests(setup)
   unit_tests(guardclient)
   unit_tests(worker)
   unit_tests(sentinel)

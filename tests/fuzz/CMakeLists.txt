@@ -13,6 +13,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
+      clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/setup/join_cipher clusterd/programs/clusterctl/setup/messages
       clusterd/platform/os/files clusterd/platform/os/key_file clusterd/platform/os/mount_table
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
@@ -45,6 +46,9 @@ list(TRANSFORM targets REPLACE "_fuzz\\.cpp$" "")
 foreach(name IN LISTS targets)
   add_library(${name}_fuzz OBJECT ${name}_fuzz.cpp)
   target_link_libraries(${name}_fuzz PUBLIC parsers)
+  if(name STREQUAL "setup_line" AND NOT CLUSTERD_CORE_ONLY)
+    target_link_libraries(${name}_fuzz PUBLIC clusterctlverbs)
+  endif()
   if(name STREQUAL "config_edit" AND NOT CLUSTERD_CORE_ONLY)
     target_link_libraries(${name}_fuzz PUBLIC clusterctlverbs)
   endif()

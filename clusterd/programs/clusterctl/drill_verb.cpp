@@ -127,7 +127,9 @@ Leg go(Options const& options, Daemon& daemon, std::string const& group, std::st
         Frozen const frozen(worker_of(options.socket));
         auto const begun = Clock::now();
         // Longer than the permit lasts; then until somebody answers again.
-        std::this_thread::sleep_for(permit + std::chrono::milliseconds(200));
+        // The peer needs a few heartbeats more to take over, and the group would stay here if this node returned before that.
+        Duration const margin = std::clamp<Duration>(frozen_at_most - permit, Duration{0}, permit / 4);
+        std::this_thread::sleep_for(permit + margin + std::chrono::milliseconds(200));
         while (client && !client->answered_since(Clock::now() - std::chrono::milliseconds(100)) && Clock::now() - begun < std::max<Clock::duration>(permit, frozen_at_most) && !interrupted) std::this_thread::sleep_for(look_pace);
     } else {
         Command command;

@@ -75,7 +75,7 @@ constexpr Habit known_habits[] = {
     {"cluster start|cluster enable|start", "To start clusterd on this node, use 'systemctl enable --now clusterd'."},
     {"cluster stop|cluster disable|shutdown|stop", "To stop clusterd on this node, use 'systemctl stop clusterd'."},
     {"cluster restart|restart", "To restart clusterd without stopping any resource, use 'systemctl reload clusterd'."},
-    {"setup|cluster setup|cluster init|cluster join|join", "/usr/share/doc/clusterd/tutorial.md describes how to set up a pair."},
+    {"cluster setup|cluster init|cluster join|host auth|bootstrap", "Use 'clusterctl setup'."},
     {"kill", "To stop a resource, use 'clusterctl offline {0}'. To test a failure, use 'clusterctl fail {0}'."},
     {"cluster report|bugreport|bug-report|sosreport|support|crm_report", "Use 'clusterctl report'."},
     {"man|usage|?", "Use 'clusterctl help'."},
