@@ -104,6 +104,12 @@ void SpecBuilder::check_tiebreaker() {
         problems_.error(quorum_line_,
                         "<quorum>: a gateway cannot be combined with <fence>, because both nodes could fence each "
                         "other; use <quorum fence=\"yes\"/>, which is also the stronger vote");
+    for (auto const* uses : {&link_addresses_, &ip_addresses_})
+        for (AddressUse const& use : *uses)
+            if (use.address == *gateway)
+                problems_.error(quorum_line_, "<quorum>: attribute 'gateway': " + spec_.tiebreaker.gateway +
+                                                  " is an address of this cluster (" + at(use.line) +
+                                                  "); use the address of the router through which clients reach the nodes");
     check_groups_on_gateway();
 }
 
