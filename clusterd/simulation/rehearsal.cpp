@@ -1,5 +1,6 @@
 #include "clusterd/simulation/rehearsal.hpp"
 
+#include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/third_vote.hpp"
@@ -187,7 +188,7 @@ private:
         for (auto const& g : spec_.groups) {
             if (settled_.contains(g.name) || serves(NodeIndex::a, g) || serves(NodeIndex::b, g)) continue;
             for (NodeIndex n : {NodeIndex::a, NodeIndex::b})
-                if (healthy(n, g) && !was_left_behind(n, g)) {
+                if (healthy(n, g) && !was_left_behind(n, g) && !any_companion(spec_, g, [&](GroupSpec const& c) { return !healthy(n, c); })) {
                     found.emplace_back(&g, n);
                     break;
                 }

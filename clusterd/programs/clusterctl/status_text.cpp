@@ -84,7 +84,7 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
 
 std::string promise_text(Status const& s, Paint const& paint) {
     std::string const promise(promise_of(third_vote_of(s.quorum.disk, s.quorum.tiebreaker)));
-    return paint(Tone::faint, "PROMISE    ") + "  " + wrapped(promise, paint.width - 13, 13) + "\n";
+    return paint(Tone::faint, "PROMISE    ") + "  " + wrapped(promise, std::min(paint.width, 80), 13) + "\n";
 }
 
 std::string tiebreaker_text(Status const& s, Paint const& paint) {
