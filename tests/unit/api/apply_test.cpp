@@ -98,9 +98,10 @@ TEST_F(Apply, ABrokenFileAndAFixedPartAreToldBeforeAnythingIsAsked) {
     Ran r = run({"apply", file("<cluster>"), "--yes", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 1);
     EXPECT_THAT(r.err, HasSubstr("is not valid"));
-    r = run({"apply", file(shop("10.0.0.100", "  <timing profile=\"wan\"/>\n")), "--yes", "--socket", daemon.socket()});
+    std::string renamed = shop("10.0.0.100");
+    r = run({"apply", file(renamed.replace(renamed.find("beta"), 4, "gamma")), "--yes", "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 5);
-    EXPECT_THAT(r.err, HasSubstr("the timing"));
+    EXPECT_THAT(r.err, HasSubstr("the name of node beta"));
     EXPECT_EQ(given(), 0U);
     r = run({"apply", file(shop("10.0.0.100")), "--socket", daemon.socket()});
     EXPECT_EQ(r.code, 0);

@@ -61,7 +61,7 @@ TEST(Examples, WebIsReadIntoEveryField) {
     ResourceSpec ip;
     ip.name = "web-ip";
     ip.type = "ip-address";
-    ip.attributes = {{"address", "10.0.0.100/24"}, {"interface", "eth0"}, {"announce", "5"}, {"probe-conflict", "yes"}};
+    ip.attributes = {{"address", "10.0.0.100/24"}, {"interface", "eth0"}, {"announce", "5"}, {"probe-conflict", "yes"}, {"reset-connections", "yes"}};
     ResourceSpec server;
     server.name = "web-server";
     server.type = "process";

@@ -1,4 +1,5 @@
 // The <health> and <hook> elements of a group, the attribute `with`, <api-address>, and GSS-TSIG.
+#include "config/advice.hpp"
 #include "config/first_format.hpp"
 #include "config/with_defaults.hpp"
 #include "typed_files.hpp"
@@ -10,7 +11,8 @@ namespace {
 
 std::string problems_of_groups(std::string const& groups) {
     std::string all;
-    for (Problem const& problem : parse_config(cluster(groups), "f.xml").problems) all += problem.message + "\n";
+    ParseResult const parsed = parse_config(cluster(groups), "f.xml");
+    for (Problem const& problem : parsed.spec ? advice_on(*parsed.spec) : parsed.problems) all += problem.message + "\n";
     return all;
 }
 

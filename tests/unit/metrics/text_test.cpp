@@ -57,6 +57,7 @@ Snapshot a_snapshot() {
     GroupStatus web;
     web.name = "web";
     web.state = GroupState::partial_online;
+    web.checks = {{"haproxy", "command", 100, {GroupCheckReport{CheckState::failing}, GroupCheckReport{CheckState::passing}}}};
     web.owner = NodeIndex::a;
     web.failover_limit = 2;
     web.resources = {{"web-server", "process", {ResourceState::failed, false, Health::degraded, 0, 3, 0, "slow"}, 0}};
