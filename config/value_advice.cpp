@@ -18,9 +18,11 @@ bool is_word_of(std::string_view words, std::string_view word) {
 std::optional<std::string> reason_for_filesystem(Attribute const& row, std::string const& value) {
     if (row.name != "type") return std::nullopt;
     if (is_word_of(" gfs gfs2 ocfs2 ", value))
-        return "is not supported: a cluster filesystem is mounted on both nodes at once, and needs a lock manager that clusterd does "
+        return "is not supported: a cluster filesystem is mounted on both nodes at once, and needs a lock manager that clusterd "
+               "does "
                "not provide. Use ext4 or xfs on the node that owns the group";
-    if (is_word_of(" zfs ", value)) return "is not supported here: import the pool with <zfs pool=\"NAME\">, which mounts its datasets";
+    if (is_word_of(" zfs ", value))
+        return "is not supported here: import the pool with <zfs pool=\"NAME\">, which mounts its datasets";
     if (is_word_of(" smb smb3 smbfs ", value)) return "is not supported under this name; write cifs";
     if (is_word_of(" nfs3 ", value)) return "is not supported under this name; write nfs, with options=\"vers=3\"";
     if (is_word_of(" ext2 jfs f2fs vfat exfat ntfs tmpfs glusterfs ceph cephfs ", value))

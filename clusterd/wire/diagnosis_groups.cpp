@@ -103,7 +103,8 @@ private:
             if (result->state != CheckState::failing && result->state != CheckState::unknown) continue;
             add(group_.owner == node ? Cause::group_check_failing : Cause::standby_check_failing,
                 fmt::format("check {} of {} {} on {}", check.label, group_.name,
-                            result->state == CheckState::failing ? "is failing" : "has no result", found_.status.nodes[at(node)].name),
+                            result->state == CheckState::failing ? "is failing" : "has no result",
+                            found_.status.nodes[at(node)].name),
                 fmt::format(" since {}: {}", found_.time(result->since_wall_ms), result->message));
         }
     }

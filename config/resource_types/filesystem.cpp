@@ -72,17 +72,21 @@ bool is_on_mapped_device(GroupSpec const& group, ResourceSpec const& filesystem)
 // Either something stops the writes of a hung node, or the administrator has stated that the permit is enough. Empty if so.
 std::string missing_protection(GroupSpec const& group, ResourceSpec const& filesystem, Validation const& file) {
     std::string const type = Attributes(filesystem.attributes).text("type");
-    std::string const only_permit = "only the expiry of the permit to run resources would stop a hung node from writing to this filesystem. ";
+    std::string const only_permit =
+        "only the expiry of the permit to run resources would stop a hung node from writing to this filesystem. ";
     if (is_network_filesystem(type)) {
         if (filesystem.attributes.contains("protection") || waits_for_fence(group)) return {};
         return only_permit + "Add fence devices and protection=\"fence\", or accept the risk with protection=\"permit\"";
     }
     if (type == "bind" || is_protected_from_outside(group, filesystem)) return {};
     if (type == "btrfs" && !is_on_mapped_device(group, filesystem))
-        return "btrfs cannot be shut down, so it may keep writing after the permit to run resources has expired. Make the filesystem "
+        return "btrfs cannot be shut down, so it may keep writing after the permit to run resources has expired. Make the "
+               "filesystem "
                "depend on a <disk> with protection=\"reservation\" or \"fence\", or put it on an <lvm> or <luks> volume";
     if (accepts_permit(group, filesystem, file)) return {};
-    return only_permit + "Make the filesystem depend on a <disk> with protection=\"reservation\" or \"fence\", or accept the risk with protection=\"permit\"";
+    return only_permit +
+           "Make the filesystem depend on a <disk> with protection=\"reservation\" or \"fence\", or accept the risk with "
+           "protection=\"permit\"";
 }
 
 // A bind mount that starts first would show the empty directory below the source's mount point.
@@ -92,7 +96,8 @@ void validate_bind_source(GroupSpec const& group, ResourceSpec const& bind, Vali
         if (source.type != "filesystem" || &source == &bind || point.empty()) continue;
         if (!point.ends_with('/')) point += '/';
         if ((device_of(bind) + "/").starts_with(point) && !with_dependencies(group, bind.name).contains(source.name))
-            file.error(bind, "the source directory is on the filesystem " + quoted(source.name) + "; add depends=" + quoted(source.name));
+            file.error(bind,
+                       "the source directory is on the filesystem " + quoted(source.name) + "; add depends=" + quoted(source.name));
     }
 }
 
@@ -105,7 +110,8 @@ void validate_filesystems(Spec& spec, Validation& file) {
                 filesystem.traits.on_shared_disk = false;  // It is only another name for a directory.
                 validate_bind_source(group, filesystem, file);
             }
-            if (std::string const missing = missing_protection(group, filesystem, file); !missing.empty()) file.error(filesystem, missing);
+            if (std::string const missing = missing_protection(group, filesystem, file); !missing.empty())
+                file.error(filesystem, missing);
         }
     }
 }
@@ -148,7 +154,8 @@ TypeInfo filesystem_type() {
     };
     return {
         .name = "filesystem",
-        .description = "a filesystem on a shared disk or a file server, or a bind mount, mounted only on the node that owns the group",
+        .description =
+            "a filesystem on a shared disk or a file server, or a bind mount, mounted only on the node that owns the group",
         .needs_root = true,
         .attributes = std::move(attributes),
         .example = R"(<filesystem name="data" device="/dev/disk/by-id/wwn-1" mount="/srv/data" type="ext4" )"

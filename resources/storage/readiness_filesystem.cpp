@@ -79,7 +79,8 @@ public:
           device_(attributes_.text("device")),
           point_(plain_path(attributes_.text("mount"))),
           type_(attributes_.text("type")),
-          is_block_device_(type_ != "bind" && !is_network_filesystem(type_) && stat(device_.c_str(), &node_) == 0 && S_ISBLK(node_.st_mode)) {}
+          is_block_device_(type_ != "bind" && !is_network_filesystem(type_) && stat(device_.c_str(), &node_) == 0 &&
+                           S_ISBLK(node_.st_mode)) {}
 
     void on_owner() {
         struct stat root{};
@@ -172,8 +173,9 @@ private:
 
     void check_fstab(FstabEntry const& entry) {
         struct stat other{};
-        bool const same_device = (entry.device == device_ && type_ != "bind" && !is_network_filesystem(type_)) || (is_block_device_ && stat(entry.device.c_str(), &other) == 0 &&
-                                                             S_ISBLK(other.st_mode) && other.st_rdev == node_.st_rdev);
+        bool const same_device = (entry.device == device_ && type_ != "bind" && !is_network_filesystem(type_)) ||
+                                 (is_block_device_ && stat(entry.device.c_str(), &other) == 0 && S_ISBLK(other.st_mode) &&
+                                  other.st_rdev == node_.st_rdev);
         if (entry.at_boot && (same_device || entry.point == point_))
             lack(fmt::format("/etc/fstab mounts {} at {} at boot, outside the cluster", entry.device, entry.point),
                  "on both nodes, remove the filesystem's line from /etc/fstab, or add the option noauto");

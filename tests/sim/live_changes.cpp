@@ -28,10 +28,11 @@ ConfigPtr with_other_timing_or_vote(Config const& first, Random& random, std::ui
 Fault fault_during(Fault const& change, Scenario const& scenario, Random& random) {
     Timing const& timing = scenario.setup.config->spec.timing;
     Ns const decision = 2 * scenario.conditions.fsync.high + 2 * scenario.conditions.delay.high;
-    Ns const window = random.pick(std::vector<Ns>{5 * decision, 5 * timing.heartbeat.count() + 8 * decision, 8 * timing.permit.count()});
+    Ns const window =
+        random.pick(std::vector<Ns>{5 * decision, 5 * timing.heartbeat.count() + 8 * decision, 8 * timing.permit.count()});
     Fault fault;
-    fault.kind = random.pick(std::vector<Kind>{Kind::power_cut, Kind::kill_worker, Kind::kill_service, Kind::freeze_all, Kind::cut_both,
-                                               Kind::cut_one_way, Kind::lose_store});
+    fault.kind = random.pick(std::vector<Kind>{Kind::power_cut, Kind::kill_worker, Kind::kill_service, Kind::freeze_all,
+                                               Kind::cut_both, Kind::cut_one_way, Kind::lose_store});
     fault.at = change.at + random.between(0, window);
     fault.which = static_cast<int>(random.below(2));
     fault.lasts = random.between(ms, 15 * timing.permit.count());

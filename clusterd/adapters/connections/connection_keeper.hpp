@@ -1,8 +1,8 @@
 // Makes sure that clients learn at once when their TCP connections to a virtual IP address are gone.
 //
 // The node that has the address keeps its peer's list of the connections up to date. The node that gets the address sends a tickle
-// to each of them. All methods are called on the loop's thread and return at once: the lists and all work on them belong to a thread
-// of ordinary priority.
+// to each of them. All methods are called on the loop's thread and return at once: the lists and all work on them belong to a
+// thread of ordinary priority.
 #pragma once
 
 #include "clusterd/adapters/connections/ledger.hpp"

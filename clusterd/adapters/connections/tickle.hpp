@@ -1,5 +1,5 @@
-// Tickle ACKs. A client that waits for a reply sends nothing, so it never learns that its server has gone. A tickle is an ACK with a
-// wrong sequence number. The client answers with the right number, and this node's kernel, which does not know the connection,
+// Tickle ACKs. A client that waits for a reply sends nothing, so it never learns that its server has gone. A tickle is an ACK with
+// a wrong sequence number. The client answers with the right number, and this node's kernel, which does not know the connection,
 // answers that with a reset that the client accepts. A connection that is alive is not affected by a tickle.
 #pragma once
 

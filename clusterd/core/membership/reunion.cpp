@@ -57,8 +57,8 @@ void take_group(GroupSpec const& group, Decision const& from, Decision& into) {
     }
 }
 
-// A node that was forced or the only vote has decided for both nodes. Otherwise the later configuration wins, because no node changes the
-// configuration on the gateway vote.
+// A node that was forced or the only vote has decided for both nodes. Otherwise the later configuration wins, because no node
+// changes the configuration on the gateway vote.
 NodeIndex leading_side(Reunion const& reunion, bool& decided_for_both) {
     for (NodeIndex const node : {newer_side(reunion), other(newer_side(reunion))}) {
         Decision const& decision = *reunion.stored[at(node)];

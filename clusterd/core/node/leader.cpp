@@ -21,7 +21,8 @@ PlanView Leader::plan_view(Now now) const {
     view.joined = node_.joined();
     // A decision that was found on the quorum disk may name a longer permit than this node has waited for.
     Duration const waited = node_.membership.surroundings().timing.longest_permit();
-    view.may_take_over = node_.membership.may_take_over(now) && timing_in_force(base.get(), node_.spec()).longest_permit() <= waited;
+    view.may_take_over =
+        node_.membership.may_take_over(now) && timing_in_force(base.get(), node_.spec()).longest_permit() <= waited;
     view.now = now;
     view.peer_stopped = node_.membership.peer_certainly_stopped(now);
     view.let_go = &handover_.released_by_peer();

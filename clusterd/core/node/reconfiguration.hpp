@@ -70,7 +70,8 @@ public:
     bool is_still_waiting(PlanView const& view) const;
 
     BrokenInvariant broken_invariant() const {
-        CLUSTERD_INVARIANT(!pending_ || (pending_->request.command.config && (!pending_->stopping.empty() || pending_->stepped.any())));
+        CLUSTERD_INVARIANT(!pending_ ||
+                           (pending_->request.command.config && (!pending_->stopping.empty() || pending_->stepped.any())));
         CLUSTERD_INVARIANT(!pending_ || !pending_->awaited || pending_->stopping.contains(*pending_->awaited));
         return nullptr;
     }

@@ -87,7 +87,8 @@ Instant TiebreakWatch::fencing_due() const {
     Instant const due = node_.membership.out_of_contact_since() + node_.membership.surroundings().timing.permit;
     // The follower may have stored either of two decisions that give different orders, so the leader waits for both cases.
     DecisionPtr const& acting = node_.replication.acting();
-    bool const proposed_here = acting && shares_.of && acting->id != shares_.of->id && leader_of(shares_.of->id.term) == node_.self();
+    bool const proposed_here =
+        acting && shares_.of && acting->id != shares_.of->id && leader_of(shares_.of->id.term) == node_.self();
     if (proposed_here && fences_second(*acting, node_.self()) != goes_second)
         return due + fencing_head_start(node_.spec(), node_.self()) + fencing_head_start(node_.spec(), node_.peer());
     return goes_second ? due + fencing_head_start(node_.spec(), node_.self()) : due;

@@ -32,8 +32,12 @@ std::string without_root_source(std::string_view mountinfo) {
 
 MountEntry mount_entry_of(libmnt_fs* mount) {
     auto const text = [](char const* field) { return std::string(field != nullptr ? field : ""); };
-    return {mnt_fs_get_devno(mount), text(mnt_fs_get_target(mount)), text(mnt_fs_get_fstype(mount)),
-            text(mnt_fs_get_vfs_options(mount)), text(mnt_fs_get_fs_options(mount)), text(mnt_fs_get_source(mount)),
+    return {mnt_fs_get_devno(mount),
+            text(mnt_fs_get_target(mount)),
+            text(mnt_fs_get_fstype(mount)),
+            text(mnt_fs_get_vfs_options(mount)),
+            text(mnt_fs_get_fs_options(mount)),
+            text(mnt_fs_get_source(mount)),
             text(mnt_fs_get_root(mount))};
 }
 

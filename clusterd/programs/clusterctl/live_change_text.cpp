@@ -71,7 +71,8 @@ LiveChangeRow vote_row(Spec const& before, Spec const& after) {
 
 std::string vote_note(Spec const& before, Spec const& after) {
     if (!has_third_vote(after))
-        return "Without a third vote, the cluster stops all groups when either node fails or all links fail, and nothing fails over.";
+        return "Without a third vote, the cluster stops all groups when either node fails or all links fail, and nothing fails "
+               "over.";
     std::string note = has_third_vote(before) ? "For a moment during the change, the cluster has no third vote. " : "";
     if (after.tiebreaker.kind == TiebreakerSpec::Kind::gateway)
         return note + "The gateway is a weaker vote: a group can run on both nodes if both reach the gateway but not each other.";
@@ -92,7 +93,8 @@ std::vector<std::string> live_change_notes(Spec const& before, Spec const& after
     std::vector<std::string> notes;
     if (before.timing != after.timing) {
         std::string const longer = format_duration(std::max(before.timing.permit, after.timing.permit));
-        notes.push_back(fmt::format("The timing changes in steps, which take about {0}. Meanwhile, a takeover waits for {0}.", longer));
+        notes.push_back(
+            fmt::format("The timing changes in steps, which take about {0}. Meanwhile, a takeover waits for {0}.", longer));
     }
     if (links_of(before) != links_of(after))
         notes.emplace_back("The nodes test the new links first, and keep the old links if none of the new ones works.");

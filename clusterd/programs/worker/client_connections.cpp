@@ -13,7 +13,8 @@ ClientConnections::ClientConnections(Loop& loop, PeerMessages& peer, EventRecord
                      .received_changed = [&counts](std::size_t connections) { counts.peer_connections = connections; },
                      .failed =
                          [&recorder](std::string const& why) {
-                             recorder.record(Severity::warning, EventKind::start_warning, reasons::connections_cannot_be_reset(why));
+                             recorder.record(Severity::warning, EventKind::start_warning,
+                                             reasons::connections_cannot_be_reset(why));
                          }}) {
     peer_.on(PeerMessage::wants_connections, [this](PeerLine const&) { keeper_.peer_wants_lists(); });
     peer_.on(PeerMessage::connections, [this](PeerLine const& line) { keeper_.take(line.payload); });

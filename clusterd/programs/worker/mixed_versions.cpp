@@ -43,7 +43,8 @@ Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& 
 
 Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& next, bool on_trial) const {
     bool const other_timing = active.timing != next.timing;
-    bool const other_kind_of_vote = active.quorum_disk.has_value() != next.quorum_disk.has_value() || active.tiebreaker != next.tiebreaker;
+    bool const other_kind_of_vote =
+        active.quorum_disk.has_value() != next.quorum_disk.has_value() || active.tiebreaker != next.tiebreaker;
     bool const disk_on_trial = on_trial && (active.quorum_disk != next.quorum_disk || active.witness != next.witness);
     bool const needs_steps = other_timing || other_kind_of_vote || disk_on_trial || links_of(active) != links_of(next);
     if (needs_steps && peer_.connected() && peer_format_ == Format::first)
@@ -51,9 +52,10 @@ Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& ne
     // An old driver would not take the lifetime off its address when the permit becomes too short for one.
     for (std::size_t node = 0; node < hosts_.size() && other_timing; ++node)
         if (hosts_[node] == AgentHosts::old)
-            return Error{fmt::format("{0} still uses the resource drivers of the previous version, which cannot follow a change of the timing. "
-                                     "First run 'systemctl restart clusterd' on {0}",
-                                     active.nodes[node].name)};
+            return Error{fmt::format(
+                "{0} still uses the resource drivers of the previous version, which cannot follow a change of the timing. "
+                "First run 'systemctl restart clusterd' on {0}",
+                active.nodes[node].name)};
     return Done{};
 }
 

@@ -9,6 +9,7 @@
 #include "clusterd/programs/worker/event_recorder.hpp"
 #include "clusterd/programs/worker/fences.hpp"
 #include "clusterd/programs/worker/floating_addresses.hpp"
+#include "clusterd/programs/worker/group_hooks.hpp"
 #include "clusterd/programs/worker/guard_state.hpp"
 #include "clusterd/programs/worker/heartbeats.hpp"
 #include "clusterd/programs/worker/key_change.hpp"
@@ -17,7 +18,6 @@
 #include "clusterd/programs/worker/network_watch.hpp"
 #include "clusterd/programs/worker/observations.hpp"
 #include "clusterd/programs/worker/quorum_access.hpp"
-#include "clusterd/programs/worker/group_hooks.hpp"
 #include "clusterd/programs/worker/standby.hpp"
 
 #include <vector>

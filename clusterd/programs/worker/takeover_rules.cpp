@@ -5,8 +5,8 @@
 
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/model/protection.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/placement/planner.hpp"
 #include "config/types.hpp"
 
@@ -25,13 +25,12 @@ bool runs_a_program(ResourceSpec const& resource) {
 
 bool depends_on_a_program(GroupSpec const& group, ResourceSpec const& resource) {
     std::set<std::string> const below = with_dependencies(group, resource.name);
-    return std::any_of(group.resources.begin(), group.resources.end(),
-                       [&](ResourceSpec const& other) {
-                           bool const is_volume = other.type == "lvm" || other.type == "luks" || other.type == "zfs" ||
-                                                  (other.traits.mirrored && resource.type != "filesystem");
-                           bool const provides = runs_a_program(other) || (is_volume && other.name != resource.name);
-                           return provides && below.contains(other.name);
-                       });
+    return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
+        bool const is_volume = other.type == "lvm" || other.type == "luks" || other.type == "zfs" ||
+                               (other.traits.mirrored && resource.type != "filesystem");
+        bool const provides = runs_a_program(other) || (is_volume && other.name != resource.name);
+        return provides && below.contains(other.name);
+    });
 }
 
 std::vector<std::string> all_mount_points(Spec const& spec) {

@@ -148,7 +148,8 @@ Result<Done> DataDirectory::record_clean_stop(CleanStop stop) const {
 Result<Done> DataDirectory::forget_clean_stop() const {
     auto const directory = open();
     if (!directory) return directory.failure();
-    if (unlinkat(directory->get(), clean_stop_file, 0) != 0 && errno != ENOENT) return file_failure("remove", path(clean_stop_file));
+    if (unlinkat(directory->get(), clean_stop_file, 0) != 0 && errno != ENOENT)
+        return file_failure("remove", path(clean_stop_file));
     if (fsync(directory->get()) != 0) return file_failure("sync the directory", settings_.data);
     return Done{};
 }

@@ -29,8 +29,7 @@ Instance::Instance(ResourceSpec const& resource, DriverContext const& context)
       process(resource.name, context),
       roles(settings.slots ? make_cluster_roles(settings, client) : make_standalone_roles(settings, client)) {}
 
-Server::Server(Instance& instance, GuardClient& guard)
-    : instance_(instance), guard_(guard), output_(instance.directory) {}
+Server::Server(Instance& instance, GuardClient& guard) : instance_(instance), guard_(guard), output_(instance.directory) {}
 
 Result<Done> Server::start() {
     Settings const& settings = instance_.settings;

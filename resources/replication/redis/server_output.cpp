@@ -82,8 +82,7 @@ UniqueFd ServerOutput::begin(std::string log, uid_t user) {
 
 StartFailure ServerOutput::start_failure() const {
     std::string const logged = tail_of(open_log(), log_.begun_at, examined_output);
-    std::string const text =
-        logged.empty() ? tail_of(open_output(O_RDONLY), output_.begun_at, examined_output) : logged;
+    std::string const text = logged.empty() ? tail_of(open_output(O_RDONLY), output_.begun_at, examined_output) : logged;
     if (text.empty()) return {"see the server's log"};
     return {last_lines(text) + "; see " + (logged.empty() ? output_ : log_).path, reports_damaged_data(text)};
 }

@@ -31,8 +31,9 @@ std::vector<std::string> notes_of(exporting::ExportResult const& result) {
 TEST(ExportPacemaker, MembersAreListedAfterWhatTheyDependOn) {
     auto const result = exported(R"(<group name="web"><service name="server" unit="nginx.service" depends="ip"/>)"
                                  R"(<ip-address name="ip" address="10.0.0.100/24" interface="eth0"/></group>)");
-    EXPECT_THAT(result->files.at("cib.xml"), ContainsRegex(R"(id="ip" class="ocf" provider="heartbeat" type="IPaddr2".*)"
-                                                           R"(name="ip" value="10.0.0.100".*id="server" class="systemd" type="nginx")"));
+    EXPECT_THAT(result->files.at("cib.xml"),
+                ContainsRegex(R"(id="ip" class="ocf" provider="heartbeat" type="IPaddr2".*)"
+                              R"(name="ip" value="10.0.0.100".*id="server" class="systemd" type="nginx")"));
     EXPECT_THAT(result->files.at("corosync.conf"), ContainsRegex("name: gamma\n +nodeid: 3\n +ring0_addr: 10.0.0.3\n"));
     EXPECT_THAT(result->files.at("corosync.conf"), Not(HasSubstr("two_node")));
     EXPECT_TRUE(result->stopped_groups.empty());
@@ -41,8 +42,10 @@ TEST(ExportPacemaker, MembersAreListedAfterWhatTheyDependOn) {
 TEST(ExportPacemaker, TheAddressFollowsThePromotedServer) {
     auto const result = exported(R"(<group name="db"><redis name="cache" data="/var/lib/redis"/>)"
                                  R"(<ip-address name="ip" address="10.0.0.100/24" depends="cache"/></group>)");
-    EXPECT_THAT(result->files.at("cib.xml"), HasSubstr(R"(rsc="db" score="INFINITY" with-rsc="cache__clone" with-rsc-role="Promoted")"));
-    EXPECT_THAT(result->files.at("cib.xml"), HasSubstr(R"(first="cache__clone" first-action="promote" kind="Mandatory" then="db")"));
+    EXPECT_THAT(result->files.at("cib.xml"),
+                HasSubstr(R"(rsc="db" score="INFINITY" with-rsc="cache__clone" with-rsc-role="Promoted")"));
+    EXPECT_THAT(result->files.at("cib.xml"),
+                HasSubstr(R"(first="cache__clone" first-action="promote" kind="Mandatory" then="db")"));
     EXPECT_THAT(result->files.at("cib.xml"), HasSubstr(R"(node="gamma" role="Promoted" rsc="cache__clone" score="-INFINITY")"));
 }
 

@@ -377,7 +377,9 @@ TEST_F(GatewayVote, OrdersThatOnlyOneNodeHasSurviveTheReunion) {
     older.groups.at("web").owner = second_node;
     older.groups.at("web").wanted_online = false;
     older.groups.at("mail").wanted_online = false;
-    auto const reunited = [&] { return reunite({.stored = {std::make_shared<Decision>(newer), std::make_shared<Decision>(older)}}); };
+    auto const reunited = [&] {
+        return reunite({.stored = {std::make_shared<Decision>(newer), std::make_shared<Decision>(older)}});
+    };
     EXPECT_FALSE(reunited()->groups.at("web").wanted_online);
     EXPECT_EQ(reunited()->unconfirmed.until_wall_ms, 0);
     EXPECT_TRUE(reunited()->groups.at("mail").wanted_online) << "only the owner decides about its group";

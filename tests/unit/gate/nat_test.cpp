@@ -139,7 +139,8 @@ TEST_F(GateWithNat, TablesWithoutNatChainsAreUpgradedWithoutClosingAnAddress) {
     publish_container();
     serve();
     gate.reset();
-    for (std::string const chain : {"before_dnat", "after_dnat", "before_snat", "after_snat", "before_ipvs", "after_ipvs", "after_local_ipvs"})
+    for (std::string const chain :
+         {"before_dnat", "after_dnat", "before_snat", "after_snat", "before_ipvs", "after_ipvs", "after_local_ipvs"})
         world->node("nft 'flush chain inet clusterd " + chain + "; delete chain inet clusterd " + chain + "'");
     for (std::string const chain : {"input", "output"})  // Version 0.1.0 has no first rule for the allowed addresses either.
         world->node("nft delete rule inet clusterd " + chain + " handle $(nft -a list chain inet clusterd " + chain +

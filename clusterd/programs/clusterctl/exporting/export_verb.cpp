@@ -51,7 +51,8 @@ void print_export_json(std::filesystem::path const& directory, exporting::Export
     std::vector<std::string> stopped;
     for (auto const& [name, content] : result.files) files.push_back(json_text((directory / name).string()));
     for (auto const& note : result.notes)
-        notes.push_back(fmt::format(R"({{"line":{},"subject":{},"text":{}}})", note.line, json_text(note.subject), json_text(note.text)));
+        notes.push_back(
+            fmt::format(R"({{"line":{},"subject":{},"text":{}}})", note.line, json_text(note.subject), json_text(note.text)));
     for (std::string const& group : result.stopped_groups) stopped.push_back(json_text(group));
     fmt::print("{{\"files\":[{}],\"notes\":[{}],\"stopped_groups\":[{}]}}\n", fmt::join(files, ","), fmt::join(notes, ","),
                fmt::join(stopped, ","));
@@ -64,7 +65,8 @@ void print_export(std::filesystem::path const& directory, exporting::ExportResul
     for (auto const& note : result.notes)
         fmt::print("  {}{}: {}\n", note.subject, note.line > 0 ? fmt::format(" (line {})", note.line) : "", note.text);
     if (!result.stopped_groups.empty())
-        fmt::print("\nThese groups are incomplete, so they have target-role=Stopped: {}.\n", fmt::join(result.stopped_groups, ", "));
+        fmt::print("\nThese groups are incomplete, so they have target-role=Stopped: {}.\n",
+                   fmt::join(result.stopped_groups, ", "));
     fmt::print("\nThe cluster was not changed. The manual's page export.md describes the next steps.\n");
 }
 
@@ -85,12 +87,17 @@ void add_export(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const pacemaker =
         verb.add_subcommand("pacemaker", "Write cib.xml and corosync.conf for Pacemaker, and list what does not carry over");
     auto const request = std::make_shared<ExportRequest>();
-    pacemaker.add_option("FILE", request->file, "A configuration file (default: the active configuration); use - for standard input");
-    pacemaker.add_option("--node", request->nodes, "Add a node, with one address for each link, such as gamma=192.168.50.3,10.0.0.13")
+    pacemaker.add_option("FILE", request->file,
+                         "A configuration file (default: the active configuration); use - for standard input");
+    pacemaker
+        .add_option("--node", request->nodes, "Add a node, with one address for each link, such as gamma=192.168.50.3,10.0.0.13")
         .type_name("NAME=ADDRESS");
-    pacemaker.add_option("--output", request->directory, "The directory for the files").type_name("DIRECTORY").capture_default_str();
+    pacemaker.add_option("--output", request->directory, "The directory for the files")
+        .type_name("DIRECTORY")
+        .capture_default_str();
     pacemaker.footer("The exit code is 6 if a group is incomplete, because one of its resources could not be exported.");
-    pacemaker.callback([&options, &chosen, request] { chosen = [&options, request] { return export_to_pacemaker(*request, options); }; });
+    pacemaker.callback(
+        [&options, &chosen, request] { chosen = [&options, request] { return export_to_pacemaker(*request, options); }; });
 }
 
 }  // namespace clusterd::tool

@@ -19,7 +19,8 @@ std::vector<ResourceSpec const*> in_start_order(GroupSpec const& group) {
     for (std::size_t before = 1; before != ordered.size();) {
         before = ordered.size();
         for (ResourceSpec const& resource : group.resources) {
-            bool const ready = std::ranges::all_of(names_in(resource.depends), [&](auto const& name) { return placed.contains(name); });
+            bool const ready =
+                std::ranges::all_of(names_in(resource.depends), [&](auto const& name) { return placed.contains(name); });
             if (ready && placed.insert(resource.name).second) ordered.push_back(&resource);
         }
     }
@@ -108,8 +109,9 @@ private:
         std::vector<std::pair<ResourceSpec const*, TranslatedResource>> translated;
         for (ResourceSpec const* const resource : in_start_order(group)) {
             if (resource->possible != group.possible)
-                result_.notes.push_back({resource->line, resource->name, "This resource is not exported. A member of a "
-                                                                         "Pacemaker group cannot be limited to some of its nodes."});
+                result_.notes.push_back({resource->line, resource->name,
+                                         "This resource is not exported. A member of a "
+                                         "Pacemaker group cannot be limited to some of its nodes."});
             else if (auto made = translate_resource(*resource, result_))
                 translated.emplace_back(resource, std::move(*made));
         }
@@ -165,7 +167,8 @@ private:
     // A ping on every node sets an attribute, and a group with an address stays away from the nodes without it.
     void add_network(NetworkSpec const& network) {
         if (network.ping.empty()) {
-            result_.notes.push_back({0, network.name, "A network without ping targets does not carry over; see the agent ethmonitor."});
+            result_.notes.push_back(
+                {0, network.name, "A network without ping targets does not carry over; see the agent ethmonitor."});
             return;
         }
         std::string const id = cib_id(network.name) + "__ping";

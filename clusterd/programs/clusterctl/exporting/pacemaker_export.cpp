@@ -43,7 +43,8 @@ std::string corosync_conf(std::string const& cluster, std::vector<NodeSpec> cons
         cluster);
     for (std::size_t number = 1; NodeSpec const& node : nodes) {
         text += fmt::format("    node {{\n        name: {}\n        nodeid: {}\n", node.name, number++);
-        for (std::size_t i = 0; i < node.links.size(); ++i) text += fmt::format("        ring{}_addr: {}\n", i, node.links[i].address);
+        for (std::size_t i = 0; i < node.links.size(); ++i)
+            text += fmt::format("        ring{}_addr: {}\n", i, node.links[i].address);
         text += "    }\n";
     }
     return text + fmt::format("}}\n\nquorum {{\n    provider: corosync_votequorum\n{}}}\n\nlogging {{\n    to_syslog: yes\n}}\n",

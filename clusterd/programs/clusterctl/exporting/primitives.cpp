@@ -94,7 +94,8 @@ bool export_route(PrimitiveBuilder& b) {
     std::string const type = b.take("type");
     if ((!type.empty() && type != "unicast") || b.take("gateway").find(' ') != std::string::npos)
         return b.give_up("The agent Route has neither multipath routes nor other types than unicast; write a systemd unit.");
-    b.use("ocf:heartbeat:Route", {{"destination", "destination"}, {"gateway", "gateway"}, {"source", "source"}, {"table", "table"}});
+    b.use("ocf:heartbeat:Route",
+          {{"destination", "destination"}, {"gateway", "gateway"}, {"source", "source"}, {"table", "table"}});
     b.set("family", b.take("destination").find(':') == std::string::npos ? "ip4" : "ip6");
     b.for_each_node("interface", [](CibValues& values, std::string const& name) { values["device"] = name; });
     return true;
@@ -146,7 +147,8 @@ bool export_redis(PrimitiveBuilder& b) {
     b.set("wait_last_known_master", "true");
     std::string const password_file = b.take("password-file");
     b.note(fmt::format(
-        "In Redis's configuration file on every node, set 'dir {}', 'bind *' and 'protected-mode no'{}. Pacemaker's agent finds the "
+        "In Redis's configuration file on every node, set 'dir {}', 'bind *' and 'protected-mode no'{}. Pacemaker's agent finds "
+        "the "
         "primary by its node name, so put the nodes into /etc/hosts. The agent does not limit which writes a failover loses.",
         b.take("data"), password_file.empty() ? "" : ", and set requirepass and masterauth to the password in " + password_file));
     return true;
@@ -212,13 +214,23 @@ bool export_disk(PrimitiveBuilder& b) {
 }
 
 bool translate_by_type(PrimitiveBuilder& b) {
-    static std::map<std::string, bool (*)(PrimitiveBuilder&)> const translators{
-        {"container", export_container},  {"disk", export_disk},       {"dummy", export_placeholder},
-        {"filesystem", export_filesystem}, {"ip-address", export_address}, {"luks", export_encrypted_volume},
-        {"lvm", export_volume_group},     {"mirror", export_mirror},   {"network-name", export_name},
-        {"ocf", export_agent},            {"process", export_command}, {"redis", export_redis},
-        {"route", export_route},          {"script", export_command},  {"service", export_service},
-        {"vm", export_machine},           {"zfs", export_pool}};
+    static std::map<std::string, bool (*)(PrimitiveBuilder&)> const translators{{"container", export_container},
+                                                                                {"disk", export_disk},
+                                                                                {"dummy", export_placeholder},
+                                                                                {"filesystem", export_filesystem},
+                                                                                {"ip-address", export_address},
+                                                                                {"luks", export_encrypted_volume},
+                                                                                {"lvm", export_volume_group},
+                                                                                {"mirror", export_mirror},
+                                                                                {"network-name", export_name},
+                                                                                {"ocf", export_agent},
+                                                                                {"process", export_command},
+                                                                                {"redis", export_redis},
+                                                                                {"route", export_route},
+                                                                                {"script", export_command},
+                                                                                {"service", export_service},
+                                                                                {"vm", export_machine},
+                                                                                {"zfs", export_pool}};
     static CibValues const agents_to_set_up{{"api-address", "your provider's OCF agent"},
                                             {"file-share", "the agent exportfs or smb-share"},
                                             {"mariadb", "the agent mariadb"},

@@ -53,7 +53,8 @@ std::string unit_file_for(ResourceSpec const& resource) {
         text += fmt::format("TimeoutStopSec={}ms\n", to_ms(given.duration("stop-timeout", std::chrono::seconds(10))));
     }
     if (auto const environment = parse_environment(given.text("environment")))
-        for (auto const& [name, value] : *environment) text += "Environment=" + quoted_for_systemd(name + "=" + value, false) + "\n";
+        for (auto const& [name, value] : *environment)
+            text += "Environment=" + quoted_for_systemd(name + "=" + value, false) + "\n";
     return text + plain_setting("EnvironmentFile", given.text("environment-file")) + plain_setting("User", given.text("user")) +
            plain_setting("WorkingDirectory", given.text("working-directory"));
 }
