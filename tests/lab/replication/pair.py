@@ -177,7 +177,7 @@ class Pair:
         seen = seen or self.replication(nodes[0])
         copies = [each for each in seen["copies"] if self.lab[each["node"]] in nodes]
         stuck = all(not each["current"] and each["role"] in ("replica", "stopped") for each in copies)
-        stuck = stuck and self.run.permit(nodes[0]) != "none"  # A node without quorum has not decided anything yet.
+        stuck = stuck and self.run.view(nodes[0])["leader"]  # A node without quorum has not decided anything yet.
         if not (self.adapter.managed and stuck and seen["last_primary"] and not seen["primary"]):
             self._refusing_since = None
             return False
