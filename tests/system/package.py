@@ -98,6 +98,9 @@ class PackageWorld(World):
             with open(os.path.join(self.base, name)) as file:
                 node.write("/root/.ssh/" + {"id": "id_ed25519", "id.pub": "authorized_keys"}[name], file.read(), 0o600)
         os.chmod(node.root + "/root", 0o700)
+        # The router forwards nothing, so every lookup must fail at once. Fence agents look up the machine's own name.
+        node.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {node.name}\n")
+        node.write("/etc/resolv.conf", "")
         node.write("/root/.ssh/config", "StrictHostKeyChecking accept-new\n", 0o600)
         run(["ssh-keygen", "-A", "-f", node.root])
         if os.path.exists(node.root + "/usr/sbin/policy-rc.d"):  # of Docker's images: packages may start nothing

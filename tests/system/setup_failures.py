@@ -79,7 +79,8 @@ def failed_test(world):
 
 def failed_witness(world):
     with world.unchanged():
-        fails(world, [*QUICK, "--witness", THIRD, "--service", "broken"], 1, "start the pair", "All changes were undone")
+        fails(world, [*QUICK, "--witness", THIRD, "--service", "broken", "--name", "broken"], 1, "start the pair",
+              "All changes were undone")
 
 
 def interruptions(world):

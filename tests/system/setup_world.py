@@ -30,7 +30,8 @@ TIMING = os.environ.get("CLUSTERD_SETUP_TIMING", "3s")
 BASIC = ["clusterctl", "setup", "--peer", ADDRESSES["beta"], "--address", "10.0.0.100", "--service", "nginx"]
 QUICK = [*BASIC, "--timing", TIMING, "--yes"]
 
-STATE = """find /etc/clusterd /var/lib/clusterd* /run/clusterd /etc/systemd/system /run/systemd/system /etc/rc?.d ! -name "*.d" 2>/dev/null
+STATE = """find /etc/clusterd /var/lib/clusterd* /run/clusterd \\
+  /etc/systemd/system /run/systemd/system /etc/rc?.d ! -name "*.d" 2>/dev/null
 cat /etc/clusterd/* 2>/dev/null | sha256sum; nft list tables; ip -br address | cut -c16-
 systemctl show -p Id,ActiveState,UnitFileState nginx clusterd clusterd-witness shop.service shop.socket"""
 

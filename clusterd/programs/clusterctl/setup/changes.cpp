@@ -91,8 +91,14 @@ void Changes::write_file(std::string const& name, std::string const& content, bo
 }
 
 std::vector<std::string> Changes::add_witness(std::string const& address, std::string const& cluster) {
+    // `witness erase` leaves the directory and its lock file. Other pairs may have been added meanwhile, and then the erase fails.
+    static constexpr char const* directory = "/var/lib/clusterd-witness";
+    bool const had_directory = fs::exists(directory);
     if (value_or_stop(parse_witness_output(run_clusterctl({"witness", "init", "-"}, address + "\n"))).created)
-        undo_steps_.emplace_back([] { run_clusterctl({"witness", "erase", "--yes"}); });
+        undo_steps_.emplace_back([had_directory] {
+            run_clusterctl({"witness", "erase", "--yes"});
+            if (!had_directory) fs::remove_all(directory);
+        });
     WitnessOutput const pair = value_or_stop(parse_witness_output(run_clusterctl({"witness", "add", "-"}, cluster + "\n")));
     if (pair.created) undo_steps_.emplace_back([cluster] { run_clusterctl({"witness", "remove", "-", "--yes"}, cluster + "\n"); });
     for (std::string const& text : pair.urls)

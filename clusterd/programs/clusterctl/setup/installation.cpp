@@ -150,8 +150,8 @@ Status wait_until_ready(Session& session) {
                 continue;
             }
             Diagnosis const diagnosis = diagnosis_of(*status);
-            obstacle =
-                node->name + " reports: " + (diagnosis.findings.empty() ? diagnosis.headline : diagnosis.findings.front().message);
+            obstacle = node->name + " reports: " +
+                       (diagnosis.findings.empty() ? "a first check has not ended yet" : diagnosis.findings.front().message);
         }
         if (ready.size() == 2) return ready.front();
         if (boot_now() > next_report) {
