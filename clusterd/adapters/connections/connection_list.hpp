@@ -15,7 +15,7 @@ struct Connection {
     IpAddress client;
     std::uint16_t client_port = 0;
     std::uint16_t server_port = 0;
-    auto operator<=>(Connection const&) const = default;
+    auto operator<=>(Connection const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 is mistaken.
 };
 
 struct ListUpdate {

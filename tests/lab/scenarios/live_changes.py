@@ -74,7 +74,8 @@ def beta_takes_over(run):
 
 @scenario(fresh=True)
 def timing_changed_while_it_runs(run):
-    """The permit becomes shorter, and then so much longer that the new `kill` exceeds the old permit. The address's lifetime follows."""
+    """The permit becomes shorter, and then so much longer that the new `kill` exceeds the old permit. The address's lifetime
+    follows."""
     start(run)
     with run.watching() as probe:
         run.expect(address_has_lifetime(run.alpha), "the address has no lifetime with a permit of 3 s")
@@ -121,7 +122,8 @@ def links_changed_while_it_runs(run):
 
 @scenario(fresh=True)
 def third_vote_changed_while_it_runs(run):
-    """The quorum disk is removed and added again. A witness replaces it on trial, and after the rollback the disk decides a takeover."""
+    """The quorum disk is removed and added again. A witness replaces it on trial, and after the rollback the disk decides a
+    takeover."""
     start(run)
     run.lab.witness.start()
     with run.watching() as probe:
