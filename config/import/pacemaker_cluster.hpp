@@ -117,6 +117,7 @@ private:
     std::size_t representative(std::size_t index);
     void join(std::size_t one, std::size_t other);
     void form_groups();
+    void join_related();
     bool add_dependency(std::size_t dependent, std::size_t needed);
     void apply_order(Relation const& order);
     void apply_colocation(Relation const& colocation);

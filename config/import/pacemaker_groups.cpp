@@ -131,7 +131,11 @@ void PacemakerCluster::form_groups() {
             previous = index;
         }
     }
-    // A clone runs on both nodes anyway, so a clone must not tie two groups together. It joins the first group that needs it.
+    join_related();
+}
+
+// A clone runs on both nodes anyway, so a clone must not tie two groups together. It joins the first group that needs it.
+void PacemakerCluster::join_related() {
     for (bool const for_clones : {false, true}) {
         for (Relation const& relation : relations_) {
             std::size_t const first = representative(relation.first.primitives[0]);
