@@ -23,6 +23,7 @@ using Clock = std::chrono::steady_clock;
 
 struct Load {
     std::atomic<std::size_t> alone = 0;
+    std::atomic<bool> begun = false;  // The nodes wait for each other, so that their requests do not slow the setup down.
     std::mutex mutex;
     std::vector<double> reads_ms, cycles_ms;
     std::size_t errors = 0;
@@ -41,6 +42,7 @@ Value expect(Result<Value> result) {
                            std::unique_ptr<DiskFile> witness) {
     BlockBuffer front(disk_front_bytes);
     BlockBuffer const slot(std::string(disk_block, 'x'));
+    load.begun.wait(false);
     // The nodes' requests are spread evenly over the second.
     auto due = std::chrono::ceil<std::chrono::seconds>(Clock::now()) + (pair * 2 + at(self)) * 618'034us % 1s;
     for (auto next = Clock::time_point(due);;) {
@@ -87,6 +89,8 @@ int main(int argc, char** argv) {
             std::thread(run_node, std::ref(load), pair, self, url, use, std::move(witness)).detach();
         }
     }
+    load.begun = true;
+    load.begun.notify_all();
     std::cout << "ready" << std::endl;
     for (std::size_t seconds = 0, alone = 0; std::cin >> seconds >> alone;) {
         load.alone = alone;

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Clients that wait for a reply that never comes, and their server. Times are CLOCK_BOOTTIME in milliseconds.
 
-  waiting_clients.py serve PORT                     accepts connections over IPv4 and IPv6, and keeps them open
+  waiting_clients.py serve PORT [ipv4]              accepts connections over IPv4 and IPv6, and keeps them open
   waiting_clients.py wait FILE PORT COUNT ADDRESS…  opens COUNT connections to each address, and 20 more at each SIGUSR1
   waiting_clients.py watch FILE ADDRESS             records when the address appears on this machine
 
@@ -24,9 +24,10 @@ def record(file, **event):
     file.flush()
 
 
-def serve(port):
+def serve(port, only_ipv4=None):
     held = []
-    with socket.create_server(("", int(port)), family=socket.AF_INET6, dualstack_ipv6=True, backlog=4096) as server:
+    family = {} if only_ipv4 else {"family": socket.AF_INET6, "dualstack_ipv6": True}
+    with socket.create_server(("", int(port)), backlog=4096, **family) as server:
         while True:
             held.append(server.accept())
 

@@ -32,10 +32,10 @@ def established_on(node):
 
 
 @contextlib.contextmanager
-def server_on(node):
+def server_on(node, only_ipv4=False):
     """The server runs outside the cluster and never closes a connection, so only clusterd can tell the clients."""
     program = os.path.join(HERE, "waiting_clients.py")
-    node.background(f"python3 -B {shlex.quote(program)} serve {PORT}", "waiting.log")
+    node.background(f"python3 -B {shlex.quote(program)} serve {PORT} {'ipv4' if only_ipv4 else ''}", "waiting.log")
     try:
         wait_for(f"the server on {node.name}", lambda: node.run(["ss", "-Hltn", f"sport = :{PORT}"]).stdout, limit=60)
         yield
