@@ -109,7 +109,7 @@ void TiebreakWatch::reunite_decisions(Replication& replication) const {
     reunion.reports = node_.known_reports();
     // The other node may already be stopping because of the heartbeats (Membership::loses_overlap).
     std::array<std::uint32_t, 2> online{};
-    online[at(node_.self())] = node_.reconciler.groups_online();
+    online[at(node_.self())] = node_.membership.surroundings().fitness.groups_online;
     online[at(node_.peer())] = node_.membership.peer().fitness.groups_online;
     reunion.favoured = online[0] >= online[1] ? NodeIndex::a : NodeIndex::b;
     replication.replace_base(reunite(reunion));

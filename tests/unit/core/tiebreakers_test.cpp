@@ -335,6 +335,21 @@ TEST_F(GatewayVote, OneOwnerRemainsThreeHeartbeatsAfterAPartition) {
     EXPECT_TRUE(joined() && runs(first_node, "web-ip"));
 }
 
+TEST_F(GatewayVote, ANodeThatIsStillKillingItsGroupsDoesNotDisplaceTheNewOwner) {
+    start();
+    pair->conditions.emergency = {200 * ms, 200 * ms};
+    pair->freeze(first_node, true);
+    run(5 * one_second);
+    ASSERT_TRUE(runs(second_node, "web-ip"));
+    pair->machine(first_node).guard_frozen = false;  // The worker runs first, and has to wait for the emergency stop.
+    pair->thaw(first_node);
+    for (int step = 0; step < 300; ++step) {
+        run(10 * ms);
+        ASSERT_TRUE(runs(second_node, "web-ip")) << "after " << 10 * step << " ms";
+    }
+    EXPECT_TRUE(joined());
+}
+
 TEST_F(GatewayVote, ANodeThatBootsAloneStartsOnlyIfItOwnsNoData) {
     start(mail_shares_data);
     switch_off(first_node);
