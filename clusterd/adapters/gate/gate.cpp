@@ -63,11 +63,11 @@ GatedAddress split_off_mac(std::string const& text) {
 struct Renewer {
     gate::Netlink socket;
     std::string table;
-    Duration margin;
+    std::atomic<Duration> margin;
     std::atomic<std::int64_t> end{long_ago.ns};
 
     Instant tell(std::vector<ElementChange>& changes, int& error) {
-        return tell_in_time([this] { return Instant{end.load()}; }, margin, [&](bool open, std::uint64_t timeout_ms) {
+        return tell_in_time([this] { return Instant{end.load()}; }, margin.load(), [&](bool open, std::uint64_t timeout_ms) {
             for (ElementChange& c : changes) c.present = open, c.timeout_ms = timeout_ms;
             error = socket.change(table, changes);
             return error == 0;
@@ -553,6 +553,7 @@ Result<Done> Gate::disallow(std::string const& address) { return impl_->change_a
 void Gate::disallow_all() { impl_->disallow_all(); }
 void Gate::permit(Instant end) { impl_->permit(end); }
 void Gate::set_renewal_interval(Duration interval) { impl_->options.renew_every = interval; }
+void Gate::set_margin(Duration margin) { impl_->renewer->margin = impl_->options.margin = margin; }
 Gate::State Gate::state() const { return impl_->state; }
 std::string const& Gate::reason() const { return impl_->reason; }
 std::uint64_t Gate::times_restored() const { return impl_->restored; }

@@ -3,7 +3,7 @@
 // nftables tables of our own drop, at raw priority, whatever is sent to (input) or comes from (output, ARP replies, neighbour
 // advertisements) a cluster address that isn't in a set whose elements time out. The worker says which addresses this node serves
 // (allow) and until when (permit); the gate renews the elements every renew_every. What it promises (docs/internals/protocol.md, "The address gate"):
-//   1. an allowed address is silent from permit end - 15 ms on, to the kernel's timer granularity, without any of our processes running;
+//   1. an allowed address is silent from permit end - margin on, to the kernel's timer granularity, without any of our processes running;
 //   2. a renewal that was delayed between reading the clock and the kernel's commit (a freeze) is undone at once afterwards;
 //   3. when someone removes our tables (`nft flush ruleset`), they are put back at once, counted and told.
 // The same holds for packets that NAT or IPVS translates from or to such an address. Packets that are forwarded with the address unchanged pass: they are
@@ -72,6 +72,7 @@ public:
     // An end that has passed silences every address before this returns.
     void permit(Instant end);
     void set_renewal_interval(Duration interval);
+    void set_margin(Duration margin);
 
     State state() const;
     std::string const& reason() const;       // unavailable, or the last thing that went wrong; empty if nothing did

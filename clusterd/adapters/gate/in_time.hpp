@@ -1,6 +1,7 @@
 // Turns an instant into the timeout of set elements, so that the elements never outlast the instant.
 #pragma once
 
+#include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <algorithm>
@@ -9,7 +10,6 @@
 
 namespace clusterd::gate {
 
-inline constexpr Duration slow_batch = std::chrono::milliseconds(5);
 inline constexpr std::uint64_t longest_timeout_ms = 24ULL * 3600 * 1000;
 inline constexpr int tries_in_time = 5;
 
@@ -18,11 +18,12 @@ inline constexpr int tries_in_time = 5;
 // timeout that is shorter by twice the delay. If the delays keep growing, the elements are removed until the next renewal.
 template <class End, class Send>
 Instant tell_in_time(End end, Duration margin, Send send) {
+    Duration const slow_batch = margin / 3;  // The rest of the margin is for a late timer tick.
     Duration allowed{0};
     for (int attempt = 1;; ++attempt) {
         Instant const before = boot_now(), until = end();
         std::int64_t const left_ms = until <= before || attempt > tries_in_time ? 0 : to_ms(until - before - margin - allowed);
-        bool const open = left_ms > 0;
+        bool const open = kernel_can_time(left_ms);
         bool const sent = send(open, std::min<std::uint64_t>(open ? static_cast<std::uint64_t>(left_ms) : 0, longest_timeout_ms));
         Duration const took = boot_now() - before;
         if (!open || !sent || took < allowed + slow_batch) return open ? until : long_ago;

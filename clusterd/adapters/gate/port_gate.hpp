@@ -26,6 +26,7 @@ public:
     // Closes every armed port until its next arm() or disarm(), also those of an earlier worker.
     void close_all();
     void set_renewal_interval(Duration interval) { options_.renew_every = interval; }
+    void set_margin(Duration margin) { table_->set_margin(margin); }
     void permit(Instant end);
 
     [[nodiscard]] bool is_installed() const { return state_ == State::installed; }

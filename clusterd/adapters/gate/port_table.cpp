@@ -19,7 +19,8 @@ ElementChange admission(std::uint16_t port, Instant until, Instant permit_end, s
     if (until == forever) return port_change("admitted", port, true);
     if (permit_ms == 0 || until <= boot_now()) return port_change("admitted", port, false);
     std::int64_t const left_ms = static_cast<std::int64_t>(permit_ms) + to_ms(until - permit_end);
-    return port_change("admitted", port, left_ms > 0, left_ms > 0 ? static_cast<std::uint64_t>(left_ms) : 0);
+    bool const admitted = kernel_can_time(left_ms);
+    return port_change("admitted", port, admitted, admitted ? static_cast<std::uint64_t>(left_ms) : 0);
 }
 
 }  // namespace
@@ -96,7 +97,7 @@ int PortTable::write(bool with_armed) {
         error = writer_.change(name_, changes);
         return error == 0;
     };
-    (void)tell_in_time([end] { return end; }, margin_, send);
+    (void)tell_in_time([end] { return end; }, margin_.load(), send);
     return error;
 }
 

@@ -6,6 +6,7 @@
 #include "clusterd/adapters/gate/netlink.hpp"
 #include "clusterd/core/model/time.hpp"
 
+#include <atomic>
 #include <map>
 #include <mutex>
 #include <optional>
@@ -22,6 +23,7 @@ using ArmedPorts = std::map<std::uint16_t, ArmedPort>;
 class PortTable {
 public:
     PortTable(std::string name, Duration margin) : name_(std::move(name)), margin_(margin) {}
+    void set_margin(Duration margin) { margin_ = margin; }
 
     Result<Done> open() { return writer_.open(false); }
     [[nodiscard]] std::string const& name() const { return name_; }
@@ -42,7 +44,7 @@ private:
     int write(bool with_armed);
 
     std::string const name_;
-    Duration const margin_;
+    std::atomic<Duration> margin_;
     std::mutex wanted_mutex_;
     ArmedPorts ports_;
     std::optional<Instant> permit_end_;  // Until it is known, the timeouts that an earlier worker has set stay.

@@ -1,6 +1,7 @@
 // See enforcement.hpp.
 #include "clusterd/programs/worker/enforcement.hpp"
 
+#include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 
 #include <utility>
@@ -43,8 +44,11 @@ void Enforcement::set_permit(Instant end) {
 }
 
 void Enforcement::follow_timing(Duration permit) {
-    gate_.set_renewal_interval(permit / 4);
-    port_gate_.set_renewal_interval(permit / 4);
+    gate::Pace const pace = gate::pace_for(permit, gate::kernel_tick());
+    gate_.set_renewal_interval(pace.renew_every);
+    gate_.set_margin(pace.margin);
+    port_gate_.set_renewal_interval(pace.renew_every);
+    port_gate_.set_margin(pace.margin);
     if (shared_ != nullptr && has_permit(loop_.now().mono)) guard_.permit_began();
 }
 
