@@ -167,6 +167,11 @@ void SpecBuilder::check_timing() {
         problems_.warning(timing_line_, "<timing>: suspect (" + text(t.suspect) + ") is less than three heartbeats (" +
                                             text(t.heartbeat) + "); a single lost packet may make the other node appear to have failed");
     }
+    if (constexpr Duration shortest = std::chrono::milliseconds(28); t.permit < shortest) {
+        problems_.warning(timing_line_, "<timing>: permit (" + text(t.permit) + ") is shorter than " + text(shortest) +
+                                            ". A kernel with the usual 250 timer ticks a second then blocks a cluster address between two "
+                                            "renewals, and clients lose requests; use profile=\"ultra\", or raise the attribute 'permit'");
+    }
     Duration const required = t.suspect + t.heartbeat + t.kill;
     Duration const wanted = 2 * t.suspect + t.kill;
     if (required >= t.permit) {

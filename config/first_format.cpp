@@ -69,6 +69,7 @@ constexpr std::pair<std::string_view, std::string_view> first_format_attributes[
 };
 
 bool is_added_value(std::string_view name, std::string_view value) {
+    if (name == "profile") return value == "ultra";
     if (name == "unit") return !value.ends_with(".service");
     if (name == "address" || name == "gateway") {
         if (split_blanks(value).size() > 1 && (name == "gateway" || value.find('/') != std::string_view::npos)) return true;

@@ -151,7 +151,7 @@ std::vector<ElementInfo> make_elements() {
            .kind = Kind::choice,
            .description = "selects the default values for the other attributes of this element",
            .default_value = "default",
-           .choices = {"default", "fast", "wan"}},
+           .choices = {"default", "fast", "wan", "ultra"}},
           {.name = "heartbeat",
            .kind = Kind::duration,
            .description = "the interval between heartbeats. A node without quorum also accesses the quorum disk at this interval; by default, the profile's value",
@@ -477,7 +477,12 @@ std::vector<Timing> const& timing_profiles() {
                    .suspect = milliseconds(5000),
                    .permit = milliseconds(15000),
                    .kill = milliseconds(3000)};
-        return std::vector<Timing>{Timing{}, fast, wan};
+        Timing ultra{.profile = "ultra",
+                     .heartbeat = milliseconds(2),
+                     .suspect = milliseconds(8),
+                     .permit = milliseconds(30),
+                     .kill = milliseconds(6)};
+        return std::vector<Timing>{Timing{}, fast, wan, ultra};
     }();
     return table;
 }

@@ -14,6 +14,8 @@ TEST(FirstFormat, OtherSpellingsAreNoAdditionOnceTheyAreRewritten) {
 }
 
 TEST(FirstFormat, AnAdditionIsNamedWithItsLine) {
+    EXPECT_NE(addition_to_first_format(cluster("<timing profile='ultra'/>")), std::nullopt);
+    EXPECT_EQ(addition_to_first_format(cluster("<timing profile='fast'/>")), std::nullopt);
     EXPECT_EQ(addition_to_first_format(cluster("<group name='g' order='listed'/>")), "the attribute 'order' of <group> in line 5");
     EXPECT_EQ(addition_to_first_format(group("<ocf name='o' agent='a:b' protection='permit'/>")),
               "the attribute 'protection' of <ocf> in line 5");

@@ -160,7 +160,7 @@ Result<Timing> parse_timing_choice(std::string const& text) {
     if (text == "vm") return Timing{"", milliseconds(200), milliseconds(2000), milliseconds(6000), milliseconds(750)};
     auto const permit = parse_duration(standard_duration(text).value_or(text));
     if (!permit || *permit < std::chrono::seconds(1) || *permit > std::chrono::minutes(1))
-        return Error{"is not default, fast, vm, wan or the length of a permit from 1s to 1min, such as 3s"};
+        return Error{"is not default, fast, ultra, vm, wan or the length of a permit from 1s to 1min, such as 3s"};
     // These are the proportions of the profile `default`.
     auto const whole = std::chrono::duration_cast<milliseconds>(*permit);
     return Timing{.profile = "", .heartbeat = whole / 20, .suspect = whole * 3 / 10, .permit = whole, .kill = whole / 4};

@@ -101,7 +101,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
                     "A link for heartbeats. Repeat the option for more links (default: every shared subnet)")
         .type_name("LOCAL,PEER");
     verb.add_option("--timing", answers->timing,
-                    "default, fast, vm, wan, or a permit such as 3s (default: chosen from measurements)")
+                    "default, fast, ultra, vm, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for each other machine");
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");

@@ -124,12 +124,16 @@ void choose_timing(Session& session) {
     if (choice.empty()) {
         TimingProposal const proposal = proposed_timing(delays, session.facts, session.plan.vote);
         session.dialog.say(fmt::format("Setup proposes the timing '{}'. {}", proposal.choice, proposal.reason));
-        choice = session.dialog.ask("Timing (default, fast, vm, wan, or a permit such as 3s)", proposal.choice, check_timing);
+        choice = session.dialog.ask("Timing (default, fast, ultra, vm, wan, or a permit such as 3s)", proposal.choice, check_timing);
     }
     session.plan.timing = value_or_stop(parse_timing_choice(choice));
-    if (!timing_is_enough(session.plan.timing, delays))
-        session.plan.warnings.emplace_back(
-            "The timing leaves little margin for the measured delays, so needless failovers are possible.");
+    if (timing_is_enough(session.plan.timing, delays)) return;
+    Timing const& timing = session.plan.timing;
+    session.plan.warnings.push_back(fmt::format(
+        "The timing leaves little margin for the measured delays, so needless failovers are possible. It allows {} for the network "
+        "and scheduling together, and {} for winning the third vote. Choose a longer timing with --timing.",
+        in_milliseconds(timing.suspect - timing.heartbeat),
+        in_milliseconds(timing.permit - timing.suspect - timing.heartbeat - timing.kill)));
 }
 
 void check_configuration(Plan& plan) {

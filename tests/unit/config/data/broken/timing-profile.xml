@@ -1,5 +1,5 @@
 <!-- wrong: a profile that does not exist
-     expect: 9: <timing>: attribute 'profile': "fats" isn't one of default, fast, wan; did you mean "fast"?
+     expect: 9: <timing>: attribute 'profile': "fats" isn't one of default, fast, wan, ultra; did you mean "fast"?
      xsd: refuses
 -->
 <cluster name="c">
