@@ -220,7 +220,7 @@ class Lab:
             return
         mountpoint = os.path.join(self.base, "disk")
         os.mkdir(mountpoint)
-        self.start_holder(["nsenter", "-t", self.hub[0], "-m", "--", self.program("lab-faultdisk"), mountpoint, image, *config.NODES, "data"],
+        self.start_holder(["nsenter", "-t", self.hub[0], "-m", "--", *real_time(), self.program("lab-faultdisk"), mountpoint, image, *config.NODES, "data"],
                           lambda who: setattr(self, "disk_process", who))
         wait_for("the quorum disk with faults", lambda: os.path.exists(self._control()) or self._disk_ended(), limit=10)
         for disk in self.real_disks.values():
@@ -359,6 +359,11 @@ def clean(everything=False):
             if owner.isdigit() and start_time(owner) is None:
                 remove_cgroup(os.path.join(root, name))
     return removed, stuck
+
+
+def real_time():
+    """A command prefix for a program that stands for hardware: a real disk does not wait for the processor."""
+    return ["chrt", "--rr", "1"] if run(["chrt", "--rr", "1", "true"], check=False).returncode == 0 else []
 
 
 def come_first():
