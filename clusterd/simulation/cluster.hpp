@@ -107,6 +107,7 @@ struct Setup {
 enum class Truth : std::uint8_t { off, starting, on, stopping, remains, dying };
 
 struct Cluster;
+struct RunningFarewell;
 class ReplicatedService;
 
 // What a machine really runs for one resource, whatever any node believes.
@@ -186,7 +187,9 @@ struct Machine {
     std::map<std::string, Running> running;
     ConfigPtr config;  // that its node went over to
     std::string left_behind;  // what that drops or replaces and is there all the same
+    std::shared_ptr<RunningFarewell> farewell;  // the process of `clusterd --clean-up`, which runs instead of a worker
     bool up() const { return node != nullptr; }
+    bool has_process() const { return node || farewell; }
 };
 
 struct QuorumDisk {
@@ -277,6 +280,7 @@ struct Cluster {
     void follow_worker(NodeIndex n, std::uint64_t incarnation);  // the guard starts it again
     void kill_service(NodeIndex n);                  // worker and guard; start_service() begins anew
     void start_service(NodeIndex n);
+    void clean_up(NodeIndex node);                   // clusterd --clean-up, after kill_service()
     void freeze(NodeIndex n, bool guard_too);
     void thaw(NodeIndex n);
     // As a virtual machine is paused, or moved to another host: nothing of it runs, and its clock stands still. Neither permit, guard nor gate can
@@ -387,6 +391,10 @@ private:
     void store(Machine& m, effect::Persist const& p);
     friend struct Perform;
     friend class ReplicatedService;
+
+    // farewell.cpp
+    void step_farewell(Machine& killed, Event const& event);
+    void end_farewell(Machine& killed);
 
     // guard.cpp
     void set_permit(Machine& m, Instant end);

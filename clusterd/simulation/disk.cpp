@@ -38,7 +38,7 @@ void Cluster::disk_io(Machine& m, std::uint64_t request, bool is_write, std::fun
     if (d.hanging) {
         if (is_write) m.ghost = effect;
         m.hung.push_back([this, &m, instance, request, is_write, effect, then] {
-            if (m.instance == instance && m.disk_request_id == request && m.node) {
+            if (m.instance == instance && m.disk_request_id == request && m.has_process()) {
                 if (is_write) m.ghost = nullptr;
                 disk_io(m, request, is_write, effect, then);
             } else if (is_write && m.ghost) {
@@ -55,7 +55,7 @@ void Cluster::disk_io(Machine& m, std::uint64_t request, bool is_write, std::fun
     if (is_write) m.ghost = effect;
     if (lands != never) {
         after(lands, [this, &m, instance, request, is_write, effect] {
-            if (m.instance == instance && m.node && m.disk_request_id == request) {
+            if (m.instance == instance && m.has_process() && m.disk_request_id == request) {
                 if (is_write) m.ghost = nullptr;
                 effect();
             } else if (is_write && m.ghost && m.disk_request_id == request + 1) {
@@ -77,7 +77,7 @@ void Cluster::disk_io(Machine& m, std::uint64_t request, bool is_write, std::fun
         });
     }
     after(takes, [this, &m, instance, request, is_write, fails, then, on] {
-        if (!m.node || m.instance != instance || m.disk_request_id != request) {
+        if (!m.has_process() || m.instance != instance || m.disk_request_id != request) {
             if (is_write && fails && m.disk_request_id == request + 1) m.ghost = nullptr;
             return;
         }
@@ -91,7 +91,7 @@ void Cluster::disk_done(Machine& m, std::uint64_t request, Event event) {
     m.disk_busy = false;
     std::uint64_t const instance = m.instance;
     deliver(m, std::move(event));
-    if (m.instance == instance && m.node) disk_next(m);
+    if (m.instance == instance && m.has_process()) disk_next(m);
 }
 
 // What the session finds wrong with the two slots as they are now; null: nothing. A slot with a bad MAC is read again and again and

@@ -43,6 +43,7 @@ void Cluster::power_cut(NodeIndex n) {
 void Cluster::start_service(NodeIndex n) {
     Machine& m = machine(n);
     if (!m.powered || m.guard) return;
+    end_farewell(m);
     m.guard = true;
     ++m.guard_started;
     m.guard_frozen = false;
@@ -145,6 +146,7 @@ void Cluster::start_worker(Machine& m, bool resume) {
 }
 
 void Cluster::end_worker(Machine& m) {
+    end_farewell(m);
     if (!m.node) return;
     m.node.reset();
     m.frozen = false;
@@ -245,6 +247,7 @@ void Cluster::wake_machine(NodeIndex n) {
 void Cluster::lose_store(NodeIndex n) {
     Machine& m = machine(n);
     if (m.node) return;
+    end_farewell(m);
     note(std::string(name_of(n)) + ": its state store is lost, a new one is made");
     m.store = ++next_store_;
     m.terms = {};
@@ -255,6 +258,7 @@ void Cluster::lose_store(NodeIndex n) {
 // ---- events and effects ------------------------------------------------------------------------------------------------------
 
 void Cluster::deliver(Machine& m, Event event) {
+    if (m.farewell) return step_farewell(m, event);
     if (!m.node) return;
     if (m.frozen) {
         bool const may_be_lost = std::holds_alternative<event::HeartbeatReceived>(event) || std::holds_alternative<event::HealthResult>(event);

@@ -10,7 +10,7 @@ import json
 import os
 
 import config
-from node import OURS
+from node import OURS, WITH_CLEAN_UP
 from tools import LabError, open_files, wait_for, zombies_in
 
 LIMIT = 15  # seconds for a pair to tidy up
@@ -112,7 +112,7 @@ def nothing_left(run, node):
         of = config.resource_of(each)
         if of in elsewhere:
             problems.append(f"a process of {of} is left over: {each}")
-        elif of is None and each.name not in ("nsenter", *OURS):
+        elif of is None and each.name not in ("nsenter", *OURS) and WITH_CLEAN_UP[2] not in each.arguments:
             problems.append(f"a process of nobody: {each}")
         masters += of == "web-server" and config.is_master(each)
     if "web-server" in here and masters != 1:

@@ -11,6 +11,8 @@ import config
 from tools import LabError, alive, boot_ms, children, end_process, environment, identity, namespace, processes_in, remove_cgroup, run, signal_process, wait_for
 
 OURS = ("clusterd", "clusterd-worker", "clusterd-disk", "cluster-agent")
+# For Node.start(under=...): runs the clean-up when clusterd has ended, as the systemd unit's ExecStopPost= does.
+WITH_CLEAN_UP = ("sh", "-c", '"$@"; exec "$@" --clean-up', "unit")
 DAEMONS = [*OURS, "clusterctl"]
 # PID 1 of a node: sleeps, and reaps what it inherits, because a child of who ignores SIGCHLD leaves no zombie.
 INIT = "import os, signal; signal.signal(signal.SIGCHLD, signal.SIG_IGN); os.execvp('sleep', ['lab-init', 'infinity'])"

@@ -293,6 +293,7 @@ private:
             break;
         case Kind::kill_service:
             c_.kill_service(n);
+            if (s_.seed >= first_clean_up_seed && f.detail % 4 != 0) c_.after(static_cast<Ns>(f.detail % 30) * ms, [this, n] { c_.clean_up(n); });
             later(f, [this, n] { c_.start_service(n); });
             break;
         case Kind::power_cut:

@@ -14,6 +14,9 @@ enum class Kind : std::uint8_t {
     cable_cut, isolated, partition, gateway_down  // These occur only in tiebreakers.hpp.
 };
 
+// From this seed on, `clusterd --clean-up` mostly runs after the service is killed. The recorded seeds thus keep their meaning.
+inline constexpr std::uint64_t first_clean_up_seed = 900'000'000'000;
+
 struct Fault {
     Ns at = 0;
     Kind kind = Kind::cut_both;

@@ -168,6 +168,18 @@ int Netlink::change(std::string const& table, std::vector<ElementChange> const& 
     return exchange(room.data(), static_cast<std::size_t>(at - room.data()), nullptr);
 }
 
+int Netlink::flush(std::uint8_t family, std::string const& table, std::string const& set) {
+    alignas(nlmsghdr) char room[1024] = {};
+    char* at = room;
+    at += NLMSG_ALIGN(put_header(at, NFNL_MSG_BATCH_BEGIN, 0, sequence_++, AF_UNSPEC, NFNL_SUBSYS_NFTABLES)->nlmsg_len);
+    nlmsghdr* header = put_header(at, nft_type(NFT_MSG_DELSETELEM), 0, sequence_++, family, 0);
+    mnl_attr_put_strz(header, NFTA_SET_ELEM_LIST_TABLE, table.c_str());
+    mnl_attr_put_strz(header, NFTA_SET_ELEM_LIST_SET, set.c_str());
+    at += NLMSG_ALIGN(header->nlmsg_len);
+    at += NLMSG_ALIGN(put_header(at, NFNL_MSG_BATCH_END, 0, sequence_++, AF_UNSPEC, NFNL_SUBSYS_NFTABLES)->nlmsg_len);
+    return exchange(room, static_cast<std::size_t>(at - room), nullptr);
+}
+
 int Netlink::rules(std::uint8_t family, std::string const& table) {
     alignas(nlmsghdr) char room[512];
     nlmsghdr* header = put_header(room, nft_type(NFT_MSG_GETTABLE), NLM_F_ACK, sequence_++, family, 0);

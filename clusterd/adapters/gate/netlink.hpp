@@ -48,6 +48,8 @@ public:
     // All or nothing, and no packet sees anything between: each element is added, deleted and, if present, added with its timeout,
     // since adding it again alone doesn't renew it and deleting alone fails where it has timed out.
     int change(std::string const& table, std::vector<ElementChange> const& changes);
+    // Removes every element of the set.
+    int flush(std::uint8_t family, std::string const& table, std::string const& set);
     // How many rules the table has; -1 if there is no such table.
     int rules(std::uint8_t family, std::string const& table);
     // How many elements the set has; -1 if there is no such set.

@@ -247,7 +247,7 @@ void Membership::meet(Now now, Heartbeat const& h) {
     peer_view_.meet(h.incarnation);
     offer_ = {};
     terms_.stop_accepting();
-    if (role_ == Role::joined && joined_with_ != h.incarnation) seek(now, ReasonCode::peer_restarted);
+    if (role_ == Role::joined && joined_with_ != h.incarnation) seek(now, h.abstains ? ReasonCode::peer_left_term : ReasonCode::peer_restarted);
 }
 
 void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
@@ -259,6 +259,7 @@ void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
         if (names_me && answers <= peer_view_.last_echo()) return;
         if (!names_me) {
             peer_view_.greet(h);
+            heartbeat_owed_ = heartbeat_owed_ || h.abstains;  // It may be a farewell (farewell.hpp), which needs an echo to count.
             return;
         }
         meet(now, h);

@@ -25,6 +25,9 @@ PlanView Leader::plan_view(Now now) const {
         node_.membership.may_take_over(now) && timing_in_force(base.get(), node_.spec()).longest_permit() <= waited;
     view.now = now;
     view.peer_stopped = node_.membership.peer_certainly_stopped(now);
+    Slot const& peer_slot = node_.membership.peer_slot();
+    view.peer_reported_stop = view.peer_stopped && peer_slot.stopped_term != 0 && node_.membership.peer().abstains &&
+                              peer_slot.incarnation == node_.membership.peer_incarnation();
     view.let_go = &handover_.released_by_peer();
     view.released = &handover_.released_here();
     view.networks = node_.networks_up();

@@ -118,7 +118,8 @@ void Node::Impl::ask_ahead(GroupSpec const& g, Effects& out) {
 // While the peer's permit runs out.
 void Node::Impl::prepare_takeover(Now now, Effects& out) {
     Instant const since = membership.seeking_since();
-    if (joined() || membership.peer_heard(now) || membership.may_take_over(now) || prepared_for == since || !replication.acting()) return;
+    bool const peer_may_return = membership.peer_heard(now) && !membership.peer().abstains;
+    if (joined() || peer_may_return || membership.may_take_over(now) || prepared_for == since || !replication.acting()) return;
     prepared_for = since;
     for (auto const& g : spec().groups) {
         auto const it = replication.acting()->groups.find(g.name);

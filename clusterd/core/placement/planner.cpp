@@ -304,7 +304,7 @@ private:
         d.away_by_failure = g.preferred ? *g.preferred != self : kept_apart(g);
         d.drained_from.reset();
         d.cause = encode_cause(cause);
-        auto const taken_over = let_go ? reasons::stopped_group_taken_over : reasons::group_taken_over;
+        auto const taken_over = let_go || view_.peer_reported_stop ? reasons::stopped_group_taken_over : reasons::group_taken_over;
         because(Severity::warning, g, taken_over(name(from), name(self)), EventKind::takeover);
     }
 

@@ -1,5 +1,6 @@
 // The guard's one loop; guard.hpp says in which order it looks at things, and why.
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/farewell.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 #include "clusterd/programs/guard/notify.hpp"
@@ -253,6 +254,7 @@ int run_loop() {
     }
     if (!g.stop.active) disarm_watchdog(true);  // else something is left: it is for the device, now
     if (!g.cgroup.empty()) remove_cgroup(g.cgroup.s);
+    if (g.left || !g.was_ready) take_recorded_cgroup();  // The peer knows already, or has never heard of this process.
     return g.exit_code;
 }
 

@@ -1,6 +1,7 @@
 // clusterd: the unit's main process, the guard. Checks what must be true before anything starts, gets what rights it can, ends what
 // an earlier one left behind, then starts the worker and watches over the permit (guard.hpp).
 #include "clusterd/programs/guard/cgroup.hpp"
+#include "clusterd/programs/guard/farewell.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
 
@@ -150,17 +151,23 @@ bool start_fresh() {
     }
     g.shared->granted.store(granted);
     if (!set_up_loop()) return false;
+    record_own_cgroup();
     arm_recorded_watchdog();  // what an earlier guard left is swept: it may be fed
     return true;
 }
 
 // Units and mounts outlive a killed guard, and the peer takes over when the permit expires. The systemd unit therefore runs this at once,
-// instead of leaving it to the next start. systemd empties the guard's own cgroup.
+// instead of leaving it to the next start.
 bool clean_up() {
     if (!take_run_dir()) return false;
     become_realtime();
     g.mark.add("CLUSTERD_RUN=%016lx", static_cast<unsigned long>(identity()));
-    return sweep(g.options.run_dir.s, "", g.mark.s);
+    Path const cgroup = take_recorded_cgroup();
+    if (!sweep(g.options.run_dir.s, cgroup.s, g.mark.s)) return false;
+    if (cgroup.empty()) return true;
+    remove_cgroup(cgroup.s);
+    if (find_programs()) run_farewell();
+    return true;
 }
 
 bool start_again() {
@@ -170,6 +177,7 @@ bool start_again() {
         return false;
     }
     g.shared->granted.store(granted);
+    record_own_cgroup();
     arm_recorded_watchdog();
     log(Level::notice, "re-executed as clusterd " CLUSTERD_VERSION "; cluster-agent processes and resources keep running");
     return true;

@@ -23,7 +23,7 @@ constexpr char help_text[] =
     "  --run-dir DIR        directory for runtime files       (/run/clusterd)\n"
     "  --key FILE           the cluster's key, mode 0600      (/etc/clusterd/key)\n"
     "  --log-format FORMAT  journal, text or json             (journal under systemd, else text)\n"
-    "  --clean-up           stop everything that a killed clusterd left running or mounted, then exit\n"
+    "  --clean-up           stop everything that a killed clusterd left running or mounted, tell the peer, and exit\n"
     "  --help, --version\n"
     "\n"
     "signals: TERM leaves the cluster (moves the groups away and exits with 0; a second TERM kills all resources and exits with 1);\n"

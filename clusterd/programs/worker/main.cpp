@@ -4,6 +4,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/platform/os/key_file.hpp"
+#include "clusterd/programs/worker/farewell/run.hpp"
 #include "clusterd/programs/worker/log.hpp"
 #include "clusterd/programs/worker/memory.hpp"
 #include "clusterd/programs/worker/worker.hpp"
@@ -135,6 +136,7 @@ int run(int argc, char** argv) {
     claim_promptness(warnings.of_node, resumes());
     if (geteuid() != 0 && !resumes()) warnings.of_node.push_back(reasons::not_running_as_root());
     if (sodium_init() < 0) refuse("libsodium can't be initialised");
+    if (getenv("CLUSTERD_GUARD_FAREWELL")) run_farewell(*options, inherited_fd("CLUSTERD_GUARD_FAREWELL"));
     start.options = *options;
     start.guard_fd = inherited_fd("CLUSTERD_GUARD_FD");
     start.shared = guard::map_shared_memory(inherited_fd("CLUSTERD_SHARED_FD"));
