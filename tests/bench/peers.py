@@ -10,7 +10,7 @@ import threading
 import config
 from machine import package_version
 from power_switch import FENCE, PowerSwitch
-from node import OURS
+from node import OURS, WITH_CLEAN_UP
 from tools import LabError, signal_process, wait_for
 from world import Lab
 
@@ -106,7 +106,7 @@ class Clusterd(Manager):
     disk = "fault"  # the quorum disk, well all the time
 
     def __init__(self, bin_dir, timing, fence=False):
-        self.timing, self.patience, self.packets_every_ms = timing, *{"default": (1.5, 50), "fast": (0.7, 20)}[timing]
+        self.timing, self.patience, self.packets_every_ms = timing, *{"default": (1.5, 50), "fast": (0.7, 20), "ultra": (0.3, 2)}[timing]
         self.profile, self.fence = timing, fence
         if fence:
             self.timing, self.idle, self.faults = timing + ", fenced", False, ("power cut", "owner frozen")  # the others have nothing to do with it
@@ -115,7 +115,11 @@ class Clusterd(Manager):
 
     def xml(self):
         devices = "".join(f'  <fence name="power-{name}" node="{name}" agent="/run/lab/fence" action="off" always="yes"/>\n' for name in config.NODES)
-        return config.cluster_xml(timing=self.profile, restart_limit=1000, warm=True, extra=devices if self.fence else "")
+        xml = config.cluster_xml(timing=self.profile, restart_limit=1000, warm=True, extra=devices if self.fence else "")
+        if self.profile != "ultra":
+            return xml
+        # Starting nginx would take a third of the downtime. It runs on both nodes, as it does with keepalived.
+        return xml.replace(' depends="web-ip"', "").replace('warm="yes"', 'runs="both"').replace(f"http://{config.ADDRESS}/", "http://127.0.0.1/")
 
     def version(self):
         told = subprocess.run([self.lab.program("clusterd"), "--version"], capture_output=True, text=True).stdout
@@ -132,7 +136,7 @@ class Clusterd(Manager):
             self.has_switch(node)
 
     def start(self, node):
-        node.start()
+        node.start(under=WITH_CLEAN_UP)
 
     def owner(self):
         seen = []
@@ -152,11 +156,12 @@ class Clusterd(Manager):
         owner.ctl("move", "web", check=True)
 
     def kill(self, node):
-        node.kill_guard_and_worker()
+        for each in sorted(node.ours(), key=lambda process: process.name != "clusterd"):  # the guard first, or it would restart the others
+            signal_process(each.pid, signal.SIGKILL)
 
     def start_again(self, node):
         wait_for(f"{node.name}'s hosts to end with their guard", lambda: not node.ours(), limit=10)
-        node.start()
+        self.start(node)
 
     def phases(self):
         """Of the newest failover, if it wasn't told yet: what it did for how many ms."""
