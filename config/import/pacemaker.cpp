@@ -211,7 +211,8 @@ void PacemakerCluster::read_containers() {
                 add_settings(*container, "meta_attributes", primitive.meta);
                 if (container->keyword == "group") primitive.group = container;
                 primitive.cloned = container->keyword != "group";
-                primitive.promotable = container->keyword == "master" || is_true(primitive.meta.take_value("promotable"));
+                bool const declared_promotable = is_true(primitive.meta.take_value("promotable"));
+                primitive.promotable = declared_promotable || container->keyword == "master";
             }
             members_.emplace(container->word(), members);
         }

@@ -49,7 +49,8 @@ private:
         for (auto const* child = element.FirstChildElement(); child != nullptr; child = child->NextSiblingElement()) {
             std::string_view const name = child->Name();
             if (name == "nvpair" && child->Attribute("name") != nullptr && child->Attribute("id-ref") == nullptr) {
-                statement.add(place_of(*child), attribute(*child, "name"), {attribute(*child, "value")});
+                Statement& pair = statement.add(place_of(*child), attribute(*child, "name"));
+                if (child->Attribute("value") != nullptr) pair.words = {attribute(*child, "value")};
             } else if (name == "operations" && child->Attribute("id-ref") == nullptr) {
                 add_children(*child, prefix, statement);
             } else if (is_one_of(name, "primitive group") && is_one_of(statement.keyword, "group clone master")) {

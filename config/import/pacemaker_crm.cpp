@@ -104,14 +104,26 @@ private:
         }
     }
 
+    // crm stores a word without = as an instance attribute without a value, unless the word names one of the operation's own
+    // fields.
+    void operation_attributes(Statement& operation) {
+        for (pairs(operation); !done() && !at_section(); pairs(operation)) {
+            if (peek().find(':') != std::string::npos || peek().starts_with('@') || peek() == "rule") return;
+            std::string const word = next();
+            if (is_one_of(word, "interval timeout on-fail role enabled start-delay"))
+                refuse("'" + word + "' has no value. Write " + word + "=VALUE without spaces");
+            operation.add(place(), "instance_attributes").add(place(), word);
+        }
+    }
+
     void sections(Statement& owner) {
         if (peek().starts_with("description=")) pair(owner);
         while (!done()) {
             if (accept("op")) {
                 Statement& operation = owner.add(place(), "op", {next()});
                 operation.add(place(), "name", operation.words);
-                pairs(operation);
-                while (accept("op_params") || accept("op_meta")) pairs(operation);
+                operation_attributes(operation);
+                while (accept("op_params") || accept("op_meta")) operation_attributes(operation);
             } else if (accept("operations")) {
                 if (next().starts_with("$id-ref")) owner.add(place(), "operations");
             } else if (accept("meta")) {

@@ -24,6 +24,20 @@ void translate_on_fail(Statement& on_fail, std::string const& action, Element& r
     draft.list(on_fail, Level::note, "after a failure, the group moves at once, but its node stays in the cluster");
 }
 
+// The finding does not repeat the word, because the word could be a secret.
+void list_attributes_without_value(Statement& operation, Draft& draft) {
+    for (Statement& set : operation.children) {
+        if (set.keyword != "instance_attributes") continue;
+        for (Statement& pair : set.children) {
+            if (!pair.words.empty() || pair.keyword.starts_with('$')) continue;
+            pair.fate = Fate::listed;
+            set.fate = Fate::consumed;
+            draft.report(pair.place, Level::note,
+                         operation.label() + ": an attribute without a value has no effect in Pacemaker, and is left out");
+        }
+    }
+}
+
 }  // namespace
 
 void PacemakerCluster::translate_operations(Primitive& primitive) {
@@ -40,6 +54,7 @@ void PacemakerCluster::translate_operation(Statement& operation, Primitive& prim
     Element& element = primitive.element;
     std::string const action = operation.take_word("name");
     operation.words = {action};
+    list_attributes_without_value(operation, draft_);
     if (!is_one_of(action, "start stop monitor"))
         return draft_.list(operation, Level::ignored, "only the start, the stop and the monitor have settings in clusterd");
     if (Statement* const on_fail = operation.take("on-fail")) translate_on_fail(*on_fail, action, element, draft_);

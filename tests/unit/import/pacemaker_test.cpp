@@ -189,5 +189,34 @@ TEST(ImportPacemaker, BadInputIsRefusedWithItsLine) {
     EXPECT_THAT(error(""), HasSubstr("nothing to import"));
 }
 
+TEST(ImportPacemaker, AWordWithoutAValueAfterAnOperationHasNoEffect) {
+    Imported const imported = pacemaker(
+        "primitive a ocf:site:app op start timeout=7 --wait \\\n op monitor interval=9 --before b \\\n"
+        " meta migration-threshold=2");
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_EQ(imported.xml,
+              pacemaker("primitive a ocf:site:app op start timeout=7 op monitor interval=9 meta migration-threshold=2").xml);
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("cib:1: note: op start: an attribute without a value"));
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("cib:2: note: op monitor: an attribute without a value"));
+    EXPECT_THAT(error_of(import_pacemaker({"cib", "primitive a Dummy op monitor interval 9"}, two_nodes())),
+                HasSubstr("cib:1: 'interval' has no value"));
+}
+
+TEST(ImportPacemaker, OnlyAnOperationAttributeWithoutAValueIsDismissedInTheCib) {
+    Imported const imported = pacemaker(R"(<cib><configuration><resources>
+<primitive id="a" class="ocf" provider="site" type="app"><operations><op id="o" name="start" interval="0">
+<instance_attributes id="i"><nvpair id="n1" name="--wait"/>
+<nvpair id="n2" name="mode" value="fast"/></instance_attributes></op></operations></primitive></resources></configuration></cib>)");
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("cib:3: note: op start: an attribute without a value"));
+    EXPECT_THAT(findings_of(imported), HasSubstr("cib:4: differs: mode"));
+}
+
+TEST(ImportPacemaker, AMasterResourceMayAlsoBeDeclaredPromotable) {
+    std::string const text = "primitive data ocf:linbit:drbd params drbd_resource=r0\nms copies data";
+    Imported const imported = pacemaker(text + " meta promotable=true");
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_EQ(imported.xml, pacemaker(text).xml);
+}
+
 }  // namespace
 }  // namespace clusterd::importing
