@@ -39,6 +39,27 @@ void read_url(Statement& checker, Element& real, Draft& draft) {
     }
 }
 
+// The two keywords are synonyms, and keepalived uses the last name that it knows.
+std::string read_scheduler(Statement& server, Draft& draft) {
+    Statement* chosen = nullptr;
+    std::vector<Statement*> unknown;
+    for (Statement& statement : server.children) {
+        if (!is_one_of(statement.keyword, "lb_algo lvs_sched")) continue;
+        if (is_one_of(statement.word(), "rr wrr lc wlc lblc lblcr dh sh sed nq fo ovf mh twos")) {
+            statement.fate = Fate::overridden;
+            chosen = &statement;
+        } else {
+            unknown.push_back(&statement);
+        }
+    }
+    if (chosen != nullptr) chosen->fate = Fate::consumed;
+    std::string const scheduler = chosen != nullptr ? chosen->word() : "wlc";
+    for (Statement* const statement : unknown)
+        draft.list(*statement, Level::note,
+                   "keepalived ignores this unknown scheduler and uses " + scheduler + ", and so does the import");
+    return scheduler;
+}
+
 void dismiss_sync_daemon(Statement& root, Draft& draft) {
     for (Statement& block : root.children) {
         for (Statement& statement : block.children)
@@ -102,7 +123,7 @@ Element KeepalivedNode::virtual_server(Statement& server) {
         element.set("address", server.word()).set("port", server.word(1));
         element.set("protocol", ascii_lower(server.take_word("protocol", "UDP")));
     }
-    element.set("scheduler", server.take_word("lvs_sched", server.take_word("lb_algo", "wlc")));
+    element.set("scheduler", read_scheduler(server, draft_));
     Statement const* method = server.take("lb_kind");
     if (Statement const* const newer = server.take("lvs_method")) method = newer;
     element.set("method", method != nullptr ? ascii_lower(method->word()) : "nat");

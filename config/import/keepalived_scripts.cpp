@@ -43,9 +43,48 @@ bool is_shell_operator(std::string const& word) {
     return is_one_of(word, "| || && ; < > >> 2>&1 &> >/* 2>/* &>/*");
 }
 
+// Word processors and web pages put typographic quotes in the place of " and ', sometimes only at the end of the command.
+bool has_typographic_quoting(std::string_view text) {
+    constexpr std::string_view closing = "”";
+    bool const only_closed = text.ends_with(closing) && text.find("“") == std::string_view::npos;
+    return only_closed || is_one_of(text, "“* ”* „* ‘* ’* ‚* «* »*");
+}
+
+// Whether a part of the command line looks like `systemctl stop keepalived` or `pkill keepalived`.
+bool stops_keepalived(std::string const& line) {
+    for (std::string const& command : split_at(line, ";|&\n")) {
+        std::vector<std::string> words = split_at(command, " \t\"'`()<");
+        for (std::string& word : words) word.erase(0, word.rfind('/') + 1);
+        auto const has = [&](std::string_view list) {
+            return std::any_of(words.begin(), words.end(), [&](std::string const& word) { return is_one_of(word, list); });
+        };
+        if (!has("keepalived keepalived.service keepalived.pid keepalived@*")) continue;
+        if (has("stop restart") || (has("disable mask") && has("--now"))) return true;
+        bool const harmless_signal = has("-0 0 -s0 -1 -HUP -SIGHUP HUP SIGHUP -USR* -SIGUSR* USR* SIGUSR*");
+        if (has("kill killall pkill") && !harmless_signal) return true;
+    }
+    return false;
+}
+
+// Whether the word after a notify script is clearly an argument or shell syntax, and not the name of a user.
+bool is_misplaced_argument(std::string const& word) {
+    return word.find_first_of(";|&/= ") != std::string::npos || is_one_of(word, "-* MASTER BACKUP FAULT STOP");
+}
+
 }  // namespace
 
 std::vector<std::string> KeepalivedNode::script_command(Statement& statement) {
+    if (has_typographic_quoting(statement.word())) {
+        draft_.list(statement, Level::note,
+                    "keepalived does not accept typographic quotes, and never runs this command. The command is left out. "
+                    "To use it, write straight quotes (\") and import again");
+        return {};
+    }
+    if (stops_keepalived(statement.word())) {
+        draft_.remark(statement, Level::differs,
+                      "the command stops or restarts keepalived, which moves no group under clusterd. Remove that part. To cause "
+                      "a failover, let a check exit with a status other than 0");
+    }
     std::vector<std::string> command = split_keepalived_command(statement.word());
     if (command.empty()) {
         draft_.list(statement, Level::ignored, "the command is empty");
@@ -85,10 +124,11 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
     check.set("failures", definition.take_word("fall", "1")).set("rise", definition.take_word("rise"));
     Statement* const script = definition.take("script");
     if (script == nullptr) return {};
-    if (script->words.size() > 1)
+    std::vector<std::string> const command = script_command(*script);
+    if (!command.empty() && script->words.size() > 1)
         draft_.remark(*script, Level::note,
                       "keepalived ignores the arguments because the command has no quotes, and so does the import");
-    return as_user(script_command(*script), definition.take("user"));
+    return as_user(command, definition.take("user"));
 }
 
 void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracking const& tracking) {
@@ -128,8 +168,15 @@ void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracki
 }
 
 void KeepalivedNode::add_checks(Statement& owner, Tracking const& tracking) {
-    for (char const* const kind : {"track_script", "track_process", "track_file", "track_interface"})
+    for (char const* const kind : {"track_script", "track_process", "track_file"})
         for (Statement* const entry : owner.take_entries(kind)) add_check(*entry, kind, tracking);
+    std::string const own_interface = owner.keyword == "vrrp_instance" ? owner.take_word("interface") : "";
+    for (Statement* const entry : owner.take_entries("track_interface")) {
+        if (entry->keyword == own_interface)
+            draft_.list(*entry, Level::ignored, "this is the instance's own interface, so keepalived ignores the line too");
+        else
+            add_check(*entry, "track_interface", tracking);
+    }
 }
 
 std::optional<Element> KeepalivedNode::hook_for(Statement& notify, char const* events) {
@@ -137,10 +184,16 @@ std::optional<Element> KeepalivedNode::hook_for(Statement& notify, char const* e
     if (command.empty()) return std::nullopt;
     Statement user = script_user_ != nullptr ? *script_user_ : Statement();
     if (notify.words.size() > 1) user.words.assign(notify.words.begin() + 1, notify.words.end());
-    if (user.word().find_first_of(";|&/ ") != std::string::npos) {
+    if (is_misplaced_argument(user.word()) || has_typographic_quoting(user.word())) {
         draft_.list(notify, Level::note,
-                    "the second word must be a user name, so keepalived never runs this script. It is left out");
+                    "the second word must be a user name, so keepalived never runs this script. It is left out. To pass "
+                    "arguments, put the whole command in straight quotes (\") and import again");
         return std::nullopt;
+    }
+    if (notify.words.size() > 1 && user.word() != "root") {
+        draft_.remark(notify, Level::note,
+                      "the second word names the user who runs the script, and is not an argument. If that user does not exist, "
+                      "keepalived never runs the script, and the hook fails");
     }
     // The attribute `user` names no group, and only root can read the file into which a command with a secret is moved.
     if (user.words.size() > 1 || !find_secrets(join_words(command)).empty()) {

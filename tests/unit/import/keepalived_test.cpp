@@ -191,5 +191,59 @@ TEST(ImportKeepalived, HugeAndEndlessInputIsRefused) {
     EXPECT_THAT(error_of(try_keepalived({"global_defs {\n}"})), HasSubstr("nothing to import"));
 }
 
+TEST(ImportKeepalived, AnUnknownSchedulerIsIgnoredWithANote) {
+    auto const balancing = [](std::string const& lines) {
+        return keepalived({instance("") + "virtual_server 10.0.0.5 80 {\n" + lines + "\nreal_server 10.0.1.1 80 {\n}\n}"});
+    };
+    Imported const imported = balancing("lb_algo fastest");
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(scheduler="wlc")"));
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:7: note: lb_algo: keepalived ignores"));
+    EXPECT_THAT(balancing("lvs_sched rr\nlb_algo sh\nlvs_sched fastest").xml, HasSubstr(R"(scheduler="sh")"));
+}
+
+TEST(ImportKeepalived, ACommandInTypographicQuotesIsListedAndLeftOut) {
+    for (std::string const command : {"“/bin/tell up”", "“/bin/tell”", "‘/bin/tell up’", "\"/bin/tell up”"}) {
+        Imported const imported = keepalived(
+            {instance("notify_master " + command + "\ntrack_script { probe }") + "vrrp_script probe {\nscript " + command + "\n}"});
+        EXPECT_THAT(imported.xml, Not(HasSubstr("/bin/tell"))) << command;
+        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:4: note: notify_master: keepalived does not accept"));
+        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:8: note: script: keepalived does not accept"));
+    }
+    EXPECT_THAT(keepalived({instance("notify_master \"/bin/tell “up”\"")}).xml, HasSubstr("<hook"));
+}
+
+TEST(ImportKeepalived, AnArgumentOutsideTheQuotesNeverSilentlyBecomesTheUserOfAHook) {
+    for (std::string const argument : {"MASTER", "--up", "“up”"}) {
+        Imported const imported = keepalived({instance("notify_master /bin/tell " + argument)});
+        EXPECT_THAT(imported.xml, Not(HasSubstr("<hook"))) << argument;
+        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:4: note: notify_master: the second word must be"));
+    }
+    Imported const imported = keepalived({instance("notify_backup /bin/tell backup")});
+    EXPECT_THAT(imported.xml, HasSubstr(R"(user="backup")"));
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:4: note: notify_backup: the second word names the user"));
+}
+
+TEST(ImportKeepalived, TrackingTheOwnInterfaceAddsNoCheck) {
+    Imported const imported = keepalived({instance("track_interface {\n eth0 weight 5\n eth1\n}")});
+    EXPECT_THAT(imported.xml, Not(HasSubstr(R"(label="eth0")")));
+    EXPECT_THAT(imported.xml, HasSubstr(R"(label="eth1")"));
+    EXPECT_THAT(findings_of(imported, Level::ignored), HasSubstr("a.conf:5: ignored: eth0: this is the instance's own interface"));
+}
+
+TEST(ImportKeepalived, ACommandThatStopsKeepalivedDiffers) {
+    auto const findings = [](std::string const& command) {
+        return findings_of(keepalived({instance("track_script { probe }") + "vrrp_script probe {\nscript \"" + command + "\"\n}"}));
+    };
+    for (char const* const command :
+         {"pidof exim || systemctl stop keepalived.service", "sh -c 'killall -0 exim || /usr/bin/killall keepalived'",
+          "/etc/init.d/keepalived stop", "service keepalived restart", "kill $(cat /run/keepalived.pid)"})
+        EXPECT_THAT(findings(command), HasSubstr("a.conf:7: differs: script: the command stops or restarts keepalived")) << command;
+    for (char const* const command : {"killall -0 keepalived", "/etc/keepalived/probe stop",
+                                      "pidof keepalived || systemctl stop exim", "pkill -HUP keepalived"})
+        EXPECT_EQ(findings(command), "") << command;
+    EXPECT_THAT(findings_of(keepalived({instance("notify_fault \"pkill keepalived\"")})), HasSubstr("4: differs: notify_fault"));
+}
+
 }  // namespace
 }  // namespace clusterd::importing
