@@ -66,6 +66,14 @@ bool stops_keepalived(std::string const& line) {
     return false;
 }
 
+// Whether the command seems to run a script of the administrator, and not only programs of the distribution.
+bool runs_own_script(std::vector<std::string> const& command) {
+    if (command.empty()) return false;
+    if (command[0].starts_with('/') && !is_one_of(command[0], "/bin/* /sbin/* /usr/bin/* /usr/sbin/*")) return true;
+    return std::any_of(command.begin(), command.end(),
+                       [](std::string const& word) { return word.ends_with(".sh") || word.ends_with(".py"); });
+}
+
 // Whether the word after a notify script is clearly an argument or shell syntax, and not the name of a user.
 bool is_misplaced_argument(std::string const& word) {
     return word.find_first_of(";|&/= ") != std::string::npos || is_one_of(word, "-* MASTER BACKUP FAULT STOP");
@@ -128,6 +136,10 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
     if (!command.empty() && script->words.size() > 1)
         draft_.remark(*script, Level::note,
                       "keepalived ignores the arguments because the command has no quotes, and so does the import");
+    if (runs_own_script(command))
+        draft_.remark(*script, Level::note,
+                      "the import does not read this script. If the script stops keepalived to force a failover, change the script "
+                      "to exit with 1 instead, or the group will not fail over");
     return as_user(command, definition.take("user"));
 }
 

@@ -231,6 +231,16 @@ TEST(ImportKeepalived, TrackingTheOwnInterfaceAddsNoCheck) {
     EXPECT_THAT(findings_of(imported, Level::ignored), HasSubstr("a.conf:5: ignored: eth0: this is the instance's own interface"));
 }
 
+TEST(ImportKeepalived, ACheckInAScriptFileGetsAReminderToReadTheScript) {
+    auto const notes = [](std::string const& command) {
+        return findings_of(keepalived({instance("track_script { probe }") + "vrrp_script probe {\nscript \"" + command + "\"\n}"}),
+                           Level::note);
+    };
+    EXPECT_THAT(notes("/opt/probe"), HasSubstr("a.conf:7: note: script: the import does not read this script"));
+    EXPECT_THAT(notes("/bin/bash /opt/probe.sh"), HasSubstr("does not read this script"));
+    EXPECT_THAT(notes("/usr/bin/pidof exim"), Not(HasSubstr("does not read this script")));
+}
+
 TEST(ImportKeepalived, ACommandThatStopsKeepalivedDiffers) {
     auto const findings = [](std::string const& command) {
         return findings_of(keepalived({instance("track_script { probe }") + "vrrp_script probe {\nscript \"" + command + "\"\n}"}));
