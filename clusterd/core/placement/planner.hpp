@@ -15,7 +15,6 @@ struct PlanView {
     std::array<Report const*, 2> reports{};  // newest of each node; null: none. A gone node's is not given.
     NodeIndex self = NodeIndex::a;
     bool joined = false;          // both nodes are members; else this one is alone
-    bool peer_reported_stop = false;  // Its last process has written the stop mark. This only selects the message.
     bool may_take_over = false;   // alone, and the peer's permits are certainly over
     Now now;
     bool peer_stopped = false;    // nothing of the peer runs, also not what doesn't end by itself: see waits_for_fence
@@ -31,6 +30,7 @@ struct PlanView {
     NodeFacts facts(NodeIndex n) const { return {reports[at(n)], networks[at(n)]}; }
     // Can `n` be given a group now?
     bool member(NodeIndex n) const { return joined || n == self; }
+    bool peer_reported_stop = false;  // The peer's last process has written the stop mark. This only selects the message.
 };
 
 struct PlannedEvent {
