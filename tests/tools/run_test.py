@@ -96,6 +96,17 @@ class Run(unittest.TestCase):
         self.tests.update({"unit/bad": "false", "lab/bad": "false", "asan/bad": "false"})
         self.assert_fails(self.run_script("--keep-going"), "\n6 passed, 3 failed, 0 skipped\n")
 
+    def test_the_summary_names_the_cause_of_each_failure(self):
+        log = "seq -f '      alpha| event %g' 40"
+        self.tests["unit/lab"] = f"{log}; echo '| cut | 1 | FAIL | - |'; echo '    wrong: two owners'; seq 500; exit 1"
+        self.tests["unit/google"] = r"printf 'a_test.cpp:7: Failure\nValue of: joined\n'; seq 500; exit 1"
+        self.tests["unit/other"] = "seq 500; printf '%0999d' 0; exit 1"
+        summary = self.run_script("--quick", "--keep-going").stdout.split("== Summary")[1]
+        for text in ("| cut | 1 | FAIL", "wrong: two owners", "alpha| event 40", "Value of: joined", "    500\n"):
+            self.assertIn(text, summary)
+        self.assertLess(len(summary.splitlines()), 3 * 26)
+        self.assertNotIn("0" * 301, summary)
+
     def test_a_missing_test_program_is_a_failure_and_not_a_skip(self):
         self.tests["unit/expected-but-missing"] = None
         self.assert_fails(self.run_script("--quick"), "FAILED: unit/expected-but-missing")

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Summarises CTest's JUnit reports for tests/run: the failed tests, and the skipped tests with their reasons.
+"""Summarises CTest's JUnit reports for tests/run: the failed tests with their causes, and the skipped tests with their reasons.
 
 Exits with status 1 if a test failed or if no test ran. With --strict, a skip that is not on the expected list fails too.
 """
@@ -11,17 +11,44 @@ import sys
 from typing import Iterator, NamedTuple
 from xml.etree import ElementTree
 
+EXCERPT_LINES = 25
+EXCERPT_COLUMNS = 300
+
 
 class Outcome(NamedTuple):
     name: str
     state: str  # passed, failed or skipped
     reason: str = ""
+    output: str = ""
 
 
 def skip_reason(output: str, fallback: str) -> str:
     """GoogleTest prints the reason below a line that ends in "Skipped". Scripts print a line that starts with SKIPPED."""
     found = re.findall(r": Skipped\n(?!\[)(.+)", output) or re.findall(r"^SKIPPED:? (.+)", output, re.MULTILINE)
     return "; ".join(dict.fromkeys(found)) or fallback
+
+
+def lab_failures(output: str) -> list[str]:
+    """The lab prints the end of each node's log, then the failed scenario's row, and then what was wrong."""
+    causes: list[str] = []
+    logs: dict[str, list[str]] = {}
+    for line in output.splitlines():
+        if re.match(r"\| \w+ \| \d+ \| FAIL |    wrong: ", line) and line not in causes:
+            causes.append(line)
+        elif (logged := re.match(r" +(alpha|beta)\| ", line)) and not causes:
+            logs.setdefault(logged[1], []).append(line)
+    if not causes:
+        return []
+    causes = causes[:EXCERPT_LINES // 2]
+    per_node = (EXCERPT_LINES - len(causes)) // 2
+    return causes + [line for log in logs.values() for line in log[-per_node:]]
+
+
+def excerpt(output: str) -> list[str]:
+    """The lines that name the cause of a failure, or else the end of the output. CI shows only the end of a long run."""
+    reports = re.findall(r"^.*(?:: Failure$|ERROR: \w+Sanitizer|: runtime error: )(?:.*\n?){1,7}", output, re.MULTILINE)
+    lines = lab_failures(output) or "".join(reports).splitlines() or output.splitlines()[-EXCERPT_LINES:]
+    return [line.strip()[:EXCERPT_COLUMNS] for line in lines[:EXCERPT_LINES] if line.strip()]
 
 
 def outcomes(report: pathlib.Path) -> Iterator[Outcome]:
@@ -36,7 +63,7 @@ def outcomes(report: pathlib.Path) -> Iterator[Outcome]:
         elif message.startswith("SKIP_"):
             yield Outcome(name, "skipped", skip_reason(case.findtext("system-out", ""), "no reason was given"))
         else:  # CTest also reports a test as skipped if its program is missing.
-            yield Outcome(name, "failed", message)
+            yield Outcome(name, "failed", message, case.findtext("system-out", ""))
 
 
 def expected_skips(path: pathlib.Path) -> dict[str, str]:
@@ -72,6 +99,8 @@ def main() -> int:
         print(f"Skipped{' unexpectedly' if each in unexpected else ''}: {each.name}: {reason}")
     for each in failed:
         print(f"FAILED: {each.name} {each.reason}".rstrip())
+        for line in excerpt(each.output):
+            print(f"    {line}")
     if unexpected and arguments.strict:
         print(f"In CI, only the tests in {arguments.expected} may be skipped. Install or enable what the other tests need.")
     print(f"{len(results) - len(skipped) - len(failed)} passed, {len(failed)} failed, {len(skipped)} skipped")
