@@ -146,4 +146,4 @@ def hooks_start_haproxy(run):
     run.lab.cut()
     pair.wait_proxied(alpha)
     pair.wait_notified(beta, "BACKUP")
-    run.expect(not beta.processes("haproxy"), "HAProxy still runs on beta")
+    wait_for("the stop hook to end HAProxy on beta", lambda: not beta.processes("haproxy"), LIMIT_S)
