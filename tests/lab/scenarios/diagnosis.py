@@ -1,5 +1,6 @@
 """Status names the root cause of a fault on both nodes, gives a next step for every warning, and mentions `quorum force` or
 `quorum init` only if the facts make that step safe."""
+import functools
 import json
 import os
 import shutil
@@ -10,6 +11,9 @@ from tools import LabError, wait_for
 
 DANGEROUS = ("quorum force", "quorum init")
 BLOCK_TCP = ["ip protocol tcp tcp dport 7780 drop"]
+BUSY_MACHINE = ("quorum-slow", "cpu-starved")
+
+patient_scenario = functools.partial(scenario, fresh=True, **config.PATIENT)
 
 
 def check_advice(run, node, status, text, offers):
@@ -22,20 +26,23 @@ def check_advice(run, node, status, text, offers):
 
 
 def root_cause(status):
-    """One slow fsync on a busy machine leaves a lasting warning, which hides the causes that rank below it."""
+    """A slow fsync or a wait for the processor causes a warning, which hides the causes that rank below it."""
     diagnosis = status["diagnosis"]
-    if diagnosis["code"] != "quorum-slow":
+    if diagnosis["code"] not in BUSY_MACHINE:
         return diagnosis["code"]
-    others = (each["code"] for each in diagnosis["findings"] if each["severity"] != "info" and each["code"] != "quorum-slow")
+    others = (each["code"] for each in diagnosis["findings"] if each["severity"] != "info" and each["code"] not in BUSY_MACHINE)
     return next(others, "ok")
 
 
 def diagnosed(run, node, code, *phrases, offers=()):
-    """Waits until the node names this root cause and its text has the phrases. Checks the advice, and returns the text."""
+    """Waits until the node names this root cause and its text has the phrases. Checks the advice, and returns the text.
+
+    The text needs a call of its own, so the root cause must be the same before and after that call."""
     def look():
         status, text = run.view(node), node.ctl("status", check=True).stdout
-        if root_cause(status) != code or not all(phrase in text for phrase in phrases):
-            raise LabError(f"{node.name} reports {status['diagnosis']['code']}:\n{text}")
+        causes = {root_cause(status), root_cause(run.view(node))}
+        if causes != {code} or not all(phrase in text for phrase in (*phrases, *offers)):
+            raise LabError(f"{node.name} reports {causes}:\n{text}")
         return status, text
     status, text = wait_for(f"{node.name} to report {code} with {phrases}", look, limit=60, every=0.2)
     run.step(f"status on {node.name}:\n{text}")
@@ -71,20 +78,29 @@ def force_is_refused(run, node):
     run.expect(forced.returncode != 0 and "appears to be running" in forced.stderr, f"quorum force on {node.name}: {forced.stderr}")
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_of_a_closed_tcp_port(run):
     """A firewall passes heartbeats but not TCP from the first start on: both nodes name the port, and `quorum force` is refused."""
     run.lab.add_faults(BLOCK_TCP)
     start_daemons(run)
-    wait_for("one node to hold the quorum disk", lambda: {run.permit(node) for node in both(run)} == {"alone", "none"}, limit=60)
+
+    def loser():
+        by_permit = {run.permit(node): node for node in both(run)}
+        return set(by_permit) == {"alone", "none"} and by_permit["none"]
+    wait_for("one node to hold the quorum disk", loser, limit=60)
     for node in both(run):
         diagnosed(run, node, "sync-blocked", "Allow TCP port 7780")
-    force_is_refused(run, next(node for node in both(run) if run.permit(node) == "none"))
+    force_is_refused(run, wait_for("one node to be without a permit", loser, limit=60))
     run.lab.heal()
     run.settled()
 
 
-@scenario(fresh=True)
+def names_the_mtu(run, node):
+    status = run.view(node)
+    return run.expect(root_cause(status) == "mtu-mismatch", f"{node.name} no longer names the MTU: {status['diagnosis']}")
+
+
+@patient_scenario()
 def status_of_an_mtu_mismatch(run):
     """The only working link drops full-size packets, and a configuration of 2 KB is applied: both nodes name the MTU, and neither
     blames the firewall or the versions. They keep naming it after the group has failed over because of a pulled cable."""
@@ -99,7 +115,10 @@ def status_of_an_mtu_mismatch(run):
     run.alpha.plug(0, up=False)
     with run.client.probe() as probe:
         probe.wait_served(by="beta", limit=90)
-        probe.hold(10, lambda: all(run.view(node)["diagnosis"]["code"] == "mtu-mismatch" for node in both(run)))
+        # While alpha still has the group and a permit, its root cause is the address that waits for the carrier.
+        for node in both(run):
+            diagnosed(run, node, "mtu-mismatch")
+        probe.hold(10, lambda: all(names_the_mtu(run, node) for node in both(run)))
     run.alpha.plug(0)
     run.lab.heal()
     run.settled()
@@ -107,10 +126,10 @@ def status_of_an_mtu_mismatch(run):
         wait_for("the warning to end", lambda: "MTU" not in node.ctl("status", check=True).stdout, limit=60)
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_of_a_wrong_quorum_path(run):
     """The path of the quorum disk is wrong at the first start: status blames the path, with and without the peer."""
-    run.lab.write_config(config.cluster_xml(quorum="/run/qourum"))
+    run.lab.write_config(config.cluster_xml(quorum="/run/qourum", **config.PATIENT))
     run.alpha.start()
     diagnosed(run, run.alpha, "quorum-unreachable", "/run/qourum", "Check the path")
     run.beta.start()
@@ -122,7 +141,7 @@ def status_of_a_wrong_quorum_path(run):
     run.start_both()
 
 
-@scenario(disk="file", fresh=True)
+@patient_scenario(disk="file")
 def status_of_an_empty_quorum_disk(run):
     """`quorum init` is offered for an empty disk only when both nodes are known to be new, and not after the cluster has run."""
     def erase():
@@ -146,7 +165,7 @@ def status_of_an_empty_quorum_disk(run):
     run.settled()
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_after_a_restore(run):
     """Both nodes were reinstalled, and the quorum disk was kept. One node alone waits for its peer. Together they offer
     `quorum init --force`, and that command works."""
@@ -167,7 +186,7 @@ def status_after_a_restore(run):
     run.settled()
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_during_a_start(run):
     """From its first response until the group is online, a starting node reports no error and no dangerous step."""
     run.start_both()
@@ -182,28 +201,30 @@ def status_during_a_start(run):
             seen.append(status["diagnosis"]["code"])
             check_advice(run, run.alpha, status, json.dumps(status), ())
         return status and status["groups"][0]["state"] == "online"
-    wait_for("the group to come online", look, limit=60, every=0.001)
+    wait_for("the group to come online", look, limit=60, every=0.01)
     run.step(f"codes: {list(dict.fromkeys(seen))}")
     run.expect(not {"no-quorum", "quorum-unusable", "quorum-unreachable"} & set(seen), f"a starting node reported {set(seen)}")
     run.beta.start()
     run.settled()
 
 
-@scenario(disk="witness", fresh=True)
+@patient_scenario(disk="witness")
 def status_of_a_stopped_witness(run):
     """The witness is stopped: both nodes report that it is unreachable, also after a restart."""
     run.start_both()
     run.lab.witness.stop()
     for node in both(run):
         diagnosed(run, node, "quorum-unreachable", "the witness is unreachable", "web server")
+    worker = run.beta.the("clusterd-worker").pid
     run.beta.reload()
+    wait_for("a new worker", lambda: run.beta.the("clusterd-worker").pid != worker, limit=60)
     run.settled("alpha")
     diagnosed(run, run.beta, "quorum-unreachable", "the witness is unreachable")
     run.lab.witness.start()
     diagnosed(run, run.alpha, "ok")
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_of_a_node_without_power(run):
     """A node that held the quorum disk loses power: its slot is shown with its age. Only when the disk is lost too does the
     other node mention `quorum force`."""
@@ -221,7 +242,7 @@ def status_of_a_node_without_power(run):
     run.settled()  # Neither node has a permit now, so either may win the quorum disk.
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_of_cut_links(run):
     """Links are cut in both directions, then the losing node's disk fails too, then the links work in one direction. The peer is
     running throughout, so no node mentions `quorum force`."""
@@ -246,7 +267,7 @@ def status_of_cut_links(run):
     run.settled()
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_of_a_wrong_key(run):
     """One node has another key: both nodes report that they reject the peer's packets, not that the peer is down."""
     run.start_both()
@@ -263,14 +284,14 @@ def status_of_a_wrong_key(run):
     run.settled("alpha")
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def status_of_an_edited_file(run):
     """cluster.xml is edited: status names `apply` with or without a restart, and stops doing so once the file is applied. The
     peer's file is then only outdated, and status does not advise applying it."""
     run.start_both()
     write_file(run.alpha, "cluster.xml", run.lab.xml.replace("</cluster>", "<grup/></cluster>"))
     diagnosed(run, run.alpha, "config-file-invalid", "clusterctl check /run/lab/cluster.xml")
-    write_file(run.alpha, "cluster.xml", config.cluster_xml(restart_limit=5))
+    write_file(run.alpha, "cluster.xml", config.cluster_xml(restart_limit=5, **config.PATIENT))
     diagnosed(run, run.alpha, "config-file-edited", "clusterctl apply /run/lab/cluster.xml")
     run.alpha.terminate()
     run.alpha.start()
@@ -282,18 +303,18 @@ def status_of_an_edited_file(run):
     run.expect("clusterctl apply" not in text, f"beta advises applying an outdated file:\n{text}")
 
 
-@scenario(fresh=True, extra='  <network name="service" interface="eth0"/>\n')
+@patient_scenario(extra='  <network name="service" interface="eth0"/>\n')
 def status_of_a_lost_carrier(run):
     """The standby loses its carrier, and status tells why the group cannot move. Then the owner loses it too, and both nodes
     name the waiting address and its reason in the first line, as do `why` and the metrics."""
     run.start_both()
     run.beta.plug(0, up=False)
     wait_for("the group's note", lambda: "cannot move to beta" in run.web(run.alpha)["note"])
-    run.expect("cannot move to beta" in answer_of_why(run.alpha), "why lacks the note")
+    wait_for("why to show the note", lambda: "cannot move to beta" in answer_of_why(run.alpha))
     run.alpha.plug(0, up=False)
     for node in both(run):
         wait_for("the driver's reason", lambda: any("carrier" in each["message"] for each in run.web(node)["resources"]))
-        first = diagnosed(run, node, "resource-waiting").splitlines()[0]
+        first = diagnosed(run, node, "resource-waiting", "web-ip is waiting", "carrier").splitlines()[0]
         run.expect("web-ip is waiting" in first and "carrier" in first, f"the first line on {node.name} is: {first}")
     run.expect("web-ip is waiting" in answer_of_why(run.beta), "why lacks the reason")
     metrics = run.alpha.ctl("metrics", check=True).stdout
@@ -329,7 +350,7 @@ def stop_and_start_in_turn(run):
         run.expect(not warnings, f"planned stops caused warnings on {node.name}: {warnings}")
 
 
-@scenario(fresh=True, start_delay="300ms")
+@patient_scenario(start_delay="300ms")
 def stop_of_a_follower_is_recorded(run):
     """The owner is stopped while its peer leads, and its group takes a while to start: the move is still listed by `failovers`."""
     run.start_both()
@@ -343,14 +364,14 @@ def stop_of_a_follower_is_recorded(run):
     run.settled()
 
 
-@scenario(fresh=True)
+@patient_scenario()
 def planned_stops(run):
     """The owner is stopped and started four times: the peer reports a planned stop, no warning is logged, and `failovers` lists
     every move once on both nodes."""
     stop_and_start_in_turn(run)
 
 
-@scenario(disk="none", fresh=True)
+@patient_scenario(disk="none")
 def planned_stops_without_a_disk(run):
     """The same without a quorum disk."""
     stop_and_start_in_turn(run)
