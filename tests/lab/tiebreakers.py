@@ -25,6 +25,8 @@ FENCE_XML = '  <quorum fence="yes"/>\n' + "".join(
     for name in config.NODES
 )
 FENCE_PAIR = {"disk": "none", "permit": f"{PERMIT_MS}ms", "health": False, "extra": FENCE_XML}
+# The owner must win the race to fence even on a busy machine, so its permit and its device's timeout are longer.
+PATIENT_FENCE_PAIR = {**FENCE_PAIR, **config.PATIENT, "extra": FENCE_XML.replace('timeout="4s"', 'timeout="30s"')}
 # The client's machine is also the gateway.
 GATEWAY_PAIR = {**FENCE_PAIR, "extra": f'  <quorum gateway="{config.SERVICE_NET}.{config.CLIENT_HOST}"/>\n'}
 

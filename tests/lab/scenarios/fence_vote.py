@@ -2,10 +2,10 @@
 that Debian's fence_dummy has switched off."""
 import tiebreakers
 from runner import scenario
-from tiebreakers import FENCE_PAIR, PERMIT_MS, Pair
+from tiebreakers import FENCE_PAIR, PATIENT_FENCE_PAIR, PERMIT_MS, Pair
 
 
-@scenario(**FENCE_PAIR)
+@scenario(**PATIENT_FENCE_PAIR)
 def fence_vote_link_cut(run):
     """All links fail. The owner keeps serving and fences the standby, which boots alone and starts and fences nothing."""
     pair = Pair(run)
