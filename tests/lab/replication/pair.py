@@ -157,6 +157,12 @@ class Pair:
         self._servers = {node.name: self.server(node) for node in self.nodes}
         return found
 
+    def begin_on_alpha(self):
+        """Settles with the primary on alpha. Beta gets the group if beta starts a moment earlier."""
+        if self.settle() is not self.run.alpha:
+            self.run.alpha.ctl("move", self.adapter.group, "--to", "alpha", check=True, timeout=LIMIT_S)
+            self.settle("alpha")
+
     # ---- The operator.
 
     def _operate(self, group):

@@ -41,11 +41,12 @@ def operator_accepts_loss_and_discards(run):
     """The replica misses writes, and the primary is lost. Status explains each step until the pair replicates again."""
     alpha, beta = run.alpha, run.beta
     with Pair(run, redis_without_automatic_loss()) as pair:
-        pair.settle("alpha")
+        pair.begin_on_alpha()
         expect_screen(run, beta, "status", "primary on alpha; replica on beta")
         expect_screen(run, beta, "metrics", 'resource="db",node="alpha",role="primary"} 1')
         beta.power_cut()
         expect_diagnosis(run, pair, alpha, "replica-not-current")
+        pair.wait_for_write()  # The replica misses at least this write.
         pair.ask(lambda connection: connection("SAVE"))
         alpha.power_cut()
 

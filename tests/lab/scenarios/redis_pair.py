@@ -46,13 +46,6 @@ def wait_for_reader(pair, node, role):
     pair.wait(f"the read address to reach a {role} on {node.name}", look)
 
 
-def begin_on_alpha(run, pair):
-    """Beta gets the group if beta starts a moment earlier."""
-    if pair.settle() is not run.alpha:
-        run.alpha.ctl("move", pair.adapter.group, "--to", "alpha", check=True)
-        pair.settle("alpha")
-
-
 def full_syncs_of_beta(pair):
     return int(pair.ask(lambda connection: connection.info("stats")["sync_full"], "beta"))
 
@@ -116,7 +109,7 @@ def blackout_ends_by_itself(run, pair, saved):
 def redis_example(run):
     """config/examples/redis.xml survives a move, kill -9, a power cut and a blackout. An empty or old copy is never promoted."""
     with Pair(run, ExampleAdapter(), write_interval_s=0.005) as pair:
-        begin_on_alpha(run, pair)
+        pair.begin_on_alpha()
         wait_for_reader(pair, run.beta, "slave")
         move_loses_nothing(run, pair)
         empty_restart_wipes_nothing(run, pair)
@@ -135,7 +128,7 @@ def redis_max_loss(run):
     """Without WAIT, a failover loses at most the writes of max-loss. A replica on a third machine does not count."""
     adapter = UnconfirmedWrites()
     with Pair(run, adapter, write_interval_s=0.01) as pair:
-        begin_on_alpha(run, pair)
+        pair.begin_on_alpha()
         run.alpha.background("redis-server --port 6390 --dir /run --replicaof 127.0.0.1 6379 --masterauth "
                              '"$(cat /run/lab/redis-password)" --replica-announce-port 6379', "third-replica.log")
         pair.wait("the third replica", lambda: "online" in pair.ask(lambda each: each.info("replication")).get("slave1", ""))
@@ -163,7 +156,7 @@ class AsyncWrites(UnconfirmedWrites):
 def redis_async(run):
     """In async mode a move loses nothing, and the primary goes on without its replica."""
     with Pair(run, AsyncWrites()) as pair:
-        begin_on_alpha(run, pair)
+        pair.begin_on_alpha()
         run.alpha.ctl("move", pair.adapter.group, "--to", "beta", check=True, timeout=120)
         pair.settle("beta")
         run.alpha.power_cut()
@@ -192,7 +185,9 @@ def old_files_outlast_failed_transfer(run, pair):
     run.expect(not pair.copy(run.beta)["current"], "a copy that is being replaced counts as current")
     sender = pair.wait("the transfer",
                        lambda: [each for each in pair.adapter.server_processes(run.alpha) if each.parent == primary])
-    run.expect(os.stat(run.beta.data_disk.path("redis/clusterd-old/dump.rdb")).st_ino == snapshot, "the old snapshot is not kept")
+    kept = run.beta.data_disk.path("redis/clusterd-old/dump.rdb")
+    pair.wait("the old snapshot to be set aside", lambda: os.path.exists(kept))
+    run.expect(os.stat(kept).st_ino == snapshot, "the old snapshot is not kept")
     pair.ask(lambda connection: connection("CONFIG", "SET", "rdb-key-save-delay", 0, "repl-backlog-size", "16mb"))
     signal_process(sender[0].pid, signal.SIGKILL)
     pair.settle("alpha")
@@ -213,7 +208,7 @@ def redis_files(run):
     """A clean stop keeps both copies current. An empty load is refused. A rebuild keeps old files, and replaces bad ones."""
     adapter = RedisAdapter('accept-loss="no" max-loss="20s"')
     with Pair(run, adapter) as pair:
-        begin_on_alpha(run, pair)
+        pair.begin_on_alpha()
         run.alpha.ctl("offline", adapter.group, check=True)
         pair.wait("both servers to stop", lambda: all("clusterd.stopped" in data_files(node) for node in pair.nodes))
         adapter.configure(run.beta, "appendonly yes")

@@ -195,7 +195,7 @@ def redis_cluster(run):
         shards.move()
         shards.kill()
         shards.power_cut()
-        run.expect(served_slots(shards, run.beta) == 16384, "beta does not serve all slots")
+        shards.as_client("beta to serve all slots", lambda: served_slots(shards, run.beta) == 16384)
         run.step("alpha returns, and all its servers become replicas")
         run.alpha.power_on()
         shards.settle(shards.primaries)

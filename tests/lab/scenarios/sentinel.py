@@ -104,7 +104,7 @@ def sentinel_clients_follow_the_primary(run):
     """Clients find the primary and the replica, and follow a move and a power cut. A node without quorum names no primary."""
     alpha, beta = ([ADDRESSES[name], "6379"] for name in ("alpha", "beta"))
     with Pair(run, redis_with_sentinel()) as pair:
-        pair.settle("alpha")
+        pair.begin_on_alpha()
         for node in pair.nodes:
             start_sentinel(node)
         clients = Clients(pair)
