@@ -40,7 +40,7 @@ class Provider(Recipe):
                 raise Skip("a network namespace without a default route")
             node.run(["mount", "--bind", self.program, "/usr/bin/curl"])
             node.run(["sh", "-c", "umask 077; echo TOKEN=lab > /run/provider.env"])
-        head = config.cluster_xml(permit="3s").split("  <group")[0]
+        head = config.cluster_xml(**config.PATIENT).split("  <group")[0]
         self.run.lab.write_config(f'{head}<group name="public" preferred="alpha">{resource.format(self.program)}</group></cluster>')
         self.run.lab.prepare_cluster()
         self.run.alpha.start()

@@ -12,7 +12,7 @@ SERVER = "/usr/sbin/nginx -e stderr -p /run/lab/nginx/ -c nginx.conf"
 CLUSTER = f"""<cluster name="lab">
   <node name="alpha"> <link address="{config.HEARTBEAT_NET}.1"/> <link address="{config.SERVICE_NET}.1"/> </node>
   <node name="beta"> <link address="{config.HEARTBEAT_NET}.2"/> <link address="{config.SERVICE_NET}.2"/> </node>
-  <quorum disk="/run/quorum"/> <timing permit="3s"/>
+  <quorum disk="/run/quorum"/> <timing permit="3s" suspect="1s"/>
   <group name="web" preferred="alpha">
     <process name="web-server" runs="both" command="{SERVER}" ready="tcp:80" retry-after="1h">
       <restart limit="1"/>
@@ -30,11 +30,11 @@ def master(node):
 def begin(run):
     run.lab.write_config(CLUSTER)
     run.lab.prepare_cluster()
-    for node in (run.alpha, run.beta):
-        node.start(wait=False)
-    wait_for("both nodes to be up", lambda: all(each["state"] == "up" for each in run.view(run.alpha)["nodes"]), 60)
-    run.alpha.ctl("move", "web", "--to", "alpha")  # beta may have been first.
+    run.alpha.start()
     served_by(run, run.alpha)
+    run.beta.start()
+    wait_for("both nodes to be up", lambda: all(each["state"] == "up" for each in run.view(run.alpha)["nodes"]), 60)
+    wait_for("the nodes to join", lambda: run.permit(run.alpha) == run.permit(run.beta) == "joined", 60)
     wait_for("beta's nginx to respond", lambda: page(run, f"{config.SERVICE_NET}.2") == "beta", 60)
 
 

@@ -45,7 +45,7 @@ def server_on(node, only_ipv4=False):
                 signal_process(process.pid, signal.SIGKILL)
 
 
-@scenario(ipv6=True)
+@scenario(ipv6=True, **config.PATIENT)
 def waiting_clients_are_reset_in_a_move(run):
     """After a move, every waiting IPv4 and IPv6 client gets a reset, and the old owner closes its side. A connection to the
     node's own address stays open."""
@@ -58,7 +58,7 @@ def waiting_clients_are_reset_in_a_move(run):
         run.expect(told(clients) == 100, f"{told(clients)} clients were reset instead of 100")
 
 
-@scenario(ipv6=True)
+@scenario(ipv6=True, **config.PATIENT)
 def waiting_clients_are_reset_after_a_power_cut(run):
     """The standby knows the owner's connections, also after both workers were replaced, and resets them after a power cut."""
     run.start_both()

@@ -7,6 +7,7 @@ import os
 import shutil
 import ssl
 
+import config
 from console_client import Browser, LocalConsole, Server
 from runner import scenario
 from scenarios.console_server import event_messages, expect_status, write_assets
@@ -94,7 +95,7 @@ def expect_roles(run, reader, operator):
         wait_for("the record", lambda: any(operator.session["user"] in each and reason in each for each in event_messages(reader)))
 
 
-@scenario(permit="3s", fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def console_certificates(run):
     """Without --pam, only a certificate passes the handshake. Its name decides the role, and other sites cannot use it."""
     prepare(run)
@@ -121,7 +122,7 @@ def console_certificates(run):
         wait_for("the session to expire", lambda: bob.ask("/console/session").status == 401, limit=60, every=0.5)
 
 
-@scenario(permit="3s", fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def console_passwords(run):
     """With --pam, members of the two groups log in with their passwords, and nobody else does. Guessing is slowed down."""
     prepare(run)
@@ -145,7 +146,7 @@ def console_passwords(run):
         run.expect("correct h" not in server.log(), "the log has a password")
 
 
-@scenario(permit="3s", fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def console_without_root_and_fleet(run):
     """`clusterctl console` has its caller's role. The fleet lists an unreachable pair first, and its own pair once."""
     prepare(run)

@@ -18,7 +18,7 @@ QUIET_GROUP = f"""  <group name="quiet">
     </dummy>
   </group>
 """
-pair = scenario(permit="3s", extra=QUIET_GROUP)
+pair = scenario(extra=QUIET_GROUP, **config.PATIENT)
 SCRIPT = b"console.log('page');\n" * 50
 
 
@@ -145,6 +145,14 @@ def console_page_and_processes(run):
     run.expect(missing.returncode == 1 and "built without Node.js" in missing.stderr, f"without a page: {missing}")
 
 
+def wait_pushed(stream, *words):
+    """Waits for an event with these words. The event may arrive before or after the patch of the status."""
+    def has_words(data):
+        return any(all(word in event["message"] for word in words) for event in data["events"])
+    if not any(name == "events" and has_words(data) for name, data in stream.seen):
+        stream.wait("events", has_words)
+
+
 @pair
 def console_actions(run):
     """Each action has a forecast, is pushed to the stream, reports the measured gap, and is recorded with its user and reason."""
@@ -157,8 +165,7 @@ def console_actions(run):
         run.expect(moved["state"] == "done" and gaps == [("alpha", "beta", True)], f"move: {moved}")
         patch = stream.wait("status-patch", lambda data: any(each["owner"] == "beta" for each in data["groups"]))
         run.expect([each["name"] for each in patch["groups"]] == ["web"], "a patch has a group that did not change")
-        pushed = [event["message"] for name, data in stream.seen if name == "events" for event in data["events"]]
-        run.expect(any("ann" in each and reason in each for each in pushed), f"the move is not among the events: {pushed}")
+        wait_pushed(stream, "ann", reason)
         for action in ("move", "drill", "restart"):
             forecast = browser.value("/console/forecast", {"action": action, "target": "web"})
             run.expect(forecast["refused"] is None and forecast["downtime_ms"] > 0, f"forecast of {action}: {forecast}")
@@ -248,7 +255,7 @@ def console_applies(run):
         run.expect(failed["state"] == "failed" and line in [each["line"] for each in failed["problems"]], f"apply: {failed}")
         checked = browser.value("/console/config/check", {"xml": edited})
         run.expect([(each["kind"], each["name"]) for each in checked["plan"]["changes"]] == [("added", "added")], f"{checked}")
-        run.expect(browser.act("apply", xml=edited, revision=checked["revision"], confirm_ms=1000)["state"] == "done", "apply")
+        run.expect(browser.act("apply", xml=edited, revision=checked["revision"], confirm_ms=5000)["state"] == "done", "apply")
         wait_for("the automatic rollback", lambda: revision() == checked["revision"] + 2 and active() == original, limit=60)
         run.expect(browser.act("apply", xml=edited, revision=checked["revision"])["state"] == "refused", "a stale edit is applied")
         for ending, expected in (("rollback", original), ("confirm", edited)):
@@ -264,7 +271,7 @@ def console_applies(run):
         run.alpha.ctl("apply", "-", input=original, check=True)
 
 
-@scenario(permit="3s", fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def console_notices_failures(run):
     """The stream reports a lost peer, a stopped daemon and its return, and ends when its own node loses power."""
     with console(run) as server, server.browser().stream() as stream:

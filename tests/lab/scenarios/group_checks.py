@@ -70,8 +70,12 @@ class Proxies(Recipe):
         wait_for(f"{state} on {node.name}", lambda: self.notified(node)[-1:] == [f"INSTANCE VI_1 {state} 100"], LIMIT_S)
 
     def shows(self, node, arguments, text):
-        output = " ".join(node.ctl(*arguments).stdout.split())
-        self.run.expect(text in output, f"clusterctl {' '.join(arguments)} does not show '{text}': {output}")
+        def look():
+            output = " ".join(node.ctl(*arguments).stdout.split())
+            if text not in output:
+                raise LabError(output)
+            return True
+        wait_for(f"clusterctl {' '.join(arguments)} to show '{text}'", look, LIMIT_S, every=0.2)
 
 
 @scenario(daemons=False, fresh=True)
@@ -136,6 +140,7 @@ def hooks_start_haproxy(run):
     os.remove(f"{alpha.directory}/hang")
 
     wait_for("beta to note its role", lambda: beta.run(["cat", "/run/clusterd/hooks/front"]).stdout == "active\n", LIMIT_S)
+    pair.wait_notified(beta, "MASTER")
     before, worker = pair.notified(beta), beta.the("clusterd-worker").pid
     beta.reload()
     wait_for("a new worker", lambda: beta.the("clusterd-worker").pid != worker, LIMIT_S)

@@ -1,11 +1,12 @@
 """A pair whose third vote is clusterd's own witness, with TLS and the pair's secret ([witness.md](../witness.md))."""
+import config
 from runner import scenario
 from tools import boot_ms, wait_for
 from witness_faults import run_faults, wait_until_usable
 from witness_servers import OwnWitness
 
 
-@scenario(disk="none", fresh=True, permit="3s")
+@scenario(disk="none", fresh=True, **config.PATIENT)
 def own_witness_cuts_and_restart(run):
     """With the links cut, only the active node keeps running. When the witness is killed too, that node stops. The restarted
     witness has lost no write, so the node runs again. After a power cut of the active node, the other node takes over."""
@@ -24,7 +25,9 @@ def own_witness_cuts_and_restart(run):
         witness.repair()
         probe.wait_served(since=when)
         after = witness.show(run.alpha)["slots"][0]
-        run.expect(after["state"] == "ok" and after["beat"] > before["beat"], f"alpha's slot was {before}, and is {after}")
+        run.expect(after["state"] == "ok" and after["beat"] >= before["beat"], f"alpha's slot was {before}, and is {after}")
+        # If beta has won, alpha may not have written its slot yet.
+        wait_for("alpha to write its slot again", lambda: witness.show(run.alpha)["slots"][0]["beat"] > before["beat"])
         run.lab.heal()
         owner = run.node(run.settled())
         wait_until_usable(run)

@@ -196,6 +196,7 @@ def recipe_nat_gateway(run):
         run.expect(lost.ask() == translated, "the connection is not translated")
         wait_copied(beta, lost)
         conntrackd(beta, "-k")
+        wait_for("conntrackd to exit", lambda: not beta.processes("conntrackd"), LIMIT_S)
         site.move(beta)
         run.expect(site.ask_once("198.51.100.7") == translated, "the gateway does not work without conntrackd")
         lost.socket.settimeout(1)
@@ -203,7 +204,6 @@ def recipe_nat_gateway(run):
             run.expect(not lost.ask(), "a connection has survived without conntrackd")
         except LabError:
             pass
-        wait_for("conntrackd to exit", lambda: not beta.processes("conntrackd"), LIMIT_S)
         install_gateway_files(beta)
 
         connection = site.connect("198.51.100.7")
