@@ -10,6 +10,8 @@ CACHE_ADDRESS = f"{SERVICE_NET}.102"
 SAMPLES_FROM, SAMPLES_FROM6 = f"{SERVICE_NET}.200", f"{SERVICE_NET6}:200"
 CLIENT_HOST = 9
 WITNESS = f"http://{SERVICE_NET}.{CLIENT_HOST}:7781/lab"
+# For scenarios that do not measure time: with these timings, a short stall of the machine does not split the pair.
+PATIENT = {"permit": "3s", "suspect": "1s"}
 
 
 def quorum_of(disk):
@@ -22,7 +24,8 @@ def mac(host):
 
 
 def cluster_xml(*, timing="default", quorum="/run/quorum", ipv6=False, failback="never", restart_limit=3, preferred="alpha", health=True,
-                failover_limit=None, start_delay=None, announce=None, permit=None, echo=False, mail=False, warm=False, version=1, extra=""):
+                failover_limit=None, start_delay=None, announce=None, permit=None, echo=False, mail=False, warm=False, version=1, extra="",
+                suspect=None):
     """One group, `web`: an address (IPv6: a second one) and nginx on it. start_delay: and a dummy that comes online so slowly; echo: and
     a server that answers TCP and UDP with what it got. mail: a second group, an address and such a server, preferred on beta."""
     links = "\n".join(
@@ -35,6 +38,7 @@ def cluster_xml(*, timing="default", quorum="/run/quorum", ipv6=False, failback=
     limit = f' failover-limit="{failover_limit}"' if failover_limit is not None else ""
     check = f'      <health type="http" url="http://{ADDRESS}/healthz" every="1s" timeout="1s" failures="2"/>\n' if health else ""
     own_permit = f' permit="{permit}"' if permit else ""
+    own_permit += f' suspect="{suspect}"' if suspect else ""
     more = f'    <dummy name="web-slow" start-delay="{start_delay}" depends="web-server"/>\n' if start_delay else ""
     if echo:
         more += server("web-echo", ADDRESS, ECHO_PORT, "web-ip")
