@@ -145,8 +145,9 @@ void Enforcement::stop_ended(StopSource source, bool proven, std::string const& 
     if (proven && shared_ != nullptr && shared_->emergency_done_ns.load() < shared_->emergency_begun_ns.load()) return;
     StopResult const result{shared_ != nullptr ? shared_->emergency_begun_ns.load() : 0, proven};
     bool const duplicate = source == StopSource::response ? stop_ == Stop::none : result.began_ns != 0 && result == last_stop_;
-    last_stop_ = result;
     if (duplicate) return;
+    // Only a result that the core has received may make a later notification a duplicate.
+    last_stop_ = result;
     stop_ = Stop::none;
     close_everything();
     callbacks_.stopped(event::EmergencyStopped{proven, message});

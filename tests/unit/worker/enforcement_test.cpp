@@ -109,6 +109,21 @@ TEST_F(EnforcementTest, LeftoversAreReportedAndSoIsTheirEnd) {
     EXPECT_FALSE(enforcement.has_leftovers());
 }
 
+// A worker that was frozen requests a stop before it reads the reports of the stop that the guard has completed meanwhile.
+TEST_F(EnforcementTest, AnOldReportOfLeftoversDoesNotHideTheEndOfTheRequestedStop) {
+    enforcement.begin_emergency_stop();
+    shared.emergency_done_ns = 6;
+    shared.emergency_begun_ns = 7;
+    enforcement.guard_reported_stop(false, "mount of nfs");
+    enforcement.guard_reported_stop(true, "");
+    shared.emergency_done_ns = 8;
+    while (loop.waiting() == 0) sched_yield();  // The response is handled before the last notification.
+    ASSERT_TRUE(loop.run_until([&] { return loop.waiting() == 0; }));
+    enforcement.guard_reported_stop(true, "");
+    EXPECT_THAT(results, ElementsAre(false, true));
+    EXPECT_FALSE(enforcement.has_leftovers());
+}
+
 TEST_F(EnforcementTest, TheEndOfAStopIsNotReportedWhileANewerOneRuns) {
     shared.emergency_done_ns = 6;
     shared.emergency_begun_ns = 7;
