@@ -1,6 +1,4 @@
 """One fault in one world: begun at a moment of no plan, ended again, and what a client and both kernels saw of it. Used by failover."""
-import contextlib
-import os
 import random
 import signal
 import threading
@@ -18,20 +16,6 @@ LIMIT_S = 45
 JUDGE_HOST = 10         # a MAC of nobody's: who looks for two owners mustn't tell the client where the address is
 BUSY_SHARE, BUSY_LEAST_MS = 0.1, 3.0  # late by so much of the blackout, and at least so much ...
 OTHERS_SHARE = 0.05                   # ... while others took so much of a processor: the machine was too busy
-
-
-@contextlib.contextmanager
-def standing_still(node):
-    """The lab needs about 30 ms to cut the cables and then kill a node. With a short timing, the node would win the quorum disk meanwhile."""
-    def freeze(value):
-        if node.cgroup:
-            with open(os.path.join(node.cgroup, "cgroup.freeze"), "w") as file:
-                file.write(value)
-    freeze("1")
-    try:
-        yield
-    finally:
-        freeze("0")
 
 
 class World:
@@ -72,8 +56,7 @@ class World:
 
     def power_cut(self, node):
         with self.power:
-            with standing_still(node):
-                when = node.power_cut() if node.on() else boot_ms()
+            when = node.power_cut(at_once=True) if node.on() else boot_ms()
             if node.name in self.watches:
                 self.watches.pop(node.name).stop(when)
             return when

@@ -110,19 +110,30 @@ class Node:
             with open(os.path.join(self.cgroup, "cgroup.procs"), "w") as file:
                 file.write("0")
 
-    def power_cut(self):
+    def power_cut(self, at_once=False):
         """Its cables are dead and its processes gone in the same instant, without a last word. The time of it (boot_ms).
-        The packets are dropped in the switch, in one transaction: a port set down is carrier loss, which a live node still tells the other."""
+        The packets are dropped in the switch, in one transaction: a port set down is carrier loss, which a live node still tells the other.
+        That takes about 30 ms, in which a node with a very short timing would win the quorum disk. at_once freezes the node for that time."""
         with self.data_disk.losing_power() if self.data_disk else contextlib.nullcontext():
-            return self._lose_power()
+            return self._lose_power(at_once and self.cgroup)
 
-    def _lose_power(self):
+    def _freeze_cgroup(self, frozen):
+        with open(os.path.join(self.cgroup, "cgroup.freeze"), "w") as file:
+            file.write(str(int(frozen)))
+
+    def _lose_power(self, freeze=False):
         dead = [f'{direction} "{self.port(link)}" drop' for link in (0, 1) for direction in ("iifname", "oifname")]
         when = boot_ms()
+        if freeze:
+            self._freeze_cgroup(True)
         self.lab.add_faults(dead)
         if self.lab.shared:
             self.lab.shared.power_cut(self.name)
+        for each in self.processes() if freeze else []:  # The end of PID 1 would kill them only after the thaw.
+            signal_process(each.pid, signal.SIGKILL)
         end_process(self.init)
+        if freeze:
+            self._freeze_cgroup(False)
         end_process(self.entered, signal.SIGCONT)  # nsenter stops with a frozen clusterd, and would leave it unreaped, which the namespace waits for
         self.lab.drop_hanging(self.name)
         wait_for(f"{self.name} to be off", lambda: not alive(self.init) and not alive(self.holder))
