@@ -358,7 +358,7 @@ def lose_guard(world, node, how, limit):
     say(f"restarted by systemd after {time.monotonic() - began:.1f} s")
     left = [pid for pid in pids if node.run(["test", "-d", f"/proc/{pid}"], check=False).returncode == 0]
     expect(not left, "none of the processes that were", [node.run(["ps", "-fp", str(pid)], check=False).stdout for pid in left])
-    wait_for("the client to see it", lambda: any(each["event"] == "silent" for each in probe.history()))
+    expect("The other node can take over at once" in node.journal("-n", "20"), "the clean-up has told the peer", node.journal("-n", "20"))
     wait_active(node)
     probe.wait_served()
     owner = settled(world)

@@ -62,7 +62,7 @@ Effects Farewell::step(Now now, Event const& event) {
     if (auto const* received = std::get_if<event::HeartbeatReceived>(&event)) hear(received->heartbeat);
     if (progress_ == Progress::marking) mark(now, event, out);
     if (now.mono >= next_tick_) {
-        next_tick_ = now.mono + timing_.heartbeat;
+        next_tick_ = std::min(now.mono + timing_.heartbeat, until_);
         owes_heartbeat_ = true;
     }
     // The peer that reads the slot without the mark would look again only after a tenth of a permit.
@@ -85,6 +85,8 @@ void Farewell::mark(Now now, Event const& event, Effects& out) {
     } else if (auto const* cycle = std::get_if<event::CycleDone>(&event)) {
         if (cycle->ok) {
             progress_ = Progress::marked;
+            until_ = std::min(until_, now.mono + 3 * timing_.heartbeat);  // If the peer is down, the restart must not wait long.
+            next_tick_ = std::min(next_tick_, until_);
             return;
         }
         membership_.on_cycle(now, *cycle, wanted);

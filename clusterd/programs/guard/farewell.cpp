@@ -34,7 +34,7 @@ void record_own_cgroup() {
     if (g.cgroup.empty()) return;
     int const fd = open(record.s, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0 || write(fd, g.cgroup.s, std::strlen(g.cgroup.s)) < 0)
-        log(Level::warning, "cannot write %s: %s. If clusterd is killed, the other node waits for the permit to expire", record.s,
+        log(Level::warning, "cannot write %s: %s. If clusterd is killed, the other node cannot take over early", record.s,
             strerror(errno));
     if (fd >= 0) close(fd);
 }
@@ -55,7 +55,7 @@ void run_farewell() {
     if (fcntl(g.lock_fd, F_SETFD, 0) == 0 && setenv("CLUSTERD_GUARD_FAREWELL", lock.s, 1) == 0)
         execl(program.s, program.s, "--node", g.options.node.s, "--state-dir", g.options.state_dir.s, "--run-dir",
               g.options.run_dir.s, "--key", g.options.key.s, "--log-format", log_format_name(), nullptr);
-    log(Level::warning, "cannot run %s: %s. The other node waits for the permit to expire", program.s, strerror(errno));
+    log(Level::warning, "cannot run %s: %s. The other node cannot take over early", program.s, strerror(errno));
 }
 
 }  // namespace clusterd::guard

@@ -119,16 +119,18 @@ void end_if_ours(Running const& process, void*) {
 // Some servers' children overwrite their environment. They can be found only while their recorded ancestor lives.
 void end_unmarked_descendants() {
     auto const end_if_unmarked = [](Running const& process, void*) {
-        if (process.pid != getpid() && has_variable(process.pid, swept.mark) == Has::no && signal_exactly(process, SIGKILL)) ++swept.killed;
+        if (process.pid == getpid() || has_variable(process.pid, swept.mark) != Has::no || !signal_exactly(process, SIGKILL)) return;
+        ++swept.killed;
+        if (swept.n_recorded < 1024) swept.recorded[swept.n_recorded++] = process;  // The sweep then waits for its end.
     };
-    for (int i = 0; i < swept.n_recorded; ++i) {
+    for (int i = 0, recorded = swept.n_recorded; i < recorded; ++i) {
         Running now;
         if (look_up(swept.recorded[i].pid, now) && now.start == swept.recorded[i].start) for_each_descendant(now.pid, 0, end_if_unmarked, nullptr);
     }
 }
 
 bool end_processes(char const* cgroup_base) {
-    if (!cgroup_base[0]) end_unmarked_descendants();
+    end_unmarked_descendants();  // Even with a cgroup, because a login session (su) moves processes out of it.
     std::int64_t const began = boot_now(), until = began + sweep_limit;
     for (;;) {
         swept.alive = swept.unsure = 0;

@@ -1,12 +1,14 @@
 """All of clusterd is killed on a machine that keeps running, and `clusterd --clean-up` follows, as it does in the systemd unit.
 
-The permit is a minute long, so a takeover within these scenarios cannot be due to its expiry."""
+Where the permit is a minute long, a takeover within the scenario cannot be due to its expiry."""
 import signal
 
 import config
 from node import WITH_CLEAN_UP
 from runner import scenario
 from tools import signal_process, wait_for
+
+ESCAPING_GROUP = '  <group name="batch"><process name="batch-job" command="/bin/sh /run/lab/batch.sh"/></group>\n'
 
 
 def log_of(node):
@@ -59,12 +61,31 @@ def killed_owner_in_doubt_writes_no_mark(run):
     wait_for("the owner to know of the maintenance", lambda: "maintenance" in owner.ctl("status", check=True).stdout)
     said = kill_clusterd(owner)
     run.step(said)
-    run.expect("must wait for the permit to expire" in said and "maintenance" in said, f"the clean-up said: {said}")
+    run.expect("cannot let the other node take over early" in said and "maintenance" in said, f"the clean-up said: {said}")
     run.expect(not standby.has_address(), "the standby has taken over")
     owner.start(under=WITH_CLEAN_UP)
     wait_for("the nodes to join", lambda: run.permit(owner) == "joined", limit=90)
     owner.ctl("maintenance", "off", "web", check=True)
     run.settled()
+
+
+@scenario(fresh=True, extra=ESCAPING_GROUP, **config.PATIENT)
+def killed_owner_ends_what_left_its_cgroup(run):
+    """A resource's child has left the cgroup and has cleared its environment, as under `su -`. The clean-up still kills it."""
+    def escaped():
+        return [(node, each) for node in (run.alpha, run.beta) for each in node.processes("sleep") if "86399" in each.arguments]
+    for node in (run.alpha, run.beta):
+        with open(f"{node.directory}/batch.sh", "w") as script:
+            script.write("env -i /bin/sleep 86399 &\nwait\n")
+    start_as_units(run)
+    node, child = wait_for("the child to run", escaped)[0]
+    with open(f"{node.cgroup}/cgroup.procs", "w") as cgroup:
+        cgroup.write(str(child.pid))
+    kill_clusterd(node)
+    run.expect(child.pid not in [each.pid for _, each in escaped()], "the child has survived the clean-up")
+    node.start(under=WITH_CLEAN_UP)
+    run.settled()
+    node.ctl("offline", "batch", check=True)
 
 
 @scenario(fresh=True)

@@ -75,6 +75,17 @@ TEST(Farewell, WithoutTheQuorumDiskThePeerWaitsForThePermit) {
     EXPECT_TRUE(pair.web_on(b));
 }
 
+TEST(Farewell, DoesNotHoldUpTheRestartIfThePeerIsDown) {
+    Pair pair(config());
+    pair.c.power_cut(b);
+    pair.run(5 * s);
+    pair.c.kill_service(a);
+    pair.c.clean_up(a);
+    pair.run(200 * ms);
+    EXPECT_TRUE(clean_up_wrote_mark(pair));
+    EXPECT_FALSE(pair.c.machine(a).has_process());
+}
+
 TEST(Farewell, AnEmptiedStateDirectoryWritesNoMark) {
     Pair pair(config());
     pair.run(10 * s);

@@ -13,14 +13,16 @@ using namespace std::chrono_literals;
 
 constexpr Duration way = 200us;  // of a packet
 
-Now at_moment(Instant t) { return {t, 0, 0}; }
+Now at_moment(Instant t) {
+    return {t, 0, 0};
+}
 
 struct Side {
     explicit Side(NodeIndex n, Instant began) : membership({n, at(n) + 1u, 0, false}, {}, at_moment(began)) {}
     Membership membership;
     int by_itself = 0, sent = 0;  // wake-ups for nothing but its own heartbeat; heartbeats
     Instant last;
-    Duration longest{0};  // from one heartbeat to the next
+    Duration longest{0};                                  // from one heartbeat to the next
     std::optional<std::pair<Instant, Heartbeat>> coming;  // to it
 };
 
@@ -29,8 +31,10 @@ struct Exchange {
 
     void step(Side& side, Side& peer, std::optional<Heartbeat> const& heard) {
         Effects out;
-        if (heard) side.membership.on_heartbeat(at_moment(now), *heard, out);
-        else side.membership.advance(at_moment(now), out);
+        if (heard)
+            side.membership.on_heartbeat(at_moment(now), *heard, out);
+        else
+            side.membership.advance(at_moment(now), out);
         for (auto const& effect : out)
             if (auto const* beat = std::get_if<effect::SendHeartbeat>(&effect)) {
                 if (side.sent++ > 0) side.longest = std::max(side.longest, now - side.last);
@@ -48,8 +52,10 @@ struct Exchange {
             }
             now = next;
             for (auto [side, peer] : {std::pair{&a, &b}, std::pair{&b, &a}}) {
-                if (side->coming && side->coming->first <= now) step(*side, *peer, std::exchange(side->coming, {})->second);
-                else if (side->membership.next_wakeup(at_moment(now)) <= now) step(*side, *peer, {});
+                if (side->coming && side->coming->first <= now)
+                    step(*side, *peer, std::exchange(side->coming, {})->second);
+                else if (side->membership.next_wakeup(at_moment(now)) <= now)
+                    step(*side, *peer, {});
             }
         }
     }

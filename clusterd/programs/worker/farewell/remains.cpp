@@ -24,7 +24,8 @@ std::string attribute_of(ResourceSpec const& resource, std::string const& name) 
 bool has_verifiable_type(ResourceSpec const& resource) {
     if (resource.type == "filesystem") return attribute_of(resource, "type") == "ext4" || attribute_of(resource, "type") == "xfs";
     if (resource.type == "dummy") return attribute_of(resource, "state-file").empty();
-    return resource.type == "ip-address" || resource.type == "process" || resource.type == "service" || resource.type == "disk";
+    if (resource.type == "service") return attribute_of(resource, "unit").ends_with(".service");  // not a timer or a socket
+    return resource.type == "ip-address" || resource.type == "process" || resource.type == "disk";
 }
 
 Result<Done> close_gate(gate::Netlink& nftables, NodeIndex self) {
@@ -73,7 +74,8 @@ Result<Done> verify_units(std::vector<std::string> const& units, Instant deadlin
         while (true) {
             auto const state = (*systemd)->state(unit);
             if (state && state->ended() && !state->job) break;
-            if (!state || boot_now() >= deadline) return Error{"systemd has not confirmed that " + unit + " is stopped"};
+            if (!state || state->sub == "exited" || boot_now() >= deadline)
+                return Error{"systemd has not confirmed that " + unit + " is stopped"};
             std::this_thread::sleep_for(std::chrono::milliseconds(2));
         }
     }
@@ -87,7 +89,7 @@ Result<Done> verify_all_stopped(Spec const& spec, NodeIndex self, Loop& loop, ga
     for (GroupSpec const& group : spec.groups) {
         for (ResourceSpec const& resource : group.resources) {
             if (!has_verifiable_type(resource))
-                return Error{"the clean-up cannot verify that the " + resource.type + " resource " + resource.name + " is stopped"};
+                return Error{"it cannot verify that the " + resource.type + " resource " + resource.name + " is stopped"};
             if (resource.type == "service") units.push_back(attribute_of(resource, "unit"));
             if (resource.type != "filesystem") continue;
             if (auto unmounted = verify_unmounted(attribute_of(resource, "mount")); !unmounted) return unmounted;

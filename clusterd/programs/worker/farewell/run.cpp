@@ -97,11 +97,12 @@ private:
             finish("info", recorded + ". The other node can take over at once");
         if (farewell_->progress() == Farewell::Progress::marked) finish("info", recorded + ". The other node did not respond");
         std::string const problem = disk_->health().message;
-        give_up("the quorum disk cannot be used" + (problem.empty() ? "" : " (" + problem + ")"));
+        give_up(problem.empty() ? "the quorum disk did not confirm the write in time"
+                                : "the quorum disk cannot be used: " + problem);
     }
 
     [[noreturn]] void give_up(std::string const& why) const {
-        finish("warning", "the other node must wait for the permit to expire before it takes over, because " + why);
+        finish("warning", "the clean-up cannot let the other node take over early, because " + why);
     }
 
     // No destructor runs, because a thread may be waiting for the disk.
