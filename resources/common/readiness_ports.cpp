@@ -1,5 +1,6 @@
 // Finds programs on the standby that listen on a port which the resource will need. The ports are those of `ready` and of the
 // health checks that are aimed at the resource itself.
+#include "clusterd/core/model/warm.hpp"
 #include "config/attributes.hpp"
 #include "config/types.hpp"
 #include "config/values.hpp"
@@ -58,6 +59,7 @@ void report_listeners(char const* table, NeededPorts& ports, Inspection& found) 
 }  // namespace
 
 void inspect_ports(ResourceSpec const& resource, InspectionRequest const& request, Inspection& found) {
+    if (is_clone(resource)) return;  // It listens on the standby itself, and a failed start there is reported as such.
     NeededPorts ports;
     if (auto const ready = parse_ready(Attributes(resource.attributes).text("ready")); ready && ready->port != 0)
         ports[ready->port] = true;

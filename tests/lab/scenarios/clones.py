@@ -36,6 +36,8 @@ def begin(run):
     wait_for("both nodes to be up", lambda: all(each["state"] == "up" for each in run.view(run.alpha)["nodes"]), 60)
     wait_for("the nodes to join", lambda: run.permit(run.alpha) == run.permit(run.beta) == "joined", 60)
     wait_for("beta's nginx to respond", lambda: page(run, f"{config.SERVICE_NET}.2") == "beta", 60)
+    readiness = run.alpha.ctl("check-standby").stdout
+    run.expect("another program is listening" not in readiness, f"the clone is taken for another program:\n{readiness}")
 
 
 def page(run, address):
