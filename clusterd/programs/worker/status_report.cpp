@@ -205,9 +205,11 @@ void StatusReport::add_node_warnings(Now now, Status& status) const {
     from_.hooks.add_warnings(status);
     for (Reason const& warning : start_warnings_) status.warn(Cause::start_warning, text_of(warning));
     if (status.facts.has_state) from_.config_file.warn(from_.node.config()->hash, status);
-    if (from_.enforcement.gate().state() == Gate::State::active && !gate::pace_for(from_.node.timing().permit, gate::kernel_tick()).stays_open)
+    if (from_.enforcement.gate().state() == Gate::State::active &&
+        !gate::pace_for(from_.node.timing().permit, gate::kernel_tick()).stays_open)
         status.warn(Cause::start_warning,
-                    "The permit is too short for this kernel, whose timer ticks every " + std::to_string(to_ms(gate::kernel_tick())) +
+                    "The permit is too short for this kernel, whose timer ticks every " +
+                        std::to_string(to_ms(gate::kernel_tick())) +
                         " ms. The address firewall may close between two renewals, and clients then lose requests.",
                     "Raise the attribute 'permit' of <timing>, or use a kernel with a higher CONFIG_HZ.");
     warn_unless_empty(status, Cause::clock_rate, from_.heartbeats.clock_rate_warning());

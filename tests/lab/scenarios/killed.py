@@ -34,7 +34,7 @@ def kill_clusterd(node):
 
 @scenario(fresh=True, permit="1min")
 def killed_owner_hands_over_at_once(run):
-    """The clean-up stops nginx, removes the address and writes the stop mark. The peer takes over long before the permit expires."""
+    """The clean-up stops nginx, removes the address and writes the stop mark. The peer takes over before the permit expires."""
     owner = start_as_units(run)
     standby = run.beta if owner is run.alpha else run.alpha
     with run.watching() as probe:

@@ -54,5 +54,5 @@ mutant("newest-decision-wins-a-reunion", "The newer of two decisions that were m
        (REUNION, "if («decided_for_both») return result;", "true"))
 mutant("fence-order-from-an-uncommitted-decision", "The leader takes the fencing order from a decision that the follower may lack.",
        (WATCH, "if («proposed_here && fences_second(*acting, node_.self()) != goes_second»)", "false"))
-mutant("killed-groups-count-as-online", "A node whose permit has expired reports its groups as online, and displaces the new owner.",
+mutant("killed-groups-count-as-online", "A node without a permit reports its groups as online, and displaces the new owner.",
        ("node.cpp", "Kind::gateway && «!still_serves»)", "false"))

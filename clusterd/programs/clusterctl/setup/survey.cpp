@@ -124,7 +124,8 @@ void choose_timing(Session& session) {
     if (choice.empty()) {
         TimingProposal const proposal = proposed_timing(delays, session.facts, session.plan.vote);
         session.dialog.say(fmt::format("Setup proposes the timing '{}'. {}", proposal.choice, proposal.reason));
-        choice = session.dialog.ask("Timing (default, fast, ultra, vm, wan, or a permit such as 3s)", proposal.choice, check_timing);
+        choice =
+            session.dialog.ask("Timing (default, fast, ultra, vm, wan, or a permit such as 3s)", proposal.choice, check_timing);
     }
     session.plan.timing = value_or_stop(parse_timing_choice(choice));
     if (timing_is_enough(session.plan.timing, delays)) return;
