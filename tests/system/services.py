@@ -168,7 +168,7 @@ def frozen_worker(world):
     node.signal(worker, signal.SIGSTOP)
     wait_for("the unit's cgroup to be empty", lambda: not in_unit(node))
     wait_for("the filesystem to be unmounted", lambda: not mounted(node))
-    say([str(each["MESSAGE"]) for each in node.journal_objects() if "all resources were stopped" in str(each["MESSAGE"])][-1])
+    say(wait_for("the guard's report", lambda: [line for line in node.journal().splitlines() if "all resources were stopped" in line])[-1])
     probe.wait_served("alpha")
     probe.watch(1)
     expect(not in_unit(node), "systemd didn't start it again", in_unit(node))
@@ -178,7 +178,7 @@ def frozen_worker(world):
 
 
 def killed_guard(world):
-    """Guard and worker are killed: systemd starts clusterd anew, and its sweep ends the unit before anything is decided."""
+    """Guard and worker are killed: the clean-up ends the unit, unmounts the filesystem and lets the peer take over."""
     node = world["alpha"]
     probe = Probe(world, ADDRESS)
     old = in_unit(node)
@@ -189,6 +189,9 @@ def killed_guard(world):
     moved(probe.stop())
     say(f"the group is on {owner}")
     expect(any("did not shut down cleanly" in str(each["MESSAGE"]) for each in node.journal_objects()), "the guard says that it swept", node.journal("-n", "20"))
+    verdict = wait_for("the clean-up's result", lambda: [line for line in node.journal().splitlines() if "the clean-up" in line])[-1]
+    say(verdict)
+    expect("can take over at once" in verdict and not mounted(node), "the clean-up has verified the unit and the mount", verdict)
 
 
 def reload(world):
