@@ -94,10 +94,11 @@ bool Membership::less_fit() const {
 Instant Membership::last_moment_to_claim() const { return permit_end_ - around.timing.kill - around.timing.heartbeat - 3 * cycle_p99(); }
 
 Instant Membership::preference_deadline() const {
-    Instant until = r_last_ + P() - around.timing.heartbeat - 3 * cycle_p99();
-    if (around.anything_online) until = std::min(until, last_moment_to_claim());
-    if (terms_.durable().alone < terms_.claim() || terms_.claim() <= terms_.foreign()) until = until - fsync_p99();
-    return until;
+    // Waiting too long only delays a takeover, so one slow request in the past must not end the wait and stop a healthy owner.
+    Instant const for_takeover = r_last_ + P() - around.timing.heartbeat - 3 * disk_.last_latency();
+    if (!around.anything_online) return for_takeover;
+    bool const stored = terms_.durable().alone >= terms_.claim() && terms_.claim() > terms_.foreign();
+    return std::min(for_takeover, last_moment_to_claim() - (stored ? Duration{0} : fsync_p99()));
 }
 
 Instant Membership::takeover_at() const {

@@ -145,6 +145,8 @@ mutant("retired-without-a-grant", "Joining retires the peer's alone-term, even w
        ("membership.hpp", "return alone_term < «terms_.granted()»;", "terms_.joined()"))
 mutant("less-fit-goes-at-once", "The less fit node does not let its peer claim the disk first.",
        (ARBITRATION, "if («less_fit() && y.beat < baseline_beat_ + 3») {", "false"))
+mutant("slowest-cycle-ends-the-wait", "The less fit node stops waiting for its peer because of one slow cycle in the past.",
+       (MEMBERSHIP, "- around.timing.heartbeat - 3 * «disk_.last_latency()»;", "cycle_p99()"))
 mutant("blank-disk-votes", "A quorum disk that the decision does not list gives permits.",
        (ARBITRATION, "if (now.mono < done.started + P() && «disk_is_a_vote()») renew_permit", "true"),
        (ARBITRATION, "if («!forced_ && !disk_is_a_vote()») return;", "false"))
