@@ -32,9 +32,7 @@ def kill_clusterd(node):
     return "".join(line for line in log_of(node)[before:].splitlines() if f"{node.name}-clean-up" in line)
 
 
-@scenario(fresh=True, permit="1min")
-def killed_owner_hands_over_at_once(run):
-    """The clean-up stops nginx, removes the address and writes the stop mark. The peer takes over before the permit expires."""
+def hands_over_at_once(run):
     owner = start_as_units(run)
     standby = run.beta if owner is run.alpha else run.alpha
     with run.watching() as probe:
@@ -50,6 +48,36 @@ def killed_owner_hands_over_at_once(run):
     run.expect("had already stopped the group" in events, f"the standby gives another reason for the takeover:\n{events}")
     owner.start(under=WITH_CLEAN_UP)
     run.settled(standby.name)
+
+
+@scenario(fresh=True, permit="1min")
+def killed_owner_hands_over_at_once(run):
+    """The clean-up stops nginx, removes the address and writes the stop mark. The peer takes over before the permit expires."""
+    hands_over_at_once(run)
+
+
+@scenario(fresh=True, disk="witness", permit="1min")
+def killed_owner_hands_over_through_a_witness(run):
+    """The same with a web server as the witness."""
+    hands_over_at_once(run)
+
+
+@scenario(fresh=True, older=True, permit="1min")
+def killed_beside_an_older_build(run):
+    """The same with a standby that runs an older build, which knows nothing of the clean-up."""
+    run.beta.install(run.older)
+    run.alpha.install(run.lab.bin_dir)
+    run.alpha.start(under=WITH_CLEAN_UP)
+    run.beta.start()
+    run.lab.running = True
+    run.settled("alpha")
+    with run.watching() as probe:
+        kill_clusterd(run.alpha)
+        probe.wait_served(by="beta", limit=40)
+        run.judge(probe)
+    run.alpha.start()
+    run.settled("beta")
+    run.lab.baseline = None  # Another build may have other files open.
 
 
 @scenario(fresh=True, permit="1min")
