@@ -66,10 +66,15 @@ bool CleanLeave::groups_remain() const {
     return peer_takes_groups() && std::any_of(node_.spec().groups.begin(), node_.spec().groups.end(), could_move);
 }
 
-// Whether a slow request hangs is known within one permit. If it does, the peer may need this node's vote.
+// Whether a slow request hangs is known within one permit. If it does, the peer may need this node's vote. The peer reads the disk
+// once a second at its own time, so its heartbeats may report the same hang that much later.
 bool CleanLeave::disk_may_be_hanging() const {
-    if (!node_.spec().quorum_disk || !membership_.disk_busy() || !membership_.disk_answers(node_.now)) return false;
-    return node_.now.mono - membership_.disk_busy_since() > node_.spec().timing.permit / 5;
+    if (!node_.spec().quorum_disk || !membership_.disk_busy()) return false;
+    Timing const& timing = node_.spec().timing;
+    Duration const busy_for = node_.now.mono - membership_.disk_busy_since();
+    if (membership_.disk_answers(node_.now)) return busy_for > timing.permit / 5;
+    Duration const peer_knows_after = timing.permit + std::chrono::seconds(1) + timing.suspect;
+    return membership_.peer().disk_ok && busy_for > timing.permit && busy_for <= peer_knows_after;
 }
 
 bool CleanLeave::waits_to_return_vote(Votes const& votes) {

@@ -111,6 +111,7 @@ def stopped_while_the_disk_hangs(run):
         wait_for("the hang to be noticed", lambda: run.view(run.beta)["quorum"]["state"] in ("slow", "failed"), limit=30)
         os.kill(run.beta.the("clusterd").pid, signal.SIGTERM)
         wait_for("beta's clusterd to end", lambda: not run.beta.processes("clusterd", "clusterd-worker", "cluster-agent"), limit=60)
+        wait_for("alpha to go on as the only vote", lambda: run.permit(run.alpha) == "alone", limit=30)
         run.beta.start()
         wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta), limit=30)
         run.lab.heal()

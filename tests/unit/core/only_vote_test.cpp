@@ -137,6 +137,25 @@ TEST(OnlyVote, AQuorumDiskThatHangsIsNotNeededEither) {
     }
 }
 
+// Each node reads the disk once a second at its own time, so the peer may report the hang up to a second later.
+TEST(OnlyVote, ALeaverWaitsUntilItsPeerCanKnowThatTheDiskHangs) {
+    for (Ns phase = 0; phase < 1 * s; phase += 100 * ms) {
+        Leaving p;
+        p.c.power_cut(b);  // The nodes' reads get out of step.
+        p.run(2500 * ms);
+        p.c.power_on(b);
+        p.run(90 * s);
+        p.run(phase);
+        for (auto& disk : p.c.conditions.disk) disk.hanging = true;
+        auto const disk_state = [&] { return p.c.machine(b).node->status({p.c.clock(b), 0, 0}).quorum.state; };
+        while (disk_state() != QuorumState::slow) p.run(10 * ms);
+        p.c.leave(b);
+        p.run(10 * s);
+        EXPECT_TRUE(p.c.machine(b).left);
+        EXPECT_TRUE(p.web_on(a)) << "the hang began at " << phase / ms << " ms";
+    }
+}
+
 // It failed while a node was away, and is back for the other one only, which doesn't lead.
 TEST(OnlyVote, ADiskThatHasNoVoteKeepsNobodyFromGoingOn) {
     Leaving p;
