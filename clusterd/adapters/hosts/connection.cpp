@@ -45,7 +45,8 @@ void Connection::open() {
 // The guard answers when an old host of that name has really ended, which one in a hung mount may never do: not on the loop.
 void Connection::call_guard(bool kill_first, Instant not_before) {
     opening_ = true;
-    if (!kill_first && loop_.now().mono < not_before) {
+    pausing_ = !kill_first && loop_.now().mono < not_before;
+    if (pausing_) {
         retry_ = loop_.at(not_before, [this] { call_guard(false, long_ago); });
         return;
     }
@@ -248,6 +249,14 @@ void Connection::look_if_gone() {
     if (!connected()) return;
     ssize_t const n = recv(fd_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
     if (n == 0 || (n < 0 && errno != EAGAIN && errno != EINTR)) lost(fmt::format("cluster-agent process {} exited unexpectedly", name_));
+}
+
+void Connection::end_pause() {
+    look_if_gone();
+    quick_ends_ = 0;
+    if (!pausing_ || retiring_) return;
+    retry_.reset();
+    call_guard(false, long_ago);
 }
 
 void Connection::lost(std::string const& why) {

@@ -52,6 +52,7 @@ public:
     bool busy_with(std::string const& resource) const { return of_resource_.contains(resource); }
     int kills() const { return kills_; }
     int ends() const { return ends_; }
+    bool pausing() const { return pausing_; }  // The host has exited too soon, so its next start is delayed.
 
     void open();                              // starts the host if need be; does nothing where that is under way or done
     void send(host::Message const& message);  // dropped where not connected: `connected` tells all anyway
@@ -59,6 +60,7 @@ public:
     void awaits(std::uint64_t ticket, InFlight action);  // what was begun by the worker before us
     bool finish(std::uint64_t ticket, InFlight& was);    // false: no such ticket
     void look_if_gone();                                 // the guard says that it ended
+    void end_pause();                                    // The host's exits so far were not crashes.
     void hung(std::string const& why);                   // something in it does: it is killed, and started again
     void retire();                                       // not needed any more: has it ended, and starts it no more
     bool retired() const { return *ended_; }             // that is done
@@ -89,7 +91,7 @@ private:
     std::shared_ptr<int> const alive_ = std::make_shared<int>(0);  // what was posted for us finds out whether we still are
 
     int fd_ = -1;
-    bool opening_ = false, welcomed_ = false, overflow_ = false, retiring_ = false;
+    bool opening_ = false, pausing_ = false, welcomed_ = false, overflow_ = false, retiring_ = false;
     Loop::HandlePtr readable_, writable_, timer_, retry_;
     Instant armed_ = forever;
     std::thread call_;

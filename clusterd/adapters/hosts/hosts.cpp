@@ -573,10 +573,14 @@ void Hosts::host_gone(std::string const& name) {
     if (it != impl_->connections.end()) it->second->look_if_gone();
 }
 
+void Hosts::emergency_stopped() {
+    for (auto const& [name, connection] : impl_->connections) connection->end_pause();
+}
+
 std::vector<Hosts::HostState> Hosts::states() const {
     std::vector<HostState> all;
     for (auto const& [name, c] : impl_->connections)
-        all.push_back({name, c->connected(), static_cast<int>(c->in_flight()), c->kills(), c->ends()});
+        all.push_back({name, c->connected(), static_cast<int>(c->in_flight()), c->kills(), c->ends(), c->pausing()});
     return all;
 }
 

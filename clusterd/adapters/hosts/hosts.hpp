@@ -75,6 +75,8 @@ public:
     void no_gate();
 
     void host_gone(std::string const& name);  // GuardEvent
+    // An emergency stop kills the hosts. Unlike after a crash, the new hosts must start without a delay.
+    void emergency_stopped();
 
     struct HostState {
         std::string name;
@@ -82,6 +84,7 @@ public:
         int in_flight = 0;
         int kills = 0;  // by us, because something hung
         int ends = 0;   // by itself
+        bool pausing = false;
     };
     std::vector<HostState> states() const;  // for status
 

@@ -269,7 +269,11 @@ void Worker::create_enforcement(guard::Shared* shared) {
                                        addresses_->keeper().nothing_online();
                                        connections_.keeper().nothing_online();
                                    },
-                               .stopped = [this](event::EmergencyStopped result) { queue_.dispatch(std::move(result)); },
+                               .stopped =
+                                   [this](event::EmergencyStopped result) {
+                                       hosts_->emergency_stopped();
+                                       queue_.dispatch(std::move(result));
+                                   },
                                .record = [this](effect::RecordEvent const& event) { recorder_.record(event); }});
 }
 

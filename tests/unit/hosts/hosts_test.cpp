@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 
@@ -220,6 +221,18 @@ TEST_F(WithAgents, AHostThatDiesIsReplacedAndWhatItWatchedIsFoundOutAgain) {
     EXPECT_EQ(state_after(4, ActionKind::probe, "same"), ResourceState::online);
     EXPECT_TRUE(events.empty()) << "nothing is told of what is as it was";
     EXPECT_EQ(kills(), 0);
+}
+
+TEST_F(WithAgents, EmergencyStopsDoNotDelayTheNextHost) {
+    resource("one");
+    begin(guard);
+    auto const pausing = [&] { return std::ranges::any_of(hosts->states(), &Hosts::HostState::pausing); };
+    for (std::uint64_t round = 1; round <= 5; ++round) {
+        ASSERT_EQ(state_after(round, ActionKind::probe, "one"), ResourceState::offline);
+        ASSERT_TRUE(guard.kill_host("drivers"));
+        hosts->emergency_stopped();
+        EXPECT_FALSE(pausing()) << "after emergency stop " << round;
+    }
 }
 
 TEST_F(WithAgents, AWorkerThatFollowsADeadOneMeetsTheSameHosts) {
