@@ -188,3 +188,8 @@ def remove_cgroup(path):
         except OSError:
             pass
     return not os.path.isdir(path)
+
+
+def real_time():
+    """A command prefix for a program that stands for hardware or another machine, and so does not wait for this one's processor."""
+    return ["chrt", "--rr", "1"] if run(["chrt", "--rr", "1", "true"], check=False).returncode == 0 else []

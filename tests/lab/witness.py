@@ -3,7 +3,7 @@ import os
 import signal
 
 import config
-from tools import alive, end_process, signal_process, wait_for
+from tools import alive, end_process, real_time, signal_process, wait_for
 
 
 class Witness:
@@ -18,7 +18,7 @@ class Witness:
         with open(conf, "w") as file:
             file.write(f'server.document-root = "{self.directory}/web"\nserver.port = 7781\nserver.modules = ("mod_webdav")\nserver.upload-dirs = ("{self.directory}")\n'
                        'mimetype.assign = ("" => "application/octet-stream")\nwebdav.activate = "enable"\n')
-        self.lab.start_holder(self.lab.client.command(["lighttpd", "-D", "-f", conf]), lambda who: setattr(self, "process", who))
+        self.lab.start_holder(self.lab.client.command([*real_time(), "lighttpd", "-D", "-f", conf]), lambda who: setattr(self, "process", who))
         wait_for("the witness to answer", lambda: self.lab.client.run(["curl", "-s", "--max-time", "5", config.WITNESS + "/"], check=False).returncode == 0, limit=30)
 
     def hang(self, hangs=True):

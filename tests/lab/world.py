@@ -14,8 +14,8 @@ from client import Client
 from mapped_disk import quorum_disks
 from node import Node
 from shared_disk import shared_disk
-from tools import (LabError, alive, cgroup2_mount, dies_with_us, end_process, environment, identity, namespace, remove_cgroup, run, start_time,
-                   wait_for)
+from tools import (LabError, alive, cgroup2_mount, dies_with_us, end_process, environment, identity, namespace, real_time, remove_cgroup, run,
+                   start_time, wait_for)
 from witness import Witness
 
 BASE = os.environ.get("CLUSTERD_LAB_DIR", "/tmp")
@@ -359,11 +359,6 @@ def clean(everything=False):
             if owner.isdigit() and start_time(owner) is None:
                 remove_cgroup(os.path.join(root, name))
     return removed, stuck
-
-
-def real_time():
-    """A command prefix for a program that stands for hardware: a real disk does not wait for the processor."""
-    return ["chrt", "--rr", "1"] if run(["chrt", "--rr", "1", "true"], check=False).returncode == 0 else []
 
 
 def come_first():

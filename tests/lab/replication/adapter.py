@@ -4,6 +4,11 @@ import config
 DATA = "/run/data"  # Each node mounts its own data disk here.
 
 
+def timing_element(permit_s):
+    """With a long permit, `suspect` is longer too, so that a short stall of the machine does not outdate the replica."""
+    return f'<timing permit="{round(permit_s * 1000)}ms" suspect="{700 if permit_s >= 2 else 300}ms"/>'
+
+
 class Adapter:
     """A subclass describes the resource and acts as its client. Every client call must end within about 15 seconds."""
 
@@ -34,7 +39,7 @@ class Adapter:
             f'<link address="{config.SERVICE_NET}.{host}"/> </node>\n' for host, name in enumerate(config.NODES, 1))
         return f"""<cluster name="lab" version="1">
 {nodes}  <quorum disk="{quorum}"/>
-  <timing permit="{round(self.permit_s * 1000)}ms"/>
+  {timing_element(self.permit_s)}
   <group name="{self.group}" preferred="alpha" failback="never" failover-limit="100">
     {self.resource_xml()}
     <ip-address name="{self.resource}-ip" address="{config.ADDRESS}/24" interface="eth0" depends="{self.resource}"/>

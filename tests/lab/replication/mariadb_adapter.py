@@ -5,7 +5,7 @@ import shutil
 import sys
 
 import config
-from replication.adapter import DATA, Adapter
+from replication.adapter import DATA, Adapter, timing_element
 from tools import Skip
 
 DEBIAN_MODULES = "/usr/lib/python3/dist-packages"
@@ -153,6 +153,6 @@ class RecipeAdapter(DebianAdapter):
         for old, new in (("192.168.50.", f"{config.HEARTBEAT_NET}."), ("10.0.0.100", config.ADDRESS),
                          ("10.0.0.1", f"{config.SERVICE_NET}."), ('name="shop"', 'name="lab"'),
                          ("/etc/clusterd/secrets/mariadb", PASSWORD_FILE),
-                         ('/dev/disk/by-id/scsi-36001405a"/>', f'{quorum}"/> <timing permit="{self.permit_s}s"/>')):
+                         ('/dev/disk/by-id/scsi-36001405a"/>', f'{quorum}"/> {timing_element(self.permit_s)}')):
             text = text.replace(old, new)
         return text

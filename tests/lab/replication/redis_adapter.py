@@ -8,7 +8,7 @@ import re
 import sys
 
 import config
-from replication.adapter import DATA, Adapter
+from replication.adapter import DATA, Adapter, timing_element
 
 SERVER = os.environ.get("LAB_REDIS_SERVER", "/usr/bin/redis-server")
 PASSWORD = "a \"quoted\" pass\\word #1"
@@ -36,7 +36,7 @@ def example_xml(name, quorum, permit_s):
     """An example for a busy machine: the permit is longer, and a slow replica is not marked as outdated so soon."""
     with open(f"{REPOSITORY}/config/examples/{name}.xml") as file:
         text = in_lab(file.read())
-    text = re.sub(r"<quorum [^>]*>", f'<quorum disk="{quorum}"/> <timing permit="{permit_s}s"/>', text)
+    text = re.sub(r"<quorum [^>]*>", f'<quorum disk="{quorum}"/> {timing_element(permit_s)}', text)
     return text.replace("<redis ", f'<redis max-loss="20s" program="{SERVER}" ')
 
 

@@ -95,7 +95,7 @@ def held_up(node):
     return int(counts["+Inf"]) - int(counts["0.25"])
 
 
-@scenario()
+@scenario(permit="3s")  # The test itself may be late when it ends the pause.
 def daemon_delay_above_suspect(run):
     """The worker of each node held up for longer than `suspect` and less than a permit: the peer suspects, and nothing moves; the node that
     was paused doesn't cast a verdict on its peer. Not a request is lost."""

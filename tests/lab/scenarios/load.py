@@ -3,10 +3,22 @@ import os
 import shutil
 import signal
 import subprocess
+import sys
 
 from many import apply_file, started, wait_online, write_file
 from runner import scenario
-from tools import Skip, dies_with_us, environment, wait_for
+from tools import Skip, dies_with_us, environment, real_time, wait_for
+
+# No load delays a process of the highest real-time priority, so a gap means that a hypervisor has paused the whole machine.
+PAUSE_WATCH = """import os, sys, time
+os.sched_setaffinity(0, {int(sys.argv[1])})
+last = time.monotonic()
+while True:
+    time.sleep(0.01)
+    previous, last = last, time.monotonic()
+    if last - previous > 0.2:
+        open(sys.argv[2], "w").close()
+"""
 
 
 class Load:
@@ -16,6 +28,9 @@ class Load:
         self.run, self.started = run, []
 
     def __enter__(self):
+        self.pause_mark = os.path.join(self.run.lab.base, "machine-paused")
+        for cpu in os.sched_getaffinity(0) if real_time() else ():
+            self.start(["chrt", "--fifo", "99", sys.executable, "-c", PAUSE_WATCH, str(cpu), self.pause_mark])
         for _ in range(4):
             self.start(["sh", "-c", "while :; do :; done"])
         self.file = os.path.join(self.run.lab.base, "load.dat")
@@ -31,6 +46,9 @@ class Load:
         self.started.append(subprocess.Popen(arguments, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env=environment(),
                                              preexec_fn=lambda: (dies_with_us(), os.setpriority(os.PRIO_PROCESS, 0, 0)), cwd=self.run.lab.base,
                                              start_new_session=True))
+
+    def machine_paused(self):
+        return os.path.exists(self.pause_mark)
 
     def all_run(self):
         return all(each.poll() is None for each in self.started)
@@ -57,11 +75,12 @@ def starved(run):
         def looks():
             if not load.all_run():
                 raise RuntimeError("a part of the load has ended: this shows nothing")
-            return all(run.permit(node) == "joined" for node in (run.alpha, run.beta))
+            return all(run.permit(node) == "joined" for node in (run.alpha, run.beta)) or load.machine_paused()
         probe.hold(seconds, looks)
     run.settled("alpha")
     after = run.view(run.alpha)
-    run.expect(before["term"] == after["term"], f"the pair has parted: term {before['term']} became {after['term']}")
+    run.notes["machine_paused"] = load.machine_paused()
+    run.expect(before["term"] == after["term"] or load.machine_paused(), f"the pair has parted: term {before['term']} became {after['term']}")
     for node in (run.alpha, run.beta):
         timing = node.timing()
         run.numbers[f"{node.name}_margin_ms"] = timing["worst_margin_ms"]

@@ -106,8 +106,10 @@ def a_predecessor_cannot_stop_the_waiting(pair, primary):
     with connect(pair, primary, application_name="clusterd-control") as stale:
         for host in primary.processes("cluster-agent"):
             signal_process(host.pid, signal.SIGKILL)
-        signal_server(pair, pair.other(primary), signal.SIGKILL)
-        await_outdated(pair, pair.other(primary))
+        replica = pair.other(primary)
+        signal_server(pair, replica, signal.SIGSTOP)  # A killed replica could be current again before the first look.
+        await_outdated(pair, replica)
+        signal_server(pair, replica, signal.SIGKILL)
         pair.settle(primary.name)
         with contextlib.suppress(LabError):
             stale.query("ALTER SYSTEM SET synchronous_standby_names = ''")
