@@ -16,7 +16,9 @@ bool Cluster::active(NodeIndex n, std::string const& resource) const {
     if (m.powered && found != m.running.end() && waits_for_fence(*found->second.spec)) return found->second.truth != Truth::off;
     if (found != m.running.end() && found->second.spec->traits.replicated && !permitted(n)) return false;  // the gate covers its port
     if (!m.powered || excused(n) || found == m.running.end() || found->second.truth == Truth::off || found->second.truth == Truth::dying) return false;
-    if (found->second.address) return !found->second.gate_shut && clock(n) < m.permit_end - std::chrono::milliseconds(15);
+    // This is the smallest margin that the real gate uses for the permit, on any kernel.
+    Duration const margin = std::clamp<Duration>(m.timing.permit / 20, std::chrono::milliseconds(3), std::chrono::milliseconds(15));
+    if (found->second.address) return !found->second.gate_shut && clock(n) < m.permit_end - margin;
     return m.guard && !(m.guard_frozen && clock(n) >= m.permit_end);
 }
 

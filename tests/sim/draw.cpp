@@ -16,6 +16,11 @@ Timing timing_of(std::string const& profile) {
         t.suspect = milliseconds(100);
         t.permit = milliseconds(300);
         t.kill = milliseconds(80);
+    } else if (profile == "ultra") {
+        t.heartbeat = milliseconds(2);
+        t.suspect = milliseconds(8);
+        t.permit = milliseconds(30);
+        t.kill = milliseconds(6);
     } else if (profile == "wan") {
         t.heartbeat = seconds(1);
         t.suspect = seconds(5);
@@ -400,6 +405,8 @@ void crowd(Scenario& s) {
 
 }  // namespace
 
+static bool is_ultra_seed(std::uint64_t seed) { return seed >= 600'000'000'000 && seed < 700'000'000'000; }
+
 Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_days) {
     Random r(seed * 2 + 1);
     Scenario s;
@@ -408,7 +415,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     bool const crowded = seed >= first_crowded_seed;
     s.mode = die < 7 || crowded ? Mode::storm : die == 7 ? Mode::disk_only : die == 8 ? Mode::link_only : Mode::calm;
     auto const profile = r.below(6);
-    Timing const timing = timing_of(profile == 0 ? "fast" : profile <= 3 ? "default" : "wan");
+    Timing const timing = timing_of(is_ultra_seed(seed) ? "ultra" : profile == 0 ? "fast" : profile <= 3 ? "default" : "wan");
     s.setup.seed = seed;
     s.resource_trouble = s.mode == Mode::storm && r.chance(0.4);
     s.setup.config = sample_config(timing, &r);

@@ -158,6 +158,9 @@ TEST(Timing, TheRequiredInequalityIsAnErrorTheWantedOneAWarning) {
     EXPECT_NE(told(parse_config(cluster("<timing permit='850ms'/>"), "f")), "");
     EXPECT_EQ(told(parse_config(cluster("<timing permit='851ms'/>"), "f")), "");
     EXPECT_NE(told(parse_config(cluster("<timing suspect='149ms'/>"), "f")).find("less than three heartbeats"), std::string::npos);
+    EXPECT_EQ(told(parse_config(cluster("<timing profile='ultra' permit='28ms'/>"), "f")), "");
+    EXPECT_NE(told(parse_config(cluster("<timing profile='ultra' permit='27ms'/>"), "f")).find("permit (27ms) is shorter than 28ms"),
+              std::string::npos);
 }
 
 TEST(Telling, MetricsHaveAPortOnlyWhereItIsAskedFor) {
