@@ -110,6 +110,20 @@ TEST(SetupPlan, TheTimingFollowsTheMeasurementsAndTheKindOfMachine) {
     }
 }
 
+TEST(SetupPlan, UltraNeedsAFastDiskAndAPromptScheduler) {
+    using std::chrono::microseconds;
+    auto const is_enough = [](microseconds disk_sync, microseconds scheduling) {
+        Delays delays;
+        delays.round_trip = delays.vote = microseconds(200);
+        delays.disk_sync = disk_sync;
+        delays.scheduling = scheduling;
+        return timing_is_enough(*parse_timing_choice("ultra"), delays);
+    };
+    EXPECT_TRUE(is_enough(microseconds(300), microseconds(300)));
+    EXPECT_FALSE(is_enough(microseconds(5000), microseconds(300)));
+    EXPECT_FALSE(is_enough(microseconds(300), microseconds(3000)));
+}
+
 TEST(SetupPlan, ProposedNamesAreValidAndDifferFromTheNodes) {
     PairFacts facts = sample_machines();
     facts[0].name = "nginx";
