@@ -56,6 +56,8 @@ QuorumState quorum_state(Membership const& m, Spec const& spec, Now now, Decisio
     if (!m.disk_usable()) return QuorumState::failed;
     if (acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id() && !has_one_vote(*acting)) return QuorumState::failed;
     if (m.disk_busy() && now.mono - m.disk_busy_since() > spec.timing.permit / 5) return QuorumState::slow;
+    // A joined node only reads. Its cycles may be days old, so they count only while the reads are slow too.
+    if (m.role() == Role::joined && m.disk_took() <= spec.timing.permit / 5) return QuorumState::ok;
     return m.cycle_p99() > spec.timing.permit / 5 ? QuorumState::slow : QuorumState::ok;
 }
 
