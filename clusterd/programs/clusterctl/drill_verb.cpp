@@ -80,6 +80,7 @@ public:
         kill(pid_, SIGCONT);
         std::signal(SIGTSTP, SIG_DFL);
     }
+    bool has_ended() const { return kill(pid_, 0) != 0 && errno == ESRCH; }
     Frozen(Frozen const&) = delete;
     Frozen& operator=(Frozen const&) = delete;
 
@@ -87,7 +88,8 @@ private:
     pid_t pid_;
 };
 
-void wait_online(Daemon& daemon, Options const& options, std::string const& group, std::string const& node) {
+// With `restarted`, the group may also have come back on this node, and then there is nothing to wait for.
+void wait_online(Daemon& daemon, Options const& options, std::string const& group, std::string const& node, bool restarted) {
     auto const deadline = Clock::now() + options.timeout;
     std::string seen;
     while (Clock::now() < deadline && !interrupted) {
@@ -95,6 +97,7 @@ void wait_online(Daemon& daemon, Options const& options, std::string const& grou
             Status const s = status_of(daemon);
             GroupStatus const& g = group_of(s, group);
             if (g.state == GroupState::online && g.owner && s.nodes[at(*g.owner)].name == node) return;
+            if (restarted && g.state == GroupState::online && g.owner == s.self && s.permit == PermitSource::joined) break;
             seen = fmt::format("{} on {}", spell(g.state), g.owner ? s.nodes[at(*g.owner)].name : "no node");
         } catch (Stop const& stop) {
             if (stop.code == exit_interrupted) throw;  // the worker is about to be thawed or started again
@@ -103,6 +106,11 @@ void wait_online(Daemon& daemon, Options const& options, std::string const& grou
         std::this_thread::sleep_for(look_pace);
     }
     if (interrupted) throw Stop{exit_interrupted, fmt::format("the drill was interrupted. Run 'clusterctl status' to see where {} is now", group)};
+    if (restarted && Clock::now() < deadline) {
+        throw Stop{exit_timed_out, fmt::format("group {} did not move to {}. systemd's watchdog restarted clusterd before the permit expired, "
+                                               "and clusterd started the group again on this node. A real hang of clusterd ends in the same way. "
+                                               "To test a takeover with such a long permit, cut the power of this node.", group, node)};
+    }
     throw Stop{exit_timed_out, fmt::format("group {} did not come online on {} within {}: {}; see clusterctl why {}", group, node, options.timeout_text, seen, group)};
 }
 
@@ -123,14 +131,17 @@ Leg go(Options const& options, Daemon& daemon, std::string const& group, std::st
     Leg leg{from, to, -1, {}};
     std::int64_t const began_ms = wall_now_ms();
     if (client) client->longest();  // what was before doesn't count
+    bool restarted = false;
     if (permit != Duration{0}) {
         Frozen const frozen(worker_of(options.socket));
         auto const begun = Clock::now();
         // Longer than the permit lasts; then until somebody answers again.
         // The peer needs a few heartbeats more to take over, and the group would stay here if this node returned before that.
-        Duration const margin = std::clamp<Duration>(frozen_at_most - permit, Duration{0}, permit / 4);
-        std::this_thread::sleep_for(permit + margin + std::chrono::milliseconds(200));
+        // With a long permit, systemd's watchdog restarts clusterd meanwhile, as it would in a real hang.
+        auto const thaw = begun + permit + permit / 4 + std::chrono::milliseconds(200);
+        while (Clock::now() < thaw && !interrupted) std::this_thread::sleep_for(look_pace);
         while (client && !client->answered_since(Clock::now() - std::chrono::milliseconds(100)) && Clock::now() - begun < std::max<Clock::duration>(permit, frozen_at_most) && !interrupted) std::this_thread::sleep_for(look_pace);
+        restarted = frozen.has_ended();
     } else {
         Command command;
         command.verb = Verb::move;
@@ -146,7 +157,7 @@ Leg go(Options const& options, Daemon& daemon, std::string const& group, std::st
             throw Stop{stop.code, stop.message + "\nThe drill was aborted."};
         }
     }
-    wait_online(daemon, options, group, to);
+    wait_online(daemon, options, group, to, restarted);
     auto const when = Clock::now();
     while (client && !client->answered_since(when) && Clock::now() - when < until_answer && !interrupted) std::this_thread::sleep_for(look_pace);
     if (client) leg.client_ms = client->longest().count();
