@@ -104,6 +104,7 @@ class Clusterd(Manager):
     name = "clusterd"
     daemons = OURS
     disk = "fault"  # the quorum disk, well all the time
+    timing_attributes = ""  # These attributes of <timing> replace the profile's values.
 
     def __init__(self, bin_dir, timing, fence=False):
         self.timing, self.patience, self.packets_every_ms = timing, *{"default": (1.5, 50), "fast": (0.7, 20), "ultra": (0.3, 2)}[timing]
@@ -116,6 +117,7 @@ class Clusterd(Manager):
     def xml(self):
         devices = "".join(f'  <fence name="power-{name}" node="{name}" agent="/run/lab/fence" action="off" always="yes"/>\n' for name in config.NODES)
         xml = config.cluster_xml(timing=self.profile, restart_limit=1000, warm=True, extra=devices if self.fence else "")
+        xml = xml.replace("<timing ", f"<timing {self.timing_attributes} ")
         if self.profile != "ultra":
             return xml
         # Starting nginx would take a third of the downtime. It runs on both nodes, as it does with keepalived.
