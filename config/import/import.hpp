@@ -72,6 +72,7 @@ struct ImportOptions {
     bool without_groups = false;
 };
 
+// `read` is also used for the scripts that a keepalived configuration names.
 struct IncludedFiles {
     std::function<std::vector<std::string>(std::string const& pattern)> match;
     std::function<Result<std::string>(std::string const& path)> read;

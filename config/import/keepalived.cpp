@@ -41,6 +41,10 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
     {"virtual_rules", Level::differs, "there is no resource type for routing rules. Use a <script> that runs 'ip rule'"},
     {"lvs_sync_daemon lvs_sync_daemon_interface", Level::differs,
      "clusterd does not start the IPVS sync daemon. Run 'ipvsadm --start-daemon' at boot"},
+    {"notify_up notify_down quorum_up quorum_down", Level::differs,
+     "clusterd runs no command when a real server goes up or down. 'clusterctl status' and the journal show the change. If the "
+     "script causes a failover, put a <health> check of the server into the group"},
+    {"local_address_group", Level::ignored, "only a fork of keepalived knows this block, and uses it only for laddr_group_name"},
     {"digest regex*", Level::differs, "the check looks only at the status code, not at the content"},
     {"bfd_instance track_bfd", Level::differs, "clusterd does not speak BFD. Use a <health type=\"ping\"> in the group"},
 };
@@ -159,25 +163,48 @@ void merge_members(VrrpGroup& group, VrrpGroup const& peer, Draft& draft) {
     group.members.insert(group.members.end(), added.begin(), added.end());
 }
 
-// keepalived moves the addresses only if a weight outweighs the difference of the priorities. clusterd moves them for any weight.
-void compare_weights(VrrpGroup const& group, VrrpGroup const* peer, Draft& draft) {
+// Returns the reason why no result of the weighted checks can move the addresses under keepalived, or null.
+char const* why_weights_move_nothing(VrrpGroup const& group, VrrpGroup const* peer, std::int64_t sum) {
+    if (peer == nullptr)
+        return group.preempts
+                   ? nullptr
+                   : "of nopreempt. The other node is assumed to have nopreempt too; to be sure, import both nodes' files";
+    if (!group.preempts && !peer->preempts) return "of nopreempt";
+    return sum < std::abs(group.priority - peer->priority) ? "the priorities differ by more than all weights together" : nullptr;
+}
+
+// keepalived moves the addresses only if a weight outweighs the difference of the priorities, and the other node preempts.
+// clusterd moves them for any weight but 0.
+void translate_weights(VrrpGroup& group, VrrpGroup const* peer, Draft& draft) {
     constexpr std::int64_t default_weight = 100;
+    auto const weight_of = [](Element const& check) { return whole_number(check.get("weight")).value_or(0); };
+    std::vector<Element*> weighted;
     std::int64_t sum = 0;
     bool has_unweighted = false;
-    for (Element const& member : group.members) {
+    for (Element& member : group.members) {
         if (member.tag != "health") continue;
-        std::int64_t const weight = whole_number(member.get("weight")).value_or(0);
-        sum += weight;
-        has_unweighted = has_unweighted || weight == 0;
-        if (weight == 0) continue;
-        std::string const moves = "clusterd moves the group when only the owner fails this check";
-        if (!group.preempts && (peer == nullptr || !peer->preempts))
-            draft.report(member.origin, Level::differs, moves + ". keepalived does not, because of nopreempt");
-        else if (peer == nullptr)
-            draft.report(member.origin, Level::note,
+        sum += weight_of(member);
+        has_unweighted = has_unweighted || weight_of(member) == 0;
+        if (weight_of(member) != 0) weighted.push_back(&member);
+    }
+    if (char const* const reason = why_weights_move_nothing(group, peer, sum)) {
+        for (Element* const check : weighted) {
+            check->set("weight", "0");
+            draft.report(check->origin, Level::note,
+                         std::string("this check never causes a failover under keepalived, because ") + reason +
+                             ". The check gets weight=\"0\", so it only runs. Remove that attribute if you want a failover");
+        }
+        return;
+    }
+    std::string const moves = "clusterd moves the group when only the owner fails this check";
+    for (Element const* const check : weighted) {
+        if (peer == nullptr)
+            draft.report(check->origin, Level::note,
                          moves + ". To compare the weight with both priorities, import both nodes' files");
-        else if (weight <= std::abs(group.priority - peer->priority))
-            draft.report(member.origin, Level::differs,
+        else if (group.preempts != peer->preempts)
+            draft.report(check->origin, Level::differs, moves + ". keepalived does not move it to the node that has nopreempt");
+        else if (weight_of(*check) <= std::abs(group.priority - peer->priority))
+            draft.report(check->origin, Level::differs,
                          moves + ". keepalived does not, because the priorities differ by at least the weight");
     }
     if (has_unweighted && sum >= default_weight)
@@ -203,7 +230,7 @@ void choose_preferred_node(VrrpGroup const& group, VrrpGroup const* peer, Elemen
 
 void add_vrrp_group(VrrpGroup group, VrrpGroup const* peer, Draft& draft) {
     if (peer != nullptr) merge_members(group, *peer, draft);
-    compare_weights(group, peer, draft);
+    translate_weights(group, peer, draft);
     Element element = draft.element("group", group.place).set("name", draft.unique_name(group.name));
     choose_preferred_node(group, peer, element, draft);
     auto const is_resource = [](Element const& member) { return !is_one_of(member.tag, "health hook"); };
@@ -236,10 +263,10 @@ void add_vrrp_groups(std::deque<KeepalivedNode> const& views, Draft& draft) {
             draft.report(group.place, Level::differs,
                          "only one node has " + group.name + ", but clusterd can run it on both nodes");
     }
-    for (VrrpGroup& group : others) {
+    for (VrrpGroup const& group : others) {
         draft.report(group.place, Level::differs, "only one node has " + group.name + ", but clusterd can run it on both nodes");
-        group.preempts = false;
-        add_vrrp_group(group, nullptr, draft);
+        // As its own peer, the group gets no preferred node.
+        add_vrrp_group(group, &group, draft);
     }
 }
 
@@ -255,7 +282,7 @@ Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOp
         std::deque<KeepalivedNode> views;
         for (NodeInput const& input : inputs) {
             Statement& root = roots.emplace_back(parse_keepalived_blocks(input.file.lines, draft));
-            if (views.emplace_back(root, draft).groups.empty()) {
+            if (views.emplace_back(root, draft, included).groups.empty()) {
                 throw Refusal{{files[std::min(views.size(), files.size()) - 1].path},
                               "the file has no vrrp_instance and no virtual_server, so there is nothing to import. Check that the "
                               "file is a keepalived.conf, and that the files it includes are present"};

@@ -171,7 +171,8 @@ void KeepalivedNode::add_real_check(Statement& checker, Element& real) {
     };
     if (checker.keyword == "MISC_CHECK") {
         Statement* const path = checker.take("misc_path");
-        use_command(path != nullptr ? as_user(script_command(*path), checker.take("user")) : std::vector<std::string>());
+        use_command(path != nullptr ? as_user(follow_script(script_command(*path), *path, false), checker.take("user"))
+                                    : std::vector<std::string>());
         real.set("timeout", keepalived_seconds(checker.take_word("misc_timeout", real.get("every"))));
         return;
     }

@@ -10,7 +10,8 @@ std::string keepalived_seconds(std::string const& text) {
     return text.empty() ? text : standard_duration(text + "s").value_or(text);
 }
 
-KeepalivedNode::KeepalivedNode(Statement& root, Draft& draft) : root_(root), draft_(draft) {
+KeepalivedNode::KeepalivedNode(Statement& root, Draft& draft, IncludedFiles const& files)
+    : root_(root), draft_(draft), files_(files) {
     read_globals();
     std::map<std::string, Statement*> instances;
     std::vector<Statement*> const in_order = root.take_all("vrrp_instance");
@@ -28,6 +29,7 @@ KeepalivedNode::KeepalivedNode(Statement& root, Draft& draft) : root_(root), dra
         groups.push_back(std::move(group));
     }
     add_virtual_servers();
+    add_marker_checks();
     for (auto const& [key, definition] : definitions_)
         if (!definition.used) draft.list(*definition.statement, Level::ignored, "no instance uses this check");
 }

@@ -19,7 +19,7 @@ struct VrrpGroup {
 class KeepalivedNode {
 public:
     // Consumes the statements below `root` that it can translate.
-    KeepalivedNode(Statement& root, Draft& draft);
+    KeepalivedNode(Statement& root, Draft& draft, IncludedFiles const& files);
 
     std::vector<VrrpGroup> groups;
     std::string router_id;
@@ -53,6 +53,10 @@ private:
     void add_check(Statement& entry, std::string const& kind, Tracking const& tracking);
     std::vector<std::string> check_command(Statement& definition, Element& check);
     std::vector<std::string> script_command(Statement& statement);
+    std::optional<std::string> script_text(std::vector<std::string> const& command);
+    std::vector<std::string> follow_script(std::vector<std::string> const& command, Statement const& statement,
+                                           bool may_replace_stops);
+    void add_marker_checks();
     std::vector<std::string> as_user(std::vector<std::string> command, Statement const* user) const;
     std::optional<Element> hook_for(Statement& notify, char const* events);
     void add_hooks(Statement& owner, VrrpGroup& group);
@@ -66,6 +70,9 @@ private:
 
     Statement& root_;
     Draft& draft_;
+    IncludedFiles const& files_;
+    std::map<std::string, std::optional<std::string>> scripts_;  // The key is the path.
+    std::optional<Place> first_stop_;                // The script of this statement stops keepalived (keepalived_stops.hpp).
     std::map<std::string, Definition> definitions_;  // The key is the track_... keyword, a space and the name.
     Statement const* script_user_ = nullptr;
 };

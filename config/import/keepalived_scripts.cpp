@@ -1,13 +1,17 @@
 // Turns keepalived's track_... blocks into health checks of the group, and its notify scripts into hooks.
 #include "config/import/keepalived_node.hpp"
+#include "config/import/keepalived_stops.hpp"
 #include "config/secret_spans.hpp"
 #include "config/words.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cstdlib>
 
 namespace clusterd::importing {
 namespace {
+
+constexpr std::size_t max_script_bytes = 64U << 10;
 
 struct TrackWeight {
     std::int64_t value = 0;
@@ -48,22 +52,6 @@ bool has_typographic_quoting(std::string_view text) {
     constexpr std::string_view closing = "”";
     bool const only_closed = text.ends_with(closing) && text.find("“") == std::string_view::npos;
     return only_closed || is_one_of(text, "“* ”* „* ‘* ’* ‚* «* »*");
-}
-
-// Whether a part of the command line looks like `systemctl stop keepalived` or `pkill keepalived`.
-bool stops_keepalived(std::string const& line) {
-    for (std::string const& command : split_at(line, ";|&\n")) {
-        std::vector<std::string> words = split_at(command, " \t\"'`()<");
-        for (std::string& word : words) word.erase(0, word.rfind('/') + 1);
-        auto const has = [&](std::string_view list) {
-            return std::any_of(words.begin(), words.end(), [&](std::string const& word) { return is_one_of(word, list); });
-        };
-        if (!has("keepalived keepalived.service keepalived.pid keepalived@*")) continue;
-        if (has("stop restart") || (has("disable mask") && has("--now"))) return true;
-        bool const harmless_signal = has("-0 0 -s0 -1 -HUP -SIGHUP HUP SIGHUP -USR* -SIGUSR* USR* SIGUSR*");
-        if (has("kill killall pkill") && !harmless_signal) return true;
-    }
-    return false;
 }
 
 // Whether the command seems to run a script of the administrator, and not only programs of the distribution.
@@ -136,11 +124,64 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
     if (!command.empty() && script->words.size() > 1)
         draft_.remark(*script, Level::note,
                       "keepalived ignores the arguments because the command has no quotes, and so does the import");
-    if (runs_own_script(command))
+    Statement const* const user = definition.take("user");
+    if (runs_own_script(command) && !script_text(command))
         draft_.remark(*script, Level::note,
-                      "the import does not read this script. If the script stops keepalived to force a failover, change the script "
-                      "to exit with 1 instead, or the group will not fail over");
-    return as_user(command, definition.take("user"));
+                      "the import cannot read this script. If the script stops keepalived to force a failover, run the import as "
+                      "root on a node that has the script, or the group will not fail over");
+    bool const runs_as_root = as_user(command, user) == command;
+    return as_user(follow_script(command, *script, runs_as_root), user);
+}
+
+// The result is empty if the command names no file, or if the file cannot be read or is not text.
+std::optional<std::string> KeepalivedNode::script_text(std::vector<std::string> const& command) {
+    auto const index = script_file_index(command);
+    if (!index) return std::nullopt;
+    auto const [entry, is_new] = scripts_.try_emplace(command[*index]);
+    if (is_new) {
+        draft_.spend(1000);
+        auto const text = files_.read(entry->first);
+        if (text) draft_.spend(text->size() / 64);
+        if (text && text->size() <= max_script_bytes && text->find('\0') == std::string::npos) entry->second = *text;
+    }
+    if (entry->second) draft_.spend(entry->second->size());
+    return entry->second;
+}
+
+// Looks for commands that control keepalived in the script file that `command` runs, and returns the command to run instead.
+std::vector<std::string> KeepalivedNode::follow_script(std::vector<std::string> const& command, Statement const& statement,
+                                                       bool may_replace_stops) {
+    auto const text = script_text(command);
+    if (!text) return command;
+    KeepalivedUse const use = find_keepalived_use(*text);
+    auto const remark = [&](Level level, int line, std::string const& rest) {
+        if (line != 0) draft_.remark(statement, level, fmt::format("line {} of the script {}", line, rest));
+    };
+    std::vector<std::string> const replaced =
+        may_replace_stops && !use.stops.empty() ? with_stops_replaced(command, *text, use) : std::vector<std::string>();
+    for (int const line : {use.untranslatable_line, replaced.empty() ? use.first_stop_line : 0}) {
+        remark(Level::differs, line,
+               "stops or starts keepalived, which moves no group under clusterd. Remove that command. To cause a failover, let a "
+               "check exit with a status other than 0");
+    }
+    remark(Level::note, use.unclear_line, "names keepalived. Check that the script works when keepalived does not run");
+    if (replaced.empty()) return command;
+    remark(Level::note, use.first_stop_line,
+           fmt::format("stops keepalived. Under clusterd, that command creates {0} instead, and all groups leave the node. After a "
+                       "repair, run 'rm {0}' where you used to start keepalived. Unlike keepalived, such a node still takes over "
+                       "if the other node is lost",
+                       stopped_marker));
+    first_stop_ = first_stop_.value_or(statement.place);
+    return replaced;
+}
+
+// A stopped keepalived gives up all its instances, whichever of them tracks the script, and whatever the script's weight is.
+void KeepalivedNode::add_marker_checks() {
+    if (!first_stop_) return;
+    for (VrrpGroup& group : groups) {
+        Element check = draft_.element("health", *first_stop_).set("type", "command").set("label", "keepalived-stopped");
+        group.members.push_back(check.set("command", join_words(marker_command())).set("failures", "1"));
+    }
 }
 
 void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracking const& tracking) {
@@ -192,7 +233,7 @@ void KeepalivedNode::add_checks(Statement& owner, Tracking const& tracking) {
 }
 
 std::optional<Element> KeepalivedNode::hook_for(Statement& notify, char const* events) {
-    std::vector<std::string> command = script_command(notify);
+    std::vector<std::string> command = follow_script(script_command(notify), notify, false);
     if (command.empty()) return std::nullopt;
     Statement user = script_user_ != nullptr ? *script_user_ : Statement();
     if (notify.words.size() > 1) user.words.assign(notify.words.begin() + 1, notify.words.end());

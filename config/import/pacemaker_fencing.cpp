@@ -12,6 +12,11 @@ namespace {
 constexpr std::string_view single_machine_agents =
     "fence_ipmi* fence_ilo* fence_idrac fence_imm fence_redfish fence_amt* fence_rs*";
 
+// Pacemaker runs the plugins of cluster-glue through its agent fence_legacy. These plugins really cut a node's power.
+constexpr std::string_view power_plugins =
+    "external/drac5 external/dracmc-telnet external/ec2 external/hetzner external/hmchttp external/ibmrsa external/ibmrsa-telnet "
+    "external/ippower9258 external/libvirt external/rackpdu external/riloe external/vcenter external/xen0";
+
 // Renames the parameters of cluster-glue's IPMI plugin to those of fence_ipmilan.
 void convert_ipmi_plugin(Primitive& device) {
     device.type = "fence_ipmilan";
@@ -35,7 +40,8 @@ char const* untranslatable_fence(std::string const& agent) {
         return "this device cuts only the storage. Use a <disk> with protection=\"reservation\", or write a <fence> with a key for "
                "each node";
     if (agent == "fence_kdump" || agent.starts_with("fence_heuristics")) return "this agent does not power off a node";
-    if (!agent.starts_with("fence_")) return "this is a plugin of cluster-glue. Choose an agent from the package fence-agents";
+    if (!agent.starts_with("fence_") && !is_one_of(agent, power_plugins))
+        return "this plugin of cluster-glue is not known to cut the power. Choose an agent from the package fence-agents";
     return nullptr;
 }
 
@@ -53,6 +59,14 @@ std::map<std::size_t, std::string> PacemakerCluster::fence_targets(Primitive& de
     for (std::string const& name : split_at(list, ";, \t"))
         if (auto const node = node_index(name)) targets.emplace(*node, name);
     if (!map.empty() || !list.empty()) return targets;
+    // Pacemaker would ask the plugin, which answers with these parameters. Only external/ec2 looks the nodes up.
+    if (is_one_of(device.type, power_plugins) && device.type != "external/ec2") {
+        for (char const* const parameter : {"hostlist", "HOSTLIST", "hostname", "nodename"}) {
+            for (std::string const& entry : split_at(device.parameters.peek(parameter), ";, \t"))
+                if (auto const node = node_index(entry.substr(0, entry.find_first_of(":=")))) targets.emplace(*node, entry);
+        }
+        return targets;
+    }
     // Pacemaker would ask the device. A device that is banned from one node is, by convention, the device for that node.
     bool const fixed_target =
         is_one_of(device.type, single_machine_agents) || device.parameters.has("plug") || device.parameters.has("port");
@@ -66,7 +80,8 @@ std::map<std::size_t, std::string> PacemakerCluster::fence_targets(Primitive& de
 void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::string const& plug) {
     Settings& parameters = device.parameters;
     Element fence = draft_.element("fence", device.statement->place).set("name", draft_.unique_name(device.statement->word()));
-    fence.set("node", draft_.nodes[node].name).set("agent", device.type);
+    bool const is_plugin = is_one_of(device.type, power_plugins);
+    fence.set("node", draft_.nodes[node].name).set("agent", is_plugin ? "fence_legacy" : device.type);
     std::string const action = parameters.take_value("pcmk_reboot_action", properties_.take_value("stonith-action"));
     if (is_one_of(action, "off poweroff")) fence.set("action", "off");
     fence.set("timeout", pacemaker_duration(parameters.take_value("pcmk_reboot_timeout")));
@@ -77,9 +92,21 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
         else if (pair->fate == Fate::pending)
             draft_.list(*pair, Level::ignored, "clusterd decides itself when and how to call the fence agent");
     }
-    if (argument != "none" && !parameters.has("plug") && !parameters.has("port") &&
-        !is_one_of(device.type, single_machine_agents)) {
-        fence.children.push_back(draft_.element("param", fence.origin).set("name", argument).set("value", plug));
+    auto const add = [&](std::string const& name, std::string const& value) {
+        fence.children.push_back(draft_.element("param", fence.origin).set("name", name).set("value", value));
+    };
+    if (is_plugin) {
+        // Pacemaker gives a plugin the node's own name, even if there is a pcmk_host_map.
+        add("plugin", device.type);
+        if (!parameters.has("nodename")) add("nodename", draft_.nodes[node].name);
+        // clusterd does not know how long a plugin needs, so Pacemaker's limit stays in effect.
+        if (fence.get("timeout").empty()) fence.set("timeout", pacemaker_duration(properties_.take_value("stonith-timeout", "60")));
+        draft_.remark(*device.statement, Level::note,
+                      "clusterd runs this plugin through fence_legacy, as Pacemaker does. Keep the packages pacemaker and "
+                      "cluster-glue installed, and only disable Pacemaker's services");
+    } else if (argument != "none" && !parameters.has("plug") && !parameters.has("port") &&
+               !is_one_of(device.type, single_machine_agents)) {
+        add(argument, plug);
     }
     device.fences.push_back(fence);
 }

@@ -10,7 +10,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     ImportOptions options;
     options.nodes = {{"alpha", {"192.0.2.1"}}, {"beta", {"192.0.2.2"}}};
     options.gateway = "192.0.2.254";
-    // A form feed separates the first node's file from the second node's. Every include reads the last file.
+    // A form feed separates the first node's file from the second node's. Every include and script reads the last file.
     std::size_t const separator = text.find('\f');
     std::vector<InputFile> files{{"first", text.substr(0, separator)}};
     if (separator != std::string::npos) files.push_back({"second", text.substr(separator + 1)});

@@ -3,10 +3,12 @@
 import json
 import os
 import pathlib
+import shlex
 import subprocess
 import sys
 import tempfile
 import unittest
+from xml.etree import ElementTree
 
 CLUSTERCTL = os.path.abspath(sys.argv.pop(1))
 DATA = pathlib.Path(__file__).resolve().parent / "data"
@@ -61,6 +63,33 @@ class ImportCommand(unittest.TestCase):
         done = self.run_import("pacemaker", "-", *OPTIONS, text=SECRET, environment={"OCF_ROOT": str(self.directory)})
         self.assertIn("test:app", done.stdout)
         self.assertFalse((self.directory / "ran").exists())
+
+    def test_a_script_that_stops_keepalived_marks_the_node_until_the_marker_is_removed(self):
+        script, marker = self.directory / "check", self.directory / "marker"
+        for program in ("systemctl", "service"):
+            (self.directory / program).write_text(f'#!/bin/sh\necho {program} "$@"\n')
+            (self.directory / program).chmod(0o755)
+
+        def run(check):
+            command = shlex.split(check.get("command").replace("/run/keepalived-stopped", str(marker)))
+            done = subprocess.run(command, capture_output=True, text=True, env={"PATH": f"{self.directory}:/usr/bin:/bin"})
+            return done.returncode, done.stdout
+
+        for shell, stop in (("sh", "systemctl stop keepalived.service"), ("bash", "`service keepalived stop`; exit 1"),
+                            ("sh", "/usr/sbin/systemctl stop keepalived")):
+            healthy = self.directory / "is healthy"
+            script.write_text(f'#!/bin/{shell}\nsystemctl start exim\nif [ ! -e "$1" ]; then {stop}; fi\n')
+            text = f"vrrp_script s {{\n script \"{script} '{healthy}'\"\n}}\n"
+            text += "vrrp_instance web {\n virtual_ipaddress { 10.77.0.100 dev eth0 }\n track_script { s }\n}\n"
+            done = self.run_import("keepalived", "-", *OPTIONS, text=text)
+            self.assertEqual(done.returncode, 0, done.stderr)
+            check, marker_check = ElementTree.fromstring(done.stdout).iter("health")
+            self.assertEqual(run(check), (1, "systemctl start exim\n"))
+            healthy.touch()
+            self.assertEqual((run(check), run(marker_check)[0]), ((1, ""), 1))
+            marker.unlink()
+            self.assertEqual((run(check), run(marker_check)), ((0, "systemctl start exim\n"), (0, "")))
+            healthy.unlink()
 
     def test_without_pacemaker_the_error_names_the_next_step(self):
         done = self.run_import("pacemaker", environment={"PATH": str(self.directory)})

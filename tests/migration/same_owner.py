@@ -10,11 +10,20 @@ def power_on(pair, node):
     pair.start(node)
 
 
+def return_to_service(pair, node):
+    """Undoes the work of a check script that has stopped keepalived."""
+    if pair.manager == "keepalived":
+        pair.start_manager(node, "keepalived")
+    else:
+        node.run(["rm", "/run/keepalived-stopped"])
+
+
 FAULTS = {
     "kill the server on": lambda pair, node: node.kill_service(),
     "start the server on": lambda pair, node: pair.start_service(node),
     "cut the power of": lambda pair, node: node.power_cut(),
     "power on": power_on,
+    "return to service": return_to_service,
     "unplug eth0 of": lambda pair, node: node.plug(0, up=False),
     "plug in eth0 of": lambda pair, node: node.plug(0),
     "unplug eth1 of": lambda pair, node: node.plug(1, up=False),
@@ -30,6 +39,10 @@ CASES = {
                ["kill the server on alpha", "start the server on alpha", "cut the power of beta", "power on beta",
                 "unplug eth0 of alpha", "plug in eth0 of alpha", "kill the server on alpha", "kill the server on beta",
                 "start the server on alpha"]),
+    "stopping": (["stopping.conf"],
+                 ["kill the server on alpha", "start the server on alpha", "return to service alpha", "kill the server on beta"]),
+    "weightless": (["weightless.conf"],
+                   ["kill the server on alpha", "cut the power of alpha", "power on alpha", "kill the server on beta"]),
     "router": (["router.conf"],
                ["unplug eth1 of alpha", "plug in eth1 of alpha", "cut the power of alpha", "power on alpha", "unplug eth0 of beta",
                 "plug in eth0 of beta", "unplug eth0 of alpha", "plug in eth0 of alpha"]),

@@ -19,8 +19,10 @@ Result<Imported> try_keepalived(std::vector<std::string> const& texts, ImportOpt
     };
     std::vector<InputFile> files;
     for (std::string const& text : texts) files.push_back({files.empty() ? "/k/a.conf" : "/k/b.conf", text});
-    return import_keepalived(files, options,
-                             {match, [&](std::string const& path) { return Result<std::string>(others.at(path)); }});
+    auto const read = [&](std::string const& path) {
+        return others.contains(path) ? Result<std::string>(others.at(path)) : Error{path + " does not exist"};
+    };
+    return import_keepalived(files, options, {match, read});
 }
 
 Imported keepalived(std::vector<std::string> const& texts) {
@@ -51,6 +53,26 @@ TEST(ImportKeepalived, AWeightThatCannotMoveTheAddressUnderKeepalivedDiffers) {
                 HasSubstr("a.conf:6: differs"));
     EXPECT_EQ(findings_of(keepalived({tracking(150, "weight -51"), tracking(100, "weight -51")})), "");
     EXPECT_EQ(findings_of(keepalived({tracking(150, ""), tracking(100, "")})), "");
+}
+
+TEST(ImportKeepalived, WeightsThatCanNeverMoveTheAddressBecomeZero) {
+    std::string const sticky =
+        instance("nopreempt\ntrack_script { proxy }") + "vrrp_script proxy {\nscript \"pidof exim\"\nweight -120\n}";
+    for (auto const& files : {std::vector{sticky}, {sticky, sticky}, {tracking(150, "weight -49"), tracking(100, "weight -49")}}) {
+        Imported const imported = keepalived(files);
+        EXPECT_EQ(findings_of(imported), "");
+        EXPECT_THAT(imported.xml, HasSubstr(R"(weight="0"/>)"));
+        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("never causes a failover under keepalived"));
+    }
+    EXPECT_THAT(findings_of(keepalived({sticky}), Level::note), HasSubstr("assumed to have nopreempt too"));
+}
+
+TEST(ImportKeepalived, AWeightDiffersIfOnlyOneNodePreempts) {
+    auto const file = [](std::string const& more) {
+        return instance("track_script { proxy }\n" + more) + "vrrp_script proxy {\nscript \"pidof exim\"\nweight -20\n}";
+    };
+    EXPECT_THAT(findings_of(keepalived({file("priority 110\nnopreempt"), file("")})),
+                HasSubstr("does not move it to the node that has nopreempt"));
 }
 
 TEST(ImportKeepalived, NopreemptCountsOnlyWithoutStateMaster) {
@@ -231,14 +253,14 @@ TEST(ImportKeepalived, TrackingTheOwnInterfaceAddsNoCheck) {
     EXPECT_THAT(findings_of(imported, Level::ignored), HasSubstr("a.conf:5: ignored: eth0: this is the instance's own interface"));
 }
 
-TEST(ImportKeepalived, ACheckInAScriptFileGetsAReminderToReadTheScript) {
+TEST(ImportKeepalived, AScriptThatCannotBeReadGetsAReminder) {
     auto const notes = [](std::string const& command) {
         return findings_of(keepalived({instance("track_script { probe }") + "vrrp_script probe {\nscript \"" + command + "\"\n}"}),
                            Level::note);
     };
-    EXPECT_THAT(notes("/opt/probe"), HasSubstr("a.conf:7: note: script: the import does not read this script"));
-    EXPECT_THAT(notes("/bin/bash /opt/probe.sh"), HasSubstr("does not read this script"));
-    EXPECT_THAT(notes("/usr/bin/pidof exim"), Not(HasSubstr("does not read this script")));
+    EXPECT_THAT(notes("/opt/probe"), HasSubstr("a.conf:7: note: script: the import cannot read this script"));
+    EXPECT_THAT(notes("/bin/bash /opt/probe.sh"), HasSubstr("cannot read this script"));
+    EXPECT_THAT(notes("/usr/bin/pidof exim"), Not(HasSubstr("cannot read this script")));
 }
 
 TEST(ImportKeepalived, ACommandThatStopsKeepalivedDiffers) {
@@ -253,6 +275,51 @@ TEST(ImportKeepalived, ACommandThatStopsKeepalivedDiffers) {
                                       "pidof keepalived || systemctl stop exim", "pkill -HUP keepalived"})
         EXPECT_EQ(findings(command), "") << command;
     EXPECT_THAT(findings_of(keepalived({instance("notify_fault \"pkill keepalived\"")})), HasSubstr("4: differs: notify_fault"));
+}
+
+Imported with_script(std::string const& script, std::string const& settings = "", std::string const& more = "") {
+    std::string const check = "vrrp_script probe {\nscript \"/opt/probe 'a b'\"\n" + settings + "\n}\n";
+    return value_of(try_keepalived({instance("track_script { probe }") + check + more}, two_nodes(), {{"/opt/probe", script}}));
+}
+
+TEST(ImportKeepalived, AScriptThatStopsKeepalivedTakesEveryGroupOffTheNode) {
+    Imported const imported = with_script("#!/bin/bash -e\npidof exim || systemctl stop keepalived >/dev/null 2>&1 # give up\n",
+                                          "weight -5", "vrrp_instance mail {\ninterface eth0\nvirtual_ipaddress { 10.0.0.6 }\n}");
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:7: note: script: line 2 of the script stops keepalived"));
+    EXPECT_THAT(imported.xml, testing::ContainsRegex("command=\"/bin/bash -e -c '[^']* systemctl[(][)] [^']*' /opt/probe 'a b'\""));
+    EXPECT_THAT(imported.xml, testing::ContainsRegex(R"(name="web".*"keepalived-stopped".*name="mail".*"keepalived-stopped")"));
+}
+
+TEST(ImportKeepalived, AStopThatCannotBeReplacedDiffers) {
+    for (char const* const script :
+         {"#!/bin/sh\nkill $(cat /run/keepalived.pid)", "#!/bin/sh\nps ax | grep keepalived | cut -c1-6 | xargs kill",
+          "#!/bin/sh\nsystemctl stop keepalived exim", "#!/bin/sh\nssh beta 'true; systemctl stop keepalived'",
+          "#!/bin/sh\nsystemctl start keepalived", "#!/bin/sh\n/tmp/$(id)/killall keepalived",
+          "#!/usr/bin/python3\nos.system('pkill keepalived')", "#!/bin/zsh\npkill keepalived"}) {
+        Imported const imported = with_script(script);
+        EXPECT_THAT(findings_of(imported), HasSubstr("a.conf:7: differs: script: line 2 of the script")) << script;
+        EXPECT_THAT(imported.xml, Not(HasSubstr("keepalived-stopped"))) << script;
+    }
+    EXPECT_THAT(findings_of(with_script("sudo pkill keepalived", "user nobody")), HasSubstr("differs: script: line 1"));
+    auto const hook = try_keepalived({instance("notify_fault /opt/tell")}, two_nodes(), {{"/opt/tell", "pkill keepalived"}});
+    EXPECT_THAT(findings_of(value_of(hook)), HasSubstr("a.conf:4: differs: notify_fault: line 1"));
+}
+
+TEST(ImportKeepalived, AScriptThatLeavesKeepalivedAloneRunsDirectly) {
+    Imported const imported =
+        with_script("# pkill keepalived\necho stop keepalived >/etc/keepalived/log\nN=keepalived P=hunter2\n");
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(command="/opt/probe 'a b'")"));
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("line 3 of the script names keepalived"));
+    EXPECT_THAT(findings_of(imported, Level::ignored), Not(HasSubstr("hunter")));
+}
+
+TEST(ImportKeepalived, AForksAddressGroupMattersOnlyWhereItIsUsed) {
+    std::string const group = instance("") + "local_address_group own {\n10.0.0.9\n}\n";
+    EXPECT_EQ(findings_of(keepalived({group})), "");
+    EXPECT_THAT(findings_of(keepalived({group + "virtual_server 10.0.0.5 80 {\nladdr_group_name own\n}"})),
+                HasSubstr("differs: laddr_group_name"));
 }
 
 }  // namespace

@@ -160,6 +160,27 @@ TEST(ImportPacemaker, SbdGetsAdviceAboutAQuorumDisk) {
                 HasSubstr("--quorum-disk"));
 }
 
+TEST(ImportPacemaker, APowerPluginOfClusterGlueRunsThroughFenceLegacy) {
+    Imported const imported = pacemaker(
+        two_dummies + "primitive s stonith:external/ec2 params tag=role\nproperty stonith-timeout=200 stonith-action=off");
+    EXPECT_EQ(findings_of(imported), "");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(node="beta" agent="fence_legacy" action="off" timeout="200s">
+    <param name="tag" value="role"/>
+    <param name="plugin" value="external/ec2"/>
+    <param name="nodename" value="beta"/>)"));
+}
+
+TEST(ImportPacemaker, APluginFencesOnlyTheNodesThatItLists) {
+    Imported const imported = pacemaker(two_dummies + "primitive s stonith:external/libvirt params hostlist=beta:guest2,other");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(node="beta" agent="fence_legacy")"));
+    EXPECT_THAT(imported.xml, Not(HasSubstr(R"(node="alpha" agent)")));
+    for (char const* const device : {"external/rackpdu params hostlist=AUTO", "external/ssh params hostlist=alpha,beta"}) {
+        Imported const refused = pacemaker(two_dummies + "primitive s stonith:" + device);
+        EXPECT_THAT(findings_of(refused), HasSubstr("cib:3: differs")) << device;
+        EXPECT_THAT(refused.xml, Not(HasSubstr("<fence"))) << device;
+    }
+}
+
 TEST(ImportPacemaker, SharedDataDoesNotFailOverOnTheGatewayVote) {
     ImportOptions options = without_vote();
     options.gateway = "192.0.2.254";
