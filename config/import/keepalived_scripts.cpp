@@ -157,6 +157,12 @@ std::vector<std::string> KeepalivedNode::follow_script(std::vector<std::string> 
     auto const remark = [&](Level level, int line, std::string const& rest) {
         if (line != 0) draft_.remark(statement, level, fmt::format("line {} of the script {}", line, rest));
     };
+    if (use.untranslatable_line != 0 && text->find("\r\n") != std::string::npos) {
+        remark(Level::differs, use.untranslatable_line,
+               "controls keepalived, but the script has Windows line endings, which a shell misreads. Convert the script, and "
+               "import again");
+        return command;
+    }
     std::vector<std::string> const replaced =
         may_replace_stops && !use.stops.empty() ? with_stops_replaced(command, *text, use) : std::vector<std::string>();
     for (int const line : {use.untranslatable_line, replaced.empty() ? use.first_stop_line : 0}) {

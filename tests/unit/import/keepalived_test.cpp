@@ -302,6 +302,7 @@ TEST(ImportKeepalived, AStopThatCannotBeReplacedDiffers) {
         EXPECT_THAT(imported.xml, Not(HasSubstr("keepalived-stopped"))) << script;
     }
     EXPECT_THAT(findings_of(with_script("sudo pkill keepalived", "user nobody")), HasSubstr("differs: script: line 1"));
+    EXPECT_THAT(findings_of(with_script("#!/bin/sh\r\npkill keepalived\r\n")), HasSubstr("Windows line endings"));
     auto const hook = try_keepalived({instance("notify_fault /opt/tell")}, two_nodes(), {{"/opt/tell", "pkill keepalived"}});
     EXPECT_THAT(findings_of(value_of(hook)), HasSubstr("a.conf:4: differs: notify_fault: line 1"));
 }
