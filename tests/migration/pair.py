@@ -14,6 +14,10 @@ GATEWAY = f"{config.SERVICE_NET}.{config.CLIENT_HOST}"
 NODE_OPTIONS = [word for number, name in enumerate(config.NODES, 1)
                 for word in ("--node", f"{name}={config.HEARTBEAT_NET}.{number},{config.SERVICE_NET}.{number}")]
 NOTIFY = '#!/bin/sh\necho "$1 $2 $3" >/run/lab/notified\n'
+# This stands in for the hypervisor. It cuts the power only if the plugin names the other node's guest.
+VIRSH = """#!/bin/sh
+[ "$3" = version ] || {{ [ "$3 $4" = "destroy guest-{other}" ] && echo action=off | /usr/sbin/fence_lab; }}
+"""
 KEEPALIVED = "/usr/sbin/keepalived --dont-fork --vrrp --log-console --pid /run/keepalived.pid --use-file"
 
 
@@ -23,7 +27,7 @@ class Pair(Pacemaker):
     def __init__(self, bin_dir, files, manager):
         self.files, self.manager = files, manager
         self.peer = "pacemaker" if files[0].endswith(".crm") else "keepalived"
-        self.fenced = files == ["fenced.crm"]
+        self.fenced = files[0] in ("fenced.crm", "plugin.crm")
         super().__init__(bin_dir, fence=self.fenced)
         self.alpha, self.beta = self.nodes()
         self.cut_power = lambda node: node.on() and node.power_cut()
@@ -37,6 +41,7 @@ class Pair(Pacemaker):
             for path in glob.glob(os.path.join(DATA, "*")):
                 shutil.copy(path, node.directory)
             self.put(node, "notify", NOTIFY, 0o755)
+            self.put(node, "sbin/virsh", VIRSH.format(other="beta" if node is self.alpha else "alpha"), 0o755)
         self.lab.prepare_cluster()
         if self.manager == "clusterd":
             self.lab.write_config(self.imported())
@@ -72,6 +77,8 @@ class Pair(Pacemaker):
             self.start_again(node)
         else:
             name = self.files[0 if node is self.alpha else -1]
+            # The init script, with which a check script stops keepalived, does nothing unless this file exists.
+            node.run(["sh", "-c", "mount -t tmpfs tmpfs /etc/keepalived && touch /etc/keepalived/keepalived.conf"])
             node.background(f"{KEEPALIVED} /run/lab/{name}", "keepalived.log")
 
     def start_service(self, node):

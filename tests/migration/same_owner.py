@@ -51,6 +51,7 @@ CASES = {
                "kill the server on alpha", "kill the server on alpha"]),
     "fenced": (["fenced.crm"],
                ["kill the server on alpha", "cut the power of alpha", "power on alpha", "cut the power of beta", "power on beta"]),
+    "plugin": (["plugin.crm"], ["cut the power of alpha"]),
 }
 
 # A peer has no way to say that it has finished reacting, so its owners count when they have not changed for this many seconds.
