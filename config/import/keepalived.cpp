@@ -165,6 +165,8 @@ void merge_members(VrrpGroup& group, VrrpGroup const& peer, Draft& draft) {
 
 // Returns the reason why no result of the weighted checks can move the addresses under keepalived, or null.
 char const* why_weights_move_nothing(VrrpGroup const& group, VrrpGroup const* peer, std::int64_t sum) {
+    if (group.priority == address_owner_priority || (peer != nullptr && peer->priority == address_owner_priority))
+        return "the node with the priority 255 ignores weighted checks";
     if (peer == nullptr)
         return group.preempts
                    ? nullptr

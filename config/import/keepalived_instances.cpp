@@ -101,7 +101,6 @@ void KeepalivedNode::add_instance(Statement& instance, Tracking const& tracking)
 }
 
 void KeepalivedNode::read_election(Statement& instance, VrrpGroup& group, bool is_first) {
-    constexpr std::int64_t owner_priority = 255;
     std::int64_t priority = 100;
     if (Statement const* const written = instance.take("priority")) {
         priority = whole_number(written->word()).value_or(priority);
@@ -111,7 +110,7 @@ void KeepalivedNode::read_election(Statement& instance, VrrpGroup& group, bool i
     Statement const* const state = instance.take("state");
     if (state != nullptr && !is_one_of(state->word(), "MASTER BACKUP"))
         draft_.remark(*state, Level::note, "the value is neither MASTER nor BACKUP, so keepalived's default BACKUP is assumed");
-    bool const master = priority == owner_priority || (state != nullptr && state->word() == "MASTER");
+    bool const master = priority == address_owner_priority || (state != nullptr && state->word() == "MASTER");
     instance.take("preempt");
     Statement const* const nopreempt = instance.take("nopreempt");
     if (nopreempt != nullptr && master) draft_.remark(*nopreempt, Level::ignored, "keepalived ignores this with state MASTER");

@@ -5,6 +5,9 @@
 
 namespace clusterd::importing {
 
+// A node with this priority always starts as master, and ignores weighted checks.
+inline constexpr std::int64_t address_owner_priority = 255;
+
 // A vrrp_sync_group with its instances, or a vrrp_instance that is in no sync group.
 struct VrrpGroup {
     std::string name;

@@ -67,6 +67,15 @@ TEST(ImportKeepalived, WeightsThatCanNeverMoveTheAddressBecomeZero) {
     EXPECT_THAT(findings_of(keepalived({sticky}), Level::note), HasSubstr("assumed to have nopreempt too"));
 }
 
+TEST(ImportKeepalived, NoWeightMovesTheAddressFromThePriority255) {
+    std::string const owner = tracking(255, "weight -20");
+    for (auto const& files : {std::vector{owner}, {tracking(250, "weight -20"), owner}}) {
+        Imported const imported = keepalived(files);
+        EXPECT_EQ(findings_of(imported), "");
+        EXPECT_THAT(imported.xml, HasSubstr(R"(weight="0"/>)"));
+    }
+}
+
 TEST(ImportKeepalived, AWeightDiffersIfOnlyOneNodePreempts) {
     auto const file = [](std::string const& more) {
         return instance("track_script { proxy }\n" + more) + "vrrp_script proxy {\nscript \"pidof exim\"\nweight -20\n}";
