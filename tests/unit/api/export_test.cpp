@@ -49,6 +49,50 @@ TEST(ExportPacemaker, TheAddressFollowsThePromotedServer) {
     EXPECT_THAT(result->files.at("cib.xml"), HasSubstr(R"(node="gamma" role="Promoted" rsc="cache__clone" score="-INFINITY")"));
 }
 
+std::string postgres_group(std::string const& attributes) {
+    return R"(<group name="db"><postgres name="pg" password-file="/etc/pg" )" + attributes +
+           R"(/><ip-address name="ip" address="10.0.0.100/24" depends="pg"/></group>)";
+}
+
+TEST(ExportPacemaker, PostgresReplicatesFromTheGroupsAddressAndStaysOffAnEmptyNode) {
+    auto const result = exported(postgres_group(R"(cluster="15/main" replication="strict")"));
+    EXPECT_TRUE(result->stopped_groups.empty());
+    for (char const* const part : {R"(name="master_ip" value="10.0.0.100")", R"(name="node_list" value="alpha beta gamma")",
+                                   R"(name="rep_mode" value="sync")", R"(name="pgdata" value="/var/lib/postgresql/15/main")",
+                                   R"(id="pg__empty-gamma" node="gamma" rsc="pg__clone" score="-INFINITY")"})
+        EXPECT_THAT(result->files.at("cib.xml"), HasSubstr(part));
+    EXPECT_THAT(result->files.at("cluster-pg.sh"), HasSubstr("\npassword_file='/etc/pg'\n"));
+    EXPECT_THAT(notes_of(*result), Contains(HasSubstr(R"(replication="strict" does not carry over)")));
+}
+
+TEST(ExportPacemaker, TheAddressOfPostgresStopsAfterTheDemotion) {
+    std::string const cib = exported(postgres_group(R"(cluster="15/main")"))->files.at("cib.xml");
+    EXPECT_THAT(cib, HasSubstr(R"(first-action="promote" kind="Mandatory" symmetrical="false" then="db" then-action="start")"));
+    EXPECT_THAT(cib, HasSubstr(R"(first-action="demote" kind="Optional" symmetrical="false" then="db" then-action="stop")"));
+}
+
+TEST(ExportPacemaker, AReplicatedServerIsNeverLeftWithoutFencing) {
+    std::string const redis = R"(<group name="db"><redis name="cache" data="/var/lib/redis"/></group>)";
+    for (std::string const& group : {postgres_group(R"(cluster="15/main")"), redis}) {
+        auto const result = exported(group);
+        EXPECT_THAT(result->files.at("cib.xml"), HasSubstr(R"(name="stonith-enabled" value="true")"));
+        EXPECT_THAT(notes_of(*result), Contains(HasSubstr("until you add a fence device for each node")));
+    }
+}
+
+TEST(ExportPacemaker, PostgresIsNotExportedIfTheAgentCouldNotRunIt) {
+    std::pair<std::string, char const*> const cases[] = {
+        {postgres_group(R"(data="/srv/pg")"), "Set the attribute 'programs'"},
+        {postgres_group(R"(data="/srv/it's;id" programs="/opt/pg")"), "special characters"},
+        {R"(<group name="db"><postgres name="pg" cluster="15/main" password-file="/etc/pg"/></group>)", "Add an <ip-address>"}};
+    for (auto const& [group, advice] : cases) {
+        auto const result = exported(group);
+        EXPECT_THAT(result->stopped_groups, ElementsAre("db"));
+        EXPECT_THAT(notes_of(*result), Contains(HasSubstr(advice)));
+        EXPECT_FALSE(result->files.contains("cluster-pg.sh"));
+    }
+}
+
 TEST(ExportPacemaker, AGroupThatLacksAResourceDoesNotStart) {
     auto const result = exported(R"(<group name="print"><print-queue name="laser" device="ipp://10.0.0.20/ipp/print"/>)"
                                  R"(<ip-address name="ip" address="10.0.0.100/24" probe-conflict="no"/></group>)");

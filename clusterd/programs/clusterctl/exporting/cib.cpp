@@ -26,7 +26,17 @@ public:
         for (CibConstraint const& each : cib.constraints) constraint(each);
         close();
         close();
-        leaf("status", {});
+        // With fencing, crm_verify rejects a node whose state is unknown. Only the configuration is loaded into the cluster.
+        open("status");
+        for (std::size_t i = 0; i < cib.nodes.size(); ++i) {
+            leaf("node_state", {{"id", std::to_string(i + 1)},
+                                {"uname", cib.nodes[i]},
+                                {"in_ccm", "false"},
+                                {"crmd", "offline"},
+                                {"join", "down"},
+                                {"expected", "down"}});
+        }
+        close();
         close();
         return printer_.CStr();
     }

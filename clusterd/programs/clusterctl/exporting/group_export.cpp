@@ -27,6 +27,15 @@ std::vector<ResourceSpec const*> in_start_order(GroupSpec const& group) {
     return ordered;
 }
 
+std::string common_address(GroupSpec const& group) {
+    for (ResourceSpec const& resource : group.resources) {
+        std::string const address = Attributes(resource.attributes).text("address");
+        if (resource.type == "ip-address" && address.find_first_of(" =") == std::string::npos)
+            return address.substr(0, address.find('/'));
+    }
+    return {};
+}
+
 class GroupExporter {
 public:
     GroupExporter(Spec const& spec, Cib& cib, ExportResult& result) : spec_(spec), cib_(cib), result_(result) {}
@@ -48,6 +57,7 @@ private:
     struct Target {
         std::string id;
         bool promotable = false;
+        bool replicates_through_group = false;
     };
 
     void note(GroupSpec const& group, std::string text) { result_.notes.push_back({group.line, group.name, std::move(text)}); }
@@ -60,12 +70,24 @@ private:
     }
 
     void order(Target const& first, Target const& then, char const* kind) {
+        CibValues attributes{{"first", first.id},
+                             {"first-action", first.promotable ? "promote" : "start"},
+                             {"then", then.id},
+                             {"then-action", then.promotable ? "promote" : "start"},
+                             {"kind", kind}};
+        if (first.replicates_through_group) attributes["symmetrical"] = "false";
+        cib_.constraints.push_back({"rsc_order", attributes});
+    }
+
+    // If the address stopped first, the primary would lose its replicas, and the agent would refuse to promote any of them.
+    void stop_after_demotion(Target const& clone, Target const& group) {
         cib_.constraints.push_back({"rsc_order",
-                                    {{"first", first.id},
-                                     {"first-action", first.promotable ? "promote" : "start"},
-                                     {"then", then.id},
-                                     {"then-action", then.promotable ? "promote" : "start"},
-                                     {"kind", kind}}});
+                                    {{"first", clone.id},
+                                     {"first-action", "demote"},
+                                     {"then", group.id},
+                                     {"then-action", "stop"},
+                                     {"kind", "Optional"},
+                                     {"symmetrical", "false"}}});
     }
 
     void locate(Target const& target, std::string const& node, std::string const& score) {
@@ -87,13 +109,27 @@ private:
         }
     }
 
+    // An empty server could win the agent's comparison of the copies, so the server must not even start.
+    void keep_off_new_nodes(ResourceSpec const& resource, Target const& clone, std::string const& copy_command) {
+        for (std::size_t i = spec_.nodes.size(); i < cib_.nodes.size(); ++i) {
+            std::string const& node = cib_.nodes[i];
+            std::string const id = cib_id(resource.name) + "__empty-" + node;
+            cib_.constraints.push_back({"rsc_location", {{"id", id}, {"rsc", clone.id}, {"node", node}, {"score", "-INFINITY"}}});
+            result_.notes.push_back({resource.line, resource.name,
+                                     node + " has no data yet. When Pacemaker runs the primary, run this there: " + copy_command});
+        }
+    }
+
     Target add_clone(ResourceSpec const& resource, TranslatedResource translated, CibValues meta) {
-        Target const clone{translated.primitive.id + "__clone", translated.runs == TranslatedResource::Runs::promotable};
+        Target const clone{translated.primitive.id + "__clone", translated.runs == TranslatedResource::Runs::promotable,
+                           translated.replicates_through_group};
         meta.merge(CibValues{{"interleave", "true"}});
         if (clone.promotable) meta.merge(CibValues{{"promotable", "true"}, {"notify", "true"}});
         if (resource.traits.mirrored) {
             meta["clone-max"] = "2";
             for (std::size_t i = spec_.nodes.size(); i < cib_.nodes.size(); ++i) locate(clone, cib_.nodes[i], "-INFINITY");
+        } else if (!translated.copy_command.empty()) {
+            keep_off_new_nodes(resource, clone, translated.copy_command);
         } else if (clone.promotable) {
             keep_new_nodes_unpromoted(resource, clone);
         }
@@ -107,12 +143,13 @@ private:
     // The members that run only on the owner form a group, which follows the clones.
     void add_resources(GroupSpec const& group) {
         std::vector<std::pair<ResourceSpec const*, TranslatedResource>> translated;
+        ResourceSurroundings const surroundings{cib_.nodes, common_address(group)};
         for (ResourceSpec const* const resource : in_start_order(group)) {
             if (resource->possible != group.possible)
                 result_.notes.push_back({resource->line, resource->name,
                                          "This resource is not exported. A member of a "
                                          "Pacemaker group cannot be limited to some of its nodes."});
-            else if (auto made = translate_resource(*resource, result_))
+            else if (auto made = translate_resource(*resource, surroundings, result_))
                 translated.emplace_back(resource, std::move(*made));
         }
         bool const incomplete = translated.size() != group.resources.size();
@@ -139,6 +176,7 @@ private:
         for (Target const& clone : clones) {
             colocate(anchors_.at(group.name), clone, "INFINITY");
             order(clone, anchors_.at(group.name), "Mandatory");
+            if (clone.replicates_through_group) stop_after_demotion(clone, anchors_.at(group.name));
         }
     }
 

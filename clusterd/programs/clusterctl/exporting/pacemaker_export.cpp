@@ -53,8 +53,8 @@ std::string corosync_conf(std::string const& cluster, std::vector<NodeSpec> cons
 
 bool has_data_to_protect(Spec const& spec) {
     return std::ranges::any_of(spec.groups, [](GroupSpec const& group) {
-        auto const is_storage = [](ResourceSpec const& each) { return each.traits.uses_block_device(); };
-        return group.shares_data || std::ranges::any_of(group.resources, is_storage);
+        auto const holds_data = [](ResourceSpec const& each) { return each.traits.uses_block_device() || each.traits.replicated; };
+        return group.shares_data || std::ranges::any_of(group.resources, holds_data);
     });
 }
 
@@ -76,7 +76,7 @@ void export_fencing(Spec const& spec, Cib& cib, ExportResult& result) {
                                 "node starts them. Add a device for each node, and set stonith-enabled to true."});
     else if (spec.fences.empty())
         result.notes.push_back({0, "fencing",
-                                "Pacemaker has no permits, so only fencing protects your storage. Pacemaker starts nothing, and "
+                                "Pacemaker has no permits, so only fencing protects your data. Pacemaker starts nothing, and "
                                 "crm_verify reports an error, until you add a fence device for each node."});
     else if (!unfenced.empty())
         result.notes.push_back({0, "fencing",

@@ -1,12 +1,15 @@
 // See primitives.hpp.
 #include "clusterd/programs/clusterctl/exporting/primitives.hpp"
 
+#include "clusterd/programs/clusterctl/exporting/postgres_script.hpp"
 #include "clusterd/programs/clusterctl/exporting/unit_file.hpp"
 #include "config/attributes.hpp"
 #include "config/types.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <set>
 #include <sstream>
 
@@ -18,7 +21,8 @@ using Runs = TranslatedResource::Runs;
 // One resource on its way to a primitive. It remembers which attributes were used.
 class PrimitiveBuilder {
 public:
-    PrimitiveBuilder(ResourceSpec const& of, ExportResult& into) : resource(of), result(into) {
+    PrimitiveBuilder(ResourceSpec const& of, ResourceSurroundings const& among, ExportResult& into)
+        : resource(of), surroundings(among), result(into) {
         made.primitive.id = cib_id(resource.name);
     }
 
@@ -71,9 +75,11 @@ public:
     }
 
     ResourceSpec const& resource;
+    ResourceSurroundings const& surroundings;
     ExportResult& result;
     TranslatedResource made;
     std::string monitor_every = "10s";
+    Duration least_timeout{0};  // The agent needs at least this long to start or stop.
 
 private:
     std::set<std::string> used_;
@@ -154,6 +160,75 @@ bool export_redis(PrimitiveBuilder& b) {
     return true;
 }
 
+PostgresSetup postgres_setup(PrimitiveBuilder& b) {
+    PostgresSetup setup{.id = b.made.primitive.id,
+                        .cluster = b.take("cluster"),
+                        .data = b.take("data"),
+                        .configuration = {},
+                        .programs = b.take("programs"),
+                        .user = b.take("user"),
+                        .port = b.take("port"),
+                        .password_file = b.take("password-file"),
+                        .address = b.surroundings.address};
+    while (setup.data.ends_with('/')) setup.data.pop_back();
+    setup.configuration = setup.data;
+    if (setup.cluster.empty()) return setup;
+    setup.data = "/var/lib/postgresql/" + setup.cluster;
+    setup.configuration = "/etc/postgresql/" + setup.cluster;
+    if (setup.programs.empty()) setup.programs = "/usr/lib/postgresql/" + setup.cluster.substr(0, setup.cluster.find('/')) + "/bin";
+    return setup;
+}
+
+bool export_postgres(PrimitiveBuilder& b) {
+    PostgresSetup const setup = postgres_setup(b);
+    std::string const again = " in a copy of the configuration, and export that file.";
+    if (setup.address.empty())
+        return b.give_up("The replicas of the agent pgsql connect to a virtual IP address. Add an <ip-address> to the group" +
+                         again);
+    if (setup.programs.empty())
+        return b.give_up("The agent pgsql needs the directory of pg_ctl. Set the attribute 'programs'" + again);
+    if (!is_plain_shell_word(setup.data + setup.programs + setup.user + setup.port + setup.password_file + setup.address))
+        return b.give_up("The agent pgsql cannot use paths or names with spaces or special characters. Change them" + again);
+    std::string const mode = b.take("replication");
+    std::string const directory = setup.agent_directory();
+    std::string name = setup.cluster;
+    std::ranges::replace(name, '/', '-');
+    b.use("ocf:exported:pgsql", {});  // The script installs this wrapper of ocf:heartbeat:pgsql.
+    b.made.primitive.parameters = {
+        {"pgctl", setup.programs + "/pg_ctl"},
+        {"psql", setup.programs + "/psql"},
+        {"pgdata", setup.data},
+        {"config", setup.configuration + "/postgresql.conf"},
+        {"pgdba", setup.user},
+        {"pgport", setup.port},
+        {"pgdb", "postgres"},
+        {"socketdir", "/var/run/postgresql"},
+        {"tmpdir", directory},
+        {"logfile", name.empty() ? directory + "/server.log" : "/var/log/postgresql/postgresql-" + name + ".log"},
+        {"start_opt",
+         "-c listen_addresses=* -c hot_standby=on -c wal_log_hints=on -c restart_after_crash=off "
+         "-c wal_sender_timeout=10s -c wal_receiver_timeout=10s -c wal_keep_size=" +
+             b.take("slot-limit") + "MB"},
+        {"rep_mode", mode == "async" ? "async" : "sync"},
+        {"node_list", fmt::format("{}", fmt::join(b.surroundings.nodes, " "))},
+        {"master_ip", setup.address},
+        {"repuser", "clusterd_replication"},
+        {"primary_conninfo_opt", "passfile=" + directory + "/pgpass connect_timeout=5"}};
+    b.made.runs = Runs::promotable;
+    b.made.replicates_through_group = true;
+    b.monitor_every = "5s";  // The agent compares the copies three times before it promotes one.
+    b.least_timeout = std::chrono::seconds(60);
+    std::string const script = "cluster-" + b.resource.name + ".sh";
+    b.result.files[script] = postgres_script(setup);
+    b.made.copy_command = "sh " + script + " copy";
+    b.note("After you have stopped clusterd, and before you load cib.xml, run this on every node: sh " + script + " prepare");
+    b.note("The agent pgsql does not rebuild a former primary. After each failover or move, run this there: " +
+           b.made.copy_command);
+    if (mode == "strict") b.note("replication=\"strict\" does not carry over. Commits stop waiting when no replica is connected.");
+    if (mode == "async") b.note("The agent pgsql does not limit which writes a failover loses.");
+    return true;
+}
+
 bool export_mirror(PrimitiveBuilder& b) {
     b.use("ocf:linbit:drbd", {{"drbd", "drbd_resource"}});
     b.made.runs = Runs::promotable;
@@ -214,27 +289,19 @@ bool export_disk(PrimitiveBuilder& b) {
 }
 
 bool translate_by_type(PrimitiveBuilder& b) {
-    static std::map<std::string, bool (*)(PrimitiveBuilder&)> const translators{{"container", export_container},
-                                                                                {"disk", export_disk},
-                                                                                {"dummy", export_placeholder},
-                                                                                {"filesystem", export_filesystem},
-                                                                                {"ip-address", export_address},
-                                                                                {"luks", export_encrypted_volume},
-                                                                                {"lvm", export_volume_group},
-                                                                                {"mirror", export_mirror},
-                                                                                {"network-name", export_name},
-                                                                                {"ocf", export_agent},
-                                                                                {"process", export_command},
-                                                                                {"redis", export_redis},
-                                                                                {"route", export_route},
-                                                                                {"script", export_command},
-                                                                                {"service", export_service},
-                                                                                {"vm", export_machine},
-                                                                                {"zfs", export_pool}};
+    static std::map<std::string, bool (*)(PrimitiveBuilder&)> const translators{
+        {"container", export_container}, {"disk", export_disk},
+        {"dummy", export_placeholder},   {"filesystem", export_filesystem},
+        {"ip-address", export_address},  {"luks", export_encrypted_volume},
+        {"lvm", export_volume_group},    {"mirror", export_mirror},
+        {"network-name", export_name},   {"ocf", export_agent},
+        {"postgres", export_postgres},   {"process", export_command},
+        {"redis", export_redis},         {"route", export_route},
+        {"script", export_command},      {"service", export_service},
+        {"vm", export_machine},          {"zfs", export_pool}};
     static CibValues const agents_to_set_up{{"api-address", "your provider's OCF agent"},
                                             {"file-share", "the agent exportfs or smb-share"},
                                             {"mariadb", "the agent mariadb"},
-                                            {"postgres", "the agent pgsqlms (PAF) or pgsql"},
                                             {"virtual-server", "the agent ldirectord"}};
     if (auto const found = translators.find(b.resource.type); found != translators.end()) return found->second(b);
     auto const agent = agents_to_set_up.find(b.resource.type);
@@ -244,8 +311,8 @@ bool translate_by_type(PrimitiveBuilder& b) {
 
 void add_operations(PrimitiveBuilder& b) {
     auto& operations = b.made.primitive.operations;
-    std::string const start = cib_duration(b.resource.online_timeout);
-    std::string const stop = cib_duration(b.resource.offline_timeout);
+    std::string const start = cib_duration(std::max(b.resource.online_timeout, b.least_timeout));
+    std::string const stop = cib_duration(std::max(b.resource.offline_timeout, b.least_timeout));
     operations.push_back({{"name", "start"}, {"interval", "0"}, {"timeout", start}});
     operations.push_back({{"name", "stop"}, {"interval", "0"}, {"timeout", stop}});
     operations.push_back({{"name", "monitor"}, {"interval", b.monitor_every}, {"timeout", "60s"}});
@@ -256,6 +323,7 @@ void add_operations(PrimitiveBuilder& b) {
         {{"name", "monitor"}, {"interval", b.monitor_every == "9s" ? "8s" : "9s"}, {"timeout", "60s"}, {"role", "Promoted"}});
     operations.push_back({{"name", "promote"}, {"interval", "0"}, {"timeout", start}});
     operations.push_back({{"name", "demote"}, {"interval", "0"}, {"timeout", stop}});
+    operations.push_back({{"name", "notify"}, {"interval", "0"}, {"timeout", "60s"}});
 }
 
 }  // namespace
@@ -265,8 +333,9 @@ std::string cib_duration(Duration duration) {
     return ms % 1000 == 0 ? fmt::format("{}s", ms / 1000) : fmt::format("{}ms", ms);
 }
 
-std::optional<TranslatedResource> translate_resource(ResourceSpec const& resource, ExportResult& result) {
-    PrimitiveBuilder b(resource, result);
+std::optional<TranslatedResource> translate_resource(ResourceSpec const& resource, ResourceSurroundings const& surroundings,
+                                                     ExportResult& result) {
+    PrimitiveBuilder b(resource, surroundings, result);
     if (!translate_by_type(b)) return std::nullopt;
     if (b.take("runs") == "both" && b.made.runs == Runs::on_owner) b.made.runs = Runs::everywhere;
     b.take("protection");  // The note on fencing covers it.
@@ -281,7 +350,8 @@ std::optional<TranslatedResource> translate_resource(ResourceSpec const& resourc
 }
 
 CibPrimitive translate_fence_device(FenceSpec const& fence, std::string const& node, ExportResult& result) {
-    PrimitiveBuilder b(fence.device, result);
+    ResourceSurroundings const none;
+    PrimitiveBuilder b(fence.device, none, result);
     std::string const agent = b.take("agent");
     b.use("stonith:" + agent.substr(agent.rfind('/') + 1), {});
     if (agent.starts_with('/') && !agent.starts_with("/usr/sbin/fence_"))
