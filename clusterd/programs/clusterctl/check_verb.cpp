@@ -118,6 +118,7 @@ void check_fences(Spec const& spec, std::vector<Problem>& problems) {
             problems.push_back({f.device.line, true, what + path + " isn't installed on this machine (package fence-agents): the agent's parameters are not checked"});
             continue;
         }
+        if (path.ends_with("/fence_legacy")) continue;  // Its parameters are those of a plugin, which its metadata does not list.
         auto const metadata = parse_ocf_metadata(metadata_of({path, "-o", "metadata"}));
         if (!metadata) continue;  // an agent of the user's own, perhaps
         for (auto const& wrong : check_fence_against(*metadata, f)) problems.push_back({f.device.line, true, what + wrong});
