@@ -28,12 +28,13 @@ Result<std::string> read_container_id(ToolRunner const& tool, std::string const&
     return rows.empty() ? std::string() : rows.front()[1];
 }
 
-// The engine would start such a container at boot, or again after the guard has killed it.
-std::optional<Lack> autostart_problem(ToolRunner const& tool, std::string const& engine, std::string const& name) {
+// With a restart policy, the engine would start the container at boot, or again after the guard has killed it. If podman's monitor
+// was killed, podman 4.3 never records the exit, and no command repairs that state.
+std::optional<Lack> existing_container_problem(ToolRunner const& tool, std::string const& engine, std::string const& name) {
     auto const output = tool({engine, "container", "inspect", "--format",
-                              "settings|{{.HostConfig.RestartPolicy.Name}}|{{.HostConfig.AutoRemove}}", name});
+                              "settings|{{.HostConfig.RestartPolicy.Name}}|{{.HostConfig.AutoRemove}}|{{.State.Status}}", name});
     if (!output) return Lack{output.error(), "see " + engine + " container inspect " + name};
-    auto const rows = tool_records(*output, '|', "settings", 3);
+    auto const rows = tool_records(*output, '|', "settings", 4);
     if (rows.empty()) return Lack{engine + " did not report the container's restart policy", "see " + engine + " inspect " + name};
     std::string const& policy = rows.front()[1];
     if (!policy.empty() && policy != "no" && policy != "never")
@@ -43,6 +44,10 @@ std::optional<Lack> autostart_problem(ToolRunner const& tool, std::string const&
                                        : "on both nodes, create the container again without --restart"};
     if (rows.front()[2] == "true")
         return Lack{"the container " + name + " would be deleted when it stops", "create the container again without --rm"};
+    if (rows.front()[3] == "stopping")
+        return Lack{"podman cannot start the container " + name +
+                        ", which remains in the state 'stopping', probably because its monitor (conmon) was killed",
+                    "on this node, run podman rm --force " + name + " and create the container again, or reboot the node"};
     return std::nullopt;
 }
 
@@ -77,8 +82,8 @@ private:
         auto id = identify(deadline);
         if (!id) return id;
         if (attributes().text("image").empty()) {
-            auto const problem =
-                id->empty() ? missing_container(engine_, name_) : autostart_problem(status_tools(deadline), engine_, name_);
+            auto const problem = id->empty() ? missing_container(engine_, name_)
+                                             : existing_container_problem(status_tools(deadline), engine_, name_);
             return problem ? Error{problem->what + "; " + problem->todo} : id;
         }
         if (!id->empty())
@@ -101,11 +106,10 @@ private:
 
     // podman's monitor may inherit the environment, and must not carry the marks by which clusterd kills a resource's leftovers.
     // podman cannot start a container again whose monitor was killed before it had recorded the exit.
-    Result<Done> launch(std::string const& identity, Instant deadline) override {
+    std::vector<std::string> prepare_launch(std::string const& identity, Instant /*deadline*/) override {
         std::vector<std::string> argv{engine_, "start", identity};
         if (engine_ == "podman") argv.insert(argv.begin(), {"env", "--unset=CLUSTERD_RESOURCE", "--unset=CLUSTERD_RUN"});
-        auto const started = run("start", argv, deadline);
-        return started ? Result<Done>(Done{}) : started.failure();
+        return argv;
     }
 
     void shut_down(Instant until, Instant deadline) override {
@@ -134,7 +138,7 @@ void check_container_readiness(ReadinessCheck& check) {
     auto const id = read_container_id(tool, engine, name);
     if (!id) return check.fail(id.error(), engine == "docker" ? "systemctl enable --now docker" : "see podman info");
     if (image.empty()) {
-        if (auto problem = id->empty() ? missing_container(engine, name) : autostart_problem(tool, engine, name))
+        if (auto problem = id->empty() ? missing_container(engine, name) : existing_container_problem(tool, engine, name))
             check.found.lacks.push_back(std::move(*problem));
     } else if (!tool({engine, "image", "inspect", "--format", "{{.Id}}", image})) {
         check.fail("the image " + image + " is not on this node, so a failover would depend on the registry",

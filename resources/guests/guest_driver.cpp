@@ -52,7 +52,7 @@ DriverOutcome GuestDriver::start(Instant deadline) {
     auto status = track(guard::ObjectAction::start, kind_, *identity);
     if (!status) return failed(status.error());
     if (auto const launched = status->present ? Result<Done>(Done{}) : launch(*identity, deadline); !launched) {
-        offline();  // The daemon may still complete the start.
+        offline();
         return failed(launched.error());
     }
     status = track(guard::ObjectAction::found, kind_, *identity);
@@ -60,6 +60,18 @@ DriverOutcome GuestDriver::start(Instant deadline) {
     if (status->present && !status->banned) return watch();
     shut_down(boot_now(), deadline);  // It may run where the guard cannot see it.
     return failed("started, but clusterd finds no process. Probably " + exit_message_);
+}
+
+// The daemon may still complete a start whose command was killed, so the guard searches for such a guest every few milliseconds.
+// `found` spares the guard that work if the command has reported the failure itself.
+Result<Done> GuestDriver::launch(std::string const& identity, Instant deadline) {
+    OneShot shot = make_shot();
+    ToolOutcome const outcome = attempt(shot, "start", prepare_launch(identity, deadline), deadline);
+    if (outcome.output) return Done{};
+    if (outcome.has_finished) {
+        [[maybe_unused]] auto const reported = track(guard::ObjectAction::found, kind_, identity);
+    }
+    return outcome.output.failure();
 }
 
 DriverOutcome GuestDriver::stop(Instant deadline) {

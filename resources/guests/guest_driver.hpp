@@ -23,13 +23,15 @@ protected:
     virtual Result<std::string> identify(Instant deadline) = 0;
     // Checks or creates the guest without running it, and returns that name.
     virtual Result<std::string> create(Instant deadline) = 0;
-    virtual Result<Done> launch(std::string const& identity, Instant deadline) = 0;
+    // Returns the command that runs the guest. The command must not exit while the start is still in progress.
+    virtual std::vector<std::string> prepare_launch(std::string const& identity, Instant deadline) = 0;
     // Asks the guest to exit, and waits for the exit until `until`. Whatever remains is killed afterwards.
     virtual void shut_down(Instant until, Instant deadline) = 0;
 
     bool is_running() const;
 
 private:
+    Result<Done> launch(std::string const& identity, Instant deadline);
     DriverOutcome watch();
 
     guard::ObjectKind const kind_;

@@ -86,12 +86,12 @@ private:
     }
 
     // A saved memory image is discarded, because the other node may have changed the disks since the image was saved.
-    Result<Done> launch(std::string const& /*identity*/, Instant deadline) override {
+    // With keepalive messages, virsh would give up on a frozen daemon, which may complete the start later.
+    std::vector<std::string> prepare_launch(std::string const& /*identity*/, Instant deadline) override {
         // libvirt may not yet have noticed that the guard has killed the previous process.
         [[maybe_unused]] auto const cleared = run("start", {"virsh", "destroy", "--domain", domain_}, deadline);
-        auto const started = config_.empty() ? run("start", {"virsh", "start", "--force-boot", "--domain", domain_}, deadline)
-                                             : run("start", {"virsh", "create", "--file", config_}, deadline);
-        return started ? Result<Done>(Done{}) : started.failure();
+        if (config_.empty()) return {"virsh", "--keepalive-interval=0", "start", "--force-boot", "--domain", domain_};
+        return {"virsh", "--keepalive-interval=0", "create", "--file", config_};
     }
 
     // A guest that is still booting ignores the request, so the request is repeated.
