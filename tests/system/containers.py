@@ -450,6 +450,7 @@ def main():
     parser.add_argument("--units", action="store_true", help="reboots, package upgrades, timers and sockets (shutdown.py, upgrades.py, triggers.py)")
     parser.add_argument("--fileserver", action="store_true", help="shares of Samba and nfs-ganesha (fileserver.py)")
     parser.add_argument("--console", action="store_true", help="the units of the web console, with PAM (web_console.py)")
+    parser.add_argument("--guests", action="store_true", help="podman, Docker and libvirt through moves and faults (guest_pair.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
     parser.add_argument("--setup", nargs="*", metavar="SCENARIO", help="clusterctl setup and join, with every third vote (setup_pairs.py, setup_failures.py)")
     parser.add_argument("--example", action="append", default=[], metavar="NAME", help="an example of config/examples with the software it is about (examples.py)")
@@ -484,6 +485,10 @@ def main():
     if options.console:
         import web_console
         steps = STEPS[:1] + web_console.STEPS
+    if options.guests:
+        import guest_pair
+        import guest_world
+        world, steps = guest_world.GuestWorld(options.bin), guest_pair.STEPS
     if options.package:
         import package
         world, steps = package.PackageWorld(options.bin), package.STEPS

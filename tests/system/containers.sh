@@ -2,11 +2,12 @@
 # clusterd as a systemd service, for real: boots two containers with systemd over this machine's own files, installs clusterd in them
 # as `cmake --install` does, and plays what happens to a service: start, reload, a killed worker, stop, power cut, a hung guard.
 #
-#   sudo tests/system/containers.sh [--services | --units | --fileserver | --package | --setup [SCENARIO...] | --example NAME | --examples] [--bin DIR] [--logs DIR]
+#   sudo tests/system/containers.sh [--services | --units | --fileserver | --guests | --package | --setup [SCENARIO...] | --example NAME | --examples] [--bin DIR] [--logs DIR]
 #     --services   resources that are systemd units, instead: start, move, failures, power cut, and the guard's hold on them
 #     --units      reboots, package upgrades, timers and sockets, with MariaDB, nginx and Samba (about ten minutes)
 #     --fileserver shares of Samba and nfs-ganesha, instead: clients read during moves, faults and a power cut
 #     --console    the web console under systemd, instead: a login with a password, actions and the fleet
+#     --guests     containers and a virtual machine, instead: moves, a frozen and a killed clusterd, a power cut and a shutdown
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)
 #     --setup      clusterctl setup and join, instead: every third vote, the questions on a terminal, and steps that fail (about fifteen minutes)
@@ -21,7 +22,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
 for argument; do
-  [[ $argument != -h && $argument != --help ]] || { sed -n '2,19s/^# \{0,1\}//p' "$0"; exit 0; }
+  [[ $argument != -h && $argument != --help ]] || { sed -n '2,20s/^# \{0,1\}//p' "$0"; exit 0; }
 done
 if [[ $EUID -ne 0 ]]; then
   echo "containers: it boots containers, which takes root: run 'sudo tests/system/containers.sh'." >&2
@@ -40,6 +41,15 @@ fi
 if [[ " $* " == *" --setup "* ]]; then
   for program in sshd ssh-keygen sudo etcd fence_redfish; do
     command -v "$program" >/dev/null || { echo "containers: SKIPPED: $program is missing: run 'sudo packaging/install-deps --system'." >&2; exit 77; }
+  done
+fi
+if [[ " $* " == *" --guests "* ]]; then
+  for program in podman runc dockerd libvirtd virsh qemu-system-x86_64 iptables busybox; do
+    command -v "$program" >/dev/null || {
+      echo "containers: SKIPPED: $program is missing: install podman, runc, docker.io, libvirt-daemon-system," \
+        "qemu-system-x86, iptables and busybox-static." >&2
+      exit 77
+    }
   done
 fi
 
