@@ -104,7 +104,7 @@ def a_crash_is_noticed_and_repaired(node):
 
 def a_reload_keeps_the_guests_and_a_stop_is_graceful(node):
     before = [pids_of(guest) for guest in GUESTS]
-    node.guard.send_signal(signal.SIGHUP)
+    shell("systemctl reload clusterd")
     wait_for("the reload", lambda: "re-executed as" in read(LOG))
     node.wait_until("online")
     assert [pids_of(guest) for guest in GUESTS] == before

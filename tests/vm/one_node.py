@@ -1,6 +1,7 @@
 """A cluster of which only the node alpha runs, for the tests that need a real kernel, engine or hypervisor but no peer.
 
-It uses the machine's default paths, so it must run in a virtual machine or a container that the test has made.
+clusterd runs in the systemd unit of the package, with all restrictions of that unit. The node uses the machine's default paths, so
+it must run in a virtual machine or a container that the test has made.
 """
 import json
 import os
@@ -11,8 +12,17 @@ import time
 import traceback
 
 SOURCE = os.path.abspath(os.path.join(os.path.dirname(__file__), "../.."))
-CONFIG = "/run/one-node/cluster.xml"
-LOG = "/run/one-node/log"
+CONFIG = "/etc/clusterd/cluster.xml"
+LOG = "/run/one-node.log"
+# Without CAP_SYS_NICE, an emulated or overloaded machine cannot exceed the limit on real-time CPU use. The tests freeze the
+# worker to see what the guard does alone, so systemd's watchdog must not kill the guard for that.
+UNIT_SETTINGS = f"""[Service]
+Environment=NODE=alpha
+CapabilityBoundingSet=~CAP_SYS_NICE
+Restart=no
+WatchdogSec=0
+StandardOutput=append:{LOG}
+"""
 
 
 def shell(command, check=True):
@@ -57,7 +67,6 @@ def pids_named(*names):
 class Node:
     def __init__(self, programs, groups, quorum_disk, permit):
         self.programs = programs
-        self.guard = None
         self.frozen = []
         write(CONFIG, f"""<cluster name="one">
   <node name="alpha"> <link address="10.99.0.1"/> </node>
@@ -67,33 +76,28 @@ class Node:
 {groups}
 </cluster>
 """)
-        shell("ip address replace 10.99.0.1/32 dev lo; rm -rf /run/one-node/{key,state,log}")
-        self.control("key new /run/one-node/key")
+        unit = read(f"{SOURCE}/packaging/clusterd.service").replace("--log-format journal", "--log-format text")
+        write("/etc/systemd/system/clusterd.service", unit)
+        write("/etc/systemd/system/clusterd.service.d/test.conf", UNIT_SETTINGS)
+        shell(f"""cp {SOURCE}/packaging/clusterd-resources.target /etc/systemd/system; ln -sf {programs}/clusterd /usr/sbin
+            systemctl daemon-reload; ip address replace 10.99.0.1/32 dev lo; rm -rf /etc/clusterd/key /var/lib/clusterd {LOG}""")
+        self.control("key new /etc/clusterd/key")
         self.control(f"quorum init {quorum_disk} --cluster one --force {quorum_disk}")
 
     def control(self, arguments, check=True):
         return shell(f"{self.programs}/clusterctl {arguments}", check)
 
-    def guard_command(self):
-        # An emulated or overloaded machine would exceed the limit on real-time CPU use.
-        return ["setpriv", "--bounding-set", "-sys_nice", "--inh-caps", "-sys_nice", f"{self.programs}/clusterd", "--node", "alpha",
-                "--config", CONFIG, "--state-dir", "/run/one-node/state", "--key", "/run/one-node/key", "--log-format", "text"]
-
     def start(self):
-        with open(LOG, "a") as log:
-            self.guard = subprocess.Popen(self.guard_command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log, cwd="/")
+        shell("systemctl start clusterd")
 
     def stop(self):
         self.thaw()
-        if self.guard and self.guard.poll() is None:
-            self.guard.terminate()
-            self.guard.wait(timeout=300)
+        shell("systemctl stop clusterd")
 
     def kill_and_clean_up(self):
-        """Does what systemd does when the guard is killed."""
-        self.guard.kill()
-        self.guard.wait()
-        subprocess.run(self.guard_command() + ["--clean-up"], check=True)
+        """Kills all processes of clusterd, and waits until systemd has run the unit's clean-up."""
+        shell("systemctl kill --signal KILL clusterd")
+        wait_for("the clean-up", lambda: shell("systemctl is-active clusterd", check=False) == "failed", limit=300)
 
     def states(self):
         text = self.control("--json status 2>/dev/null", check=False)
