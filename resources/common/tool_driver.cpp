@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include <sys/wait.h>
 #include <csignal>
 
 namespace clusterd {
@@ -20,6 +21,11 @@ constexpr char const* guard_too_old =
 std::string command_name(std::vector<std::string> argv) {
     while (argv.size() > 1 && (argv[0] == "env" || argv[0].starts_with('-'))) argv.erase(argv.begin());
     return argv.size() > 1 && !argv[1].starts_with('-') ? argv[0] + " " + argv[1] : argv[0];
+}
+
+// By convention, a program that catches a signal exits with 128 plus the signal's number.
+bool ended_without_signal(int wait_status) {
+    return WIFEXITED(wait_status) && WEXITSTATUS(wait_status) < 128;
 }
 
 // The end of the output, on one line.
@@ -53,19 +59,25 @@ std::string ToolDriver::obstacle(Instant /*deadline*/) {
 }
 
 Result<std::string> ToolDriver::run(char const* kind, std::vector<std::string> argv, Instant deadline) const {
-    OneShot shot(context_.guard, context_.events);
+    OneShot shot = make_shot();
     return run_with(shot, kind, std::move(argv), deadline);
 }
 
 Result<std::string> ToolDriver::run_with(OneShot& shot, char const* kind, std::vector<std::string> argv, Instant deadline) const {
+    return attempt(shot, kind, std::move(argv), deadline).output;
+}
+
+ToolDriver::ToolOutcome ToolDriver::attempt(OneShot& shot, char const* kind, std::vector<std::string> argv,
+                                            Instant deadline) const {
     std::string const command = command_name(argv);
     shot.keep(largest_tool_output);
     OneShotResult result = shot.run(resource_.name, kind, std::move(argv), settings_, before_deadline(deadline));
-    if (result.succeeded()) return std::move(result.output);
-    if (result.end == OneShotResult::End::not_run) return Error{fmt::format("{} can't be run: {}", command, result.error)};
+    if (result.succeeded()) return {std::move(result.output), true};
+    if (result.end == OneShotResult::End::not_run) return {Error{fmt::format("{} can't be run: {}", command, result.error)}, false};
     std::string const ending =
         result.end == OneShotResult::End::exited ? exit_in_words(result.wait_status) : "did not finish in time";
-    return Error{fmt::format("{} {}{}{}", command, ending, result.output.empty() ? "" : ": ", output_in_message(result.output))};
+    return {Error{fmt::format("{} {}{}{}", command, ending, result.output.empty() ? "" : ": ", output_in_message(result.output))},
+            result.end == OneShotResult::End::exited && ended_without_signal(result.wait_status)};
 }
 
 ToolRunner ToolDriver::status_tools(Instant deadline) const {

@@ -33,6 +33,12 @@ protected:
     // `kind` is "start", which needs a permit, or "stop" or "status". The tool is killed shortly before the deadline.
     Result<std::string> run(char const* kind, std::vector<std::string> argv, Instant deadline) const;
     Result<std::string> run_with(OneShot& shot, char const* kind, std::vector<std::string> argv, Instant deadline) const;
+    struct ToolOutcome {
+        Result<std::string> output;
+        bool has_finished;  // The tool has succeeded or failed by itself, and was not interrupted.
+    };
+    ToolOutcome attempt(OneShot& shot, char const* kind, std::vector<std::string> argv, Instant deadline) const;
+    OneShot make_shot() const { return {context_.guard, context_.events}; }
     ToolRunner status_tools(Instant deadline) const;
 
     // A guard that is too old gives an error only for `start` and `found`.

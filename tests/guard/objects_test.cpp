@@ -155,7 +155,7 @@ protected:
     }
     void fake_engine(std::string const& restart_policy) const {
         fake_tool("docker", fmt::format("ps*) echo 'WARNING: noise'; echo 'app-2|0'; echo 'app|{0}'; echo 'clusterd-web|{0}';;\n"
-                                        "container*) echo 'settings|{1}|false';;\n"
+                                        "container*) echo 'settings|{1}|false|exited';;\n"
                                         "start*) rmdir {2} 2>/dev/null; mkdir {2}; sleep 1000 & echo $! >{2}/cgroup.procs;;",
                                         id, restart_policy, cgroup));
     }
@@ -225,6 +225,46 @@ TEST_P(Guests, SurviveAReloadAndAreSweptAfterTheGuardIsKilled) {
     world.start();
     ChildPtr const restarted = world.worker();
     EXPECT_TRUE(dies(guest));
+    EXPECT_THAT(world.log(), HasSubstr("cleaned up 0 processes, 1 containers and virtual machines, 0 volumes"));
+}
+
+// The guard forgets a banned guest at once, unless it still searches for a late start of that guest.
+TEST_P(Guests, AreExpectedToStartLateUnlessTheirStarterHasSeenTheEndOfTheStart) {
+    ASSERT_TRUE(track(ObjectAction::start, GetParam()));
+    EXPECT_TRUE(track(ObjectAction::found, GetParam())->banned);
+    EXPECT_FALSE(track(ObjectAction::forget, GetParam())->recorded);
+
+    ASSERT_TRUE(track(ObjectAction::start, GetParam()));
+    ChildPtr const successor = world.agent(*worker, "h2");
+    std::string const name = GetParam() == ObjectKind::machine ? pid_file : id;
+    EXPECT_TRUE(successor->guard->track_object("web", ObjectAction::found, GetParam(), name)->banned);
+    EXPECT_TRUE(track(ObjectAction::forget, GetParam())->recorded);
+}
+
+TEST_P(Guests, AreStillExpectedToStartLateAfterAFurtherStartHasFailed) {
+    ASSERT_TRUE(track(ObjectAction::start, GetParam()));
+    ASSERT_TRUE(track(ObjectAction::stopped, GetParam()));
+    ASSERT_TRUE(track(ObjectAction::start, GetParam()));
+    EXPECT_TRUE(track(ObjectAction::found, GetParam())->banned);
+    EXPECT_TRUE(track(ObjectAction::forget, GetParam())->recorded);
+}
+
+TEST_F(Objects, AStartThatHasCaughtASignalIsExpectedToCompleteLate) {
+    fake_tool("docker", fmt::format("ps*) echo 'clusterd-web|{}';;\nstart*) exit 143;;", id));
+    make("container", {{"engine", "docker"}, {"image", "web:1"}});
+    EXPECT_EQ(driver->start(soon()).state, ResourceState::failed);
+    driver.reset();
+    EXPECT_TRUE(track(ObjectAction::query, ObjectKind::container)->recorded);
+}
+
+TEST_F(Objects, AFailedStartIsExpectedToCompleteLateOnlyIfItsCommandWasKilled) {
+    for (std::string const start : {"exit 125", "exit 0", "kill -KILL $$"}) {
+        fake_tool("docker", fmt::format("ps*) echo 'clusterd-web|{}';;\nstart*) {};;", id, start));
+        make("container", {{"engine", "docker"}, {"image", "web:1"}});
+        EXPECT_EQ(driver->start(soon()).state, ResourceState::failed) << start;
+        driver.reset();
+        EXPECT_EQ(track(ObjectAction::query, ObjectKind::container)->recorded, start.starts_with("kill")) << start;
+    }
 }
 
 TEST_F(Objects, AreRefusedWithoutAPermitOrWithABadName) {
@@ -265,6 +305,12 @@ TEST_F(Objects, AContainerIsNotStartedWithARestartPolicyOrAnOldGuard) {
     EXPECT_THAT(driver->obstacle(soon()), HasSubstr("systemctl reload clusterd"));
     EXPECT_THAT(driver->start(soon()).message, HasSubstr("systemctl reload clusterd"));
     EXPECT_THAT(calls(), testing::Not(HasSubstr("[start]")));
+}
+
+TEST_F(Objects, AContainerThatPodmanCannotStartAgainIsReportedWithARemedy) {
+    fake_tool("podman", fmt::format("ps*) echo 'app|{}';;\ncontainer*) echo 'settings||false|stopping';;", id));
+    make("container", {{"engine", "podman"}, {"container", "app"}});
+    EXPECT_THAT(driver->start(soon()).message, HasSubstr("run podman rm --force app and create the container again"));
 }
 
 TEST_F(Objects, AMachineIsNotStartedWithAutostartOrUnderAnotherName) {

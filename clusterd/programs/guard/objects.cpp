@@ -101,7 +101,13 @@ struct ObjectRequest {
     ObjectAction action;
     ObjectKind kind;
     char const* name;
+    std::uint64_t sender;
 };
+
+// The result is never 0, and differs for each new process in the same slot.
+std::uint64_t client_identity(int slot) {
+    return (std::uint64_t{ref(slot).generation} << 32U) | static_cast<std::uint32_t>(slot + 1);
+}
 
 // After a resource has been renamed, the ban under the old name must not kill the guest.
 void take_guest_from_other_resource(ObjectRequest const& request, Line& why) {
@@ -114,17 +120,28 @@ void take_guest_from_other_resource(ObjectRequest const& request, Line& why) {
     }
 }
 
-void adopt_found_object(OwnedObject& object, bool is_new) {
+// The client that has announced a start sends `found` only after its start command has exited, so no late start is expected then.
+// Another client, such as the successor of a killed agent host, cannot know that.
+void adopt_found_object(OwnedObject& object, bool is_new, std::uint64_t sender) {
     if (!is_guest(object.kind)) {
         object.state = ObjectState::active;
         return;
     }
     if (is_new) object.state = permit_holds(boot_now()) ? ObjectState::active : ObjectState::banned;
+    if (object.state == ObjectState::starting && object.starter == sender) object.state = ObjectState::active;
     search_all_guests();
-    if (!object.present)
+    if (!object.present) {
         ban_guest(object);
-    else if (object.state == ObjectState::starting)
+    } else if (!is_banned(object)) {
         object.state = ObjectState::active;
+        object.expected_until = 0;
+    }
+}
+
+// The daemon may refuse a new start because it is still working on an interrupted start, and may complete that start later.
+void keep_expecting_earlier_start(OwnedObject& guest, OwnedObject earlier) {
+    ban_guest(earlier);
+    guest.expected_until = earlier.expected_until;
 }
 
 void own_object(ObjectRequest const& request, Line& why) {
@@ -147,7 +164,9 @@ void own_object(ObjectRequest const& request, Line& why) {
     object->name.set(request.name);
     object->kind = request.kind;
     object->unconfigured = false;
-    if (request.action == ObjectAction::found) adopt_found_object(*object, is_new);
+    if (request.action == ObjectAction::start) object->starter = request.sender;
+    if (request.action == ObjectAction::start && !is_new && is_guest(request.kind)) keep_expecting_earlier_start(*object, before);
+    if (request.action == ObjectAction::found) adopt_found_object(*object, is_new, request.sender);
     if (record(request.resource)) return;
     why.add("%.200s can't be recorded in %.100s/owned; nothing was done", request.name, g.options.run_dir.s);
     *object = before;
@@ -196,7 +215,8 @@ void do_track_object(int slot, std::uint64_t id, Unpacker& request) {
     char const* const resource = request.text();
     std::uint32_t const action = request.number();
     std::uint32_t const kind = request.number();
-    ObjectRequest const wanted{resource, static_cast<ObjectAction>(action), static_cast<ObjectKind>(kind), request.text()};
+    ObjectRequest const wanted{resource, static_cast<ObjectAction>(action), static_cast<ObjectKind>(kind), request.text(),
+                               client_identity(slot)};
     Line why;
     if (!request.complete() || action >= object_actions || kind >= object_kinds || !safe_name(resource))
         why.set("track_object: the request is malformed");
@@ -233,6 +253,20 @@ void end_objects() {
         pid_t const child = start_ending_storage(object);
         object.child = child > 0 ? child : 0;
     }
+}
+
+ObjectCounts count_ending_objects() {
+    ObjectCounts counts;
+    for (OwnedObject const& object : objects) {
+        if (object.resource.empty() || (!object.present && object.child == 0)) continue;
+        if (is_guest(object.kind))
+            ++counts.guests;
+        else if (object.kind == ObjectKind::mapping || object.kind == ObjectKind::volume_group)
+            ++counts.volumes;
+        else
+            ++counts.mounts;
+    }
+    return counts;
 }
 
 // A mount leaves the mount table before the kernel is done with the filesystem, so the child must have exited too.

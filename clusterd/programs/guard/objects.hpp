@@ -28,6 +28,7 @@ struct OwnedObject {
     bool unconfigured = false;        // The entry is freed when `expected_until` has passed.
     std::int64_t expected_until = 0;  // Until then, a start of this banned guest may still be in progress in a daemon.
     pid_t child = 0;                  // This child is ending the object.
+    std::uint64_t starter = 0;        // This client has announced the start. The member is not kept across a reload.
 };
 
 // ---- objects.cpp
@@ -37,6 +38,12 @@ int count_guests_of(char const* resource);
 void kill_guest_of(char const* resource);
 // The parts of an emergency stop. end_objects() bans and kills the guests, starts the children, and returns at once.
 void end_objects();
+struct ObjectCounts {
+    int guests = 0;
+    int volumes = 0;
+    int mounts = 0;
+};
+ObjectCounts count_ending_objects();  // These are the objects that the last call of end_objects() has found.
 void name_remaining_objects(Line& names);
 void forget_ended_objects();
 bool ends_an_object(pid_t pid);

@@ -222,6 +222,7 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
     swept.mark = mark;
     for_each_record(run_dir, read_record);
     end_objects();  // Nothing below may delay this.
+    ObjectCounts const counts = count_ending_objects();
     bool const ended = end_processes(cgroup_base);
     if (!ended)
         log(Level::error, "processes that an earlier clusterd started can't be killed, even with SIGKILL:%s; clusterd was not started", swept.names.s);
@@ -238,9 +239,11 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
         clean = false;
     }
     clean = sweep_objects() && clean;
-    if (swept.killed || removed || swept.unmounted)
-        log(Level::warning, "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d filesystems and %d addresses", swept.killed,
-            swept.unmounted, removed);
+    if (swept.killed || removed || swept.unmounted || counts.guests || counts.volumes || counts.mounts)
+        log(Level::warning,
+            "an earlier clusterd did not shut down cleanly: cleaned up %d processes, %d containers and virtual machines, %d volumes, "
+            "%d filesystems and %d addresses",
+            swept.killed, counts.guests, counts.volumes, swept.unmounted + counts.mounts, removed);
     if (!clean) return false;
     for_each_record(run_dir, [](char const* path, char const*) { unlink(path); });
     if (cgroup_base[0]) {
