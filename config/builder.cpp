@@ -29,6 +29,25 @@ bool contains(std::vector<std::string_view> const& names, std::string_view name)
     return std::find(names.begin(), names.end(), name) != names.end();
 }
 
+// Returns whether given.of(rows) would equal `values`, without building that map.
+bool has_same_values(ElementAttributes const& given, std::vector<Attribute> const& rows, AttributeMap const& values) {
+    std::size_t count = 0;
+    for (Attribute const& row : rows) {
+        std::string const value = given.text(row.name);
+        if (value.empty()) continue;
+        auto const found = std::find_if(values.begin(), values.end(), [&](auto const& each) { return each.first == row.name; });
+        if (found == values.end() || found->second != value) return false;
+        ++count;
+    }
+    return count == values.size();
+}
+
+std::size_t count_child_elements(tinyxml2::XMLElement const& parent) {
+    std::size_t count = 0;
+    for (auto const* child = parent.FirstChildElement(); child != nullptr; child = child->NextSiblingElement()) ++count;
+    return count;
+}
+
 }  // namespace
 
 Spec SpecBuilder::build(Element const& root) {
@@ -249,6 +268,7 @@ void SpecBuilder::group(Element const& e) {
         if (given.given(attribute)) group_references_.push_back({given.what(), attribute, given.text(attribute), given.line(attribute), index, {}});
     if (index == config_max_groups)
         problems_.error(e.GetLineNum(), given.what() + ": too many groups; the limit is " + std::to_string(config_max_groups));
+    made.resources.reserve(std::min(count_child_elements(e), config_max_resources));
     children(e, {{"health", [&](Element const& h) { group_check(h, made); }}, {"hook", [&](Element const& h) { hook(h, made); }}},
              [&](Element const& r) { resource(r, made); });
     if (given.text("order") == "listed") order_as_listed(made);
@@ -298,10 +318,9 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
     made.type = type->name;
     made.line = e.GetLineNum();
     claim(made.name, "resource", given.line("name"), e.Name());
-    made.attributes = given.of(type->attributes);
     AttributeMap& last = attributes_[type];
-    if (made.attributes == last) made.attributes = last;
-    last = made.attributes;
+    if (!has_same_values(given, type->attributes, last)) last = given.of(type->attributes);
+    made.attributes = last;
     made.affects_group = given.yes("affects-group");
     made.retry_after = given.duration("retry-after");
     if (!given.given("retry-after")) made.retry_at_most = std::chrono::seconds(15);
@@ -329,6 +348,7 @@ void SpecBuilder::resource(Element const& e, GroupSpec& of) {
         }
     }
     if (type->validate != nullptr) type->validate({given, made, given.what(), validation_});
+    if (e.NoChildren()) return of.resources.push_back(std::move(made));
     int restart_line = 0;
     Children known{{"health", [&](Element const& h) { health(h, made); }},
                    {"restart", [&](Element const& r) { if (once(r, restart_line)) restart(r, made); }},

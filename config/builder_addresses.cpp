@@ -116,6 +116,7 @@ void SpecBuilder::expand_addresses() {
     if (nodes_.size() != 2) return;
     std::size_t added = 0;
     for (GroupSpec& group : spec_.groups) {
+        if (std::ranges::none_of(group.resources, [](ResourceSpec const& each) { return each.type == "ip-address"; })) continue;
         PartsByElement parts_by_element;
         std::vector<ResourceSpec> expanded;
         for (ResourceSpec& resource : group.resources) {

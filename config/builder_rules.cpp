@@ -49,6 +49,19 @@ bool has_alternatives_on(GroupSpec const& group, std::size_t node) {
     return with_dependents(group, bypassed) == absent;
 }
 
+bool names_only(Dependency const& dependency, std::set<std::string_view> const& names) {
+    if (dependency.kind == Dependency::Kind::name) return names.contains(dependency.name);
+    return std::ranges::all_of(dependency.children, [&](Dependency const& child) { return names_only(child, names); });
+}
+
+// Most groups are written in this way. Such a group has no unknown dependency and no cycle, so its graph need not be built.
+bool depends_only_on_earlier_members(GroupSpec const& group) {
+    std::set<std::string_view> earlier;
+    return std::ranges::all_of(group.resources, [&](ResourceSpec const& resource) {
+        return names_only(resource.depends, earlier) && earlier.insert(resource.name).second;
+    });
+}
+
 }  // namespace
 
 void SpecBuilder::claim(std::string const& name, std::string const& what, int line, std::string const& element) {
@@ -239,9 +252,12 @@ void SpecBuilder::check_group_references() {
 }
 
 void SpecBuilder::check_depends() {
+    std::vector<bool> is_sound;
+    for (GroupSpec const& group : spec_.groups) is_sound.push_back(depends_only_on_earlier_members(group));
     std::map<std::size_t, std::map<std::string, std::vector<std::string>>> graphs;
     std::map<std::size_t, std::pair<std::vector<std::string>, std::set<std::string>>> members;
     for (Reference const& r : depends_) {
+        if (is_sound[r.group]) continue;
         GroupSpec const& group = spec_.groups[r.group];
         ResourceSpec const& resource = group.resources[*r.resource];
         auto& [names, known] = members[r.group];

@@ -106,6 +106,7 @@ void collect(Dependency const& dependency, std::vector<std::string>& names) {
 }  // namespace
 
 Result<Dependency> parse_depends(std::string_view text) {
+    if (!check_name(text)) return Dependency{Dependency::Kind::name, std::string(text), {}};  // The usual case: one valid name.
     return Parser(text).run();
 }
 

@@ -235,17 +235,17 @@ void ElementAttributes::read(tinyxml2::XMLElement const& element, tinyxml2::XMLA
         if (!schema) unknown(element, name, line, problems);
         return;
     }
-    std::string const place = what_ + ": attribute '" + name + "'";
+    auto const place = [&] { return what_ + ": attribute '" + name + "'"; };
     if (auto const secret = secret_in(*found, value)) {
-        problems.error(line, place + " " + *secret);
+        problems.error(line, place() + " " + *secret);
         bad_.push_back(name);
     } else if (auto const why = why_not(*found, value)) {
         bool const shown = !may_hold_a_secret(found->kind) && !value.empty();
-        problems.error(line, place + ": " + (shown ? quoted(value) + " " : "the value ") + exact_reason(element.Name(), *found, value, *why));
+        problems.error(line, place() + ": " + (shown ? quoted(value) + " " : "the value ") + exact_reason(element.Name(), *found, value, *why));
         bad_.push_back(name);
     } else {
         if (problems.wants_advice())
-            for (std::string const& warning : value_warnings(*found, value)) problems.warning(line, place + " " + warning);
+            for (std::string const& warning : value_warnings(*found, value)) problems.warning(line, place() + " " + warning);
         given_[name] = {std::move(value), line};
     }
 }

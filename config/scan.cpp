@@ -96,7 +96,14 @@ private:
         std::size_t const before = xml_.substr(0, at_).find_last_not_of(" \t");
         return before == std::string_view::npos || xml_[before] == '>' || xml_[before] == '\n';
     }
+    // This is the usual case: lower-case ASCII letters and hyphens, up to the end of the name.
+    bool starts_plain_name() const {
+        std::size_t end = at_;
+        while (end < xml_.size() && ((xml_[end] >= 'a' && xml_[end] <= 'z') || xml_[end] == '-')) ++end;
+        return end < xml_.size() && (xml_[end] == '=' || xml_[end] == ' ' || xml_[end] == '>');
+    }
     bool fail_at_odd_character(std::string_view tag) {
+        if (starts_plain_name()) return false;
         auto const odd = odd_character_in_tag(xml_.substr(at_, 256));
         if (odd) fail((tag.empty() ? "a tag " : "the tag <" + std::string(tag) + "> ") + *odd);
         return odd.has_value();
@@ -200,7 +207,7 @@ private:
         if (++elements_ > config_max_elements) fail("the file has more than " + std::to_string(config_max_elements) + " elements");
         if (open_.size() + 1 > static_cast<std::size_t>(config_max_depth))
             fail("elements are nested more than " + std::to_string(config_max_depth) + " deep");
-        std::vector<std::string_view> seen;
+        seen_.clear();
         while (!problem_) {
             bool const apart = at_ < xml_.size() && blank(xml_[at_]);
             skip_blanks();
@@ -217,16 +224,16 @@ private:
             else if (!apart)
                 fail("<" + std::string(opened) + ">: a space was expected before the next attribute");
             else
-                attribute(opened, seen);
+                attribute(opened, seen_);
         }
     }
 
     void attribute(std::string_view of, std::vector<std::string_view>& seen) {
         std::string_view const attribute_name = name(of);
         if (problem_) return;
-        std::string const what = "<" + std::string(of) + ">: attribute '" + std::string(attribute_name) + "'";
+        auto const what = [&] { return "<" + std::string(of) + ">: attribute '" + std::string(attribute_name) + "'"; };
         if (std::find(seen.begin(), seen.end(), attribute_name) != seen.end()) {
-            fail(what + " is given twice");
+            fail(what() + " is given twice");
             return;
         }
         if (seen.size() == config_max_attributes) {
@@ -238,21 +245,21 @@ private:
         if (at_ < xml_.size() && xml_[at_] == '=')
             skip(1);
         else
-            fail(what + " has no value; write " + std::string(attribute_name) + "=\"...\"");
+            fail(what() + " has no value; write " + std::string(attribute_name) + "=\"...\"");
         skip_blanks();
         char const quote = at_ < xml_.size() ? xml_[at_] : '\0';
-        if (quote != '"' && quote != '\'' && !fail_at_odd_character(of)) fail(what + ": the value must be in quotes");
+        if (quote != '"' && quote != '\'' && !fail_at_odd_character(of)) fail(what() + ": the value must be in quotes");
         skip(1);
         std::size_t const begin = at_;
         int const line = line_;
         while (!problem_) {
             if (at_ == xml_.size() || xml_[at_] == '<') {
                 line_ = line;  // the line where the quote was opened is the one to look at
-                if (auto const odd = typographic_closing_quote(xml_.substr(begin, at_ - begin))) fail(what + " " + *odd);
-                fail(what +
+                if (auto const odd = typographic_closing_quote(xml_.substr(begin, at_ - begin))) fail(what() + " " + *odd);
+                fail(what() +
                      (at_ == xml_.size() ? " has a quote that isn't closed" : " contains < (write &lt;), or the value's quote isn't closed"));
             } else if (at_ - begin > config_max_attribute) {
-                fail(what + " has more than " + std::to_string(config_max_attribute) + " bytes");
+                fail(what() + " has more than " + std::to_string(config_max_attribute) + " bytes");
             } else if (xml_[at_] == quote) {
                 return end_of_value(what, xml_.substr(begin, at_ - begin));
             } else if (xml_[at_] == '&') {
@@ -263,13 +270,14 @@ private:
         }
     }
 
-    void end_of_value(std::string const& what, std::string_view value) {
+    template <class Describe>
+    void end_of_value(Describe const& what, std::string_view value) {
         bool const double_quote = xml_[at_] == '"';
         skip(1);
-        if (!ended_by_inner_quote(value, xml_.substr(at_, config_max_attribute))) return;
-        if (auto const odd = typographic_closing_quote(value)) fail(what + " " + *odd);
+        if (starts("/>") || starts(">") || !ended_by_inner_quote(value, xml_.substr(at_, config_max_attribute))) return;
+        if (auto const odd = typographic_closing_quote(value)) fail(what() + " " + *odd);
         if (fail_at_odd_character({})) return;
-        fail(what + (double_quote ? ": a \" inside the value ends the value too early; inside the value, write ' or &quot; instead" : ": a ' inside the value ends the value too early; inside the value, write \" or &apos; instead") +
+        fail(what() + (double_quote ? ": a \" inside the value ends the value too early; inside the value, write ' or &quot; instead" : ": a ' inside the value ends the value too early; inside the value, write \" or &apos; instead") +
              (value.ends_with('\\') ? " (a backslash does not escape a quote in XML)" : value.ends_with('=') ? ", or add the missing closing quote" : ""));
     }
 
@@ -289,6 +297,7 @@ private:
     int line_ = 1;
     std::size_t elements_ = 0;
     std::vector<Open> open_;
+    std::vector<std::string_view> seen_;  // The attributes of the current tag.
     std::optional<Problem> problem_;
 };
 

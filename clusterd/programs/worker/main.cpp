@@ -148,8 +148,9 @@ int run(int argc, char** argv) {
     Worker* worker = nullptr;
     auto store = StateStore::open({.dir = options->state_dir,
                                    .parse_config = [&start](std::string xml) {  // while it is opened only
-                                       start.read.first = hash_config(xml);
-                                       return make_config(std::move(xml), "the stored configuration", Standing::counts, &start.read.second);
+                                       auto config = make_config(std::move(xml), "the stored configuration", Standing::counts, &start.read.second);
+                                       if (config) start.read.first = (*config)->hash;
+                                       return config;
                                    },
                                    .on_persisted = [&worker](event::Persisted const& e) { if (worker) worker->persisted(e); }},
                                   *loop);
