@@ -137,8 +137,9 @@ void Node::Impl::report(Now now, Effects& out) {
     if (reconciler.news().whole) {
         told.all = true;
         leader.plan_again();
+    } else {
+        for (std::string const* resource : reconciler.news().resources) reported(reconciler.report(), *reconciler.group_of(*resource), *resource);
     }
-    for (std::string const* resource : reconciler.news().resources) reported(reconciler.report(), *reconciler.group_of(*resource), *resource);
     if (channel.connected()) out.push_back(effect::SendSync{reconciler.told()});
 }
 
@@ -341,7 +342,11 @@ void Node::Impl::on(Now, event::CommandGiven const& e, Effects&) {
         if (it != replication.acting()->groups.end()) c.to = name_of(spec(), other(it->second.owner));
     }
     std::set<std::string> groups;
-    if (c.config) groups = compare(spec(), c.config->spec).groups;
+    if (c.config) {
+        OtherGroups const changed = other_groups(spec(), c.config->spec);
+        for (GroupsByName const* side : {&changed.was, &changed.is})
+            for (auto const& [name, group] : *side) groups.emplace(name);
+    }
     operations.given(std::move(c), std::move(groups));
 }
 void Node::Impl::on(Now now, event::FenceDone const& e, Effects& out) {

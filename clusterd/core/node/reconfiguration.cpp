@@ -17,8 +17,10 @@ using ResourceNames = Reconfiguration::Resources;
 // A resource that an operator took offline, alone or with its group, stays offline when it moves to another group. If that group
 // has no decision yet, the resource stays listed in its old group, where the planner finds it. Returns those resources.
 ResourceNames carry_holds_to_new_groups(Spec const& before, Spec const& after, Decision& decision) {
-    ResourcesByName const places = resources_by_name(other_groups(before, after).is);
+    OtherGroups const changed = other_groups(before, after);
     ResourceNames parked;
+    if (changed.was.empty() || changed.is.empty()) return parked;  // Groups were only added, or only removed.
+    ResourcesByName const places = resources_by_name(changed.is);
     for (GroupSpec const& group : before.groups) {
         auto const from = decision.groups.find(group.name);
         if (from == decision.groups.end()) continue;
@@ -234,7 +236,7 @@ bool Reconfiguration::take_step(PlanView const& view, Decision& draft) {
 
 std::optional<QueuedCommand> Reconfiguration::finish(PlanView const& view, Decision& draft) {
     DecisionPtr const& base = node_.replication.base();
-    if (!pending_ || !base || lost_its_decision(*base) || !has_stopped_all(view)) return {};
+    if (!pending_ || !base || !has_stopped_all(view) || lost_its_decision(*base)) return {};
     if (pending_->stepped.vote && (pending_->phase != Phase::withdrawing_vote || !steps_.vote_is_withdrawn())) return {};
     put_configuration(pending_->request.command, view.now.wall_ms, draft);
     return abandon();
@@ -282,12 +284,19 @@ Reason Reconfiguration::obstacle(PlanView const& view, Decision const& base) con
 void Reconfiguration::pick_resource_to_wait_for(PlanView const& view) {
     if (!pending_) return;
     pending_->awaited.reset();
-    if (pending_->phase == Phase::announced || any_may_be_stuck(view, pending_->stopping)) return;
+    if (pending_->phase == Phase::announced) return;
     std::vector<std::string const*> running;
     for (Report const* report : view.reports) {
         if (!report) continue;
-        for (auto const& [name, resource] : report->resources)
-            if (!resource.stopped && pending_->stopping.contains(name)) running.push_back(&name);
+        auto stopping = pending_->stopping.begin();  // Both lists are sorted by name, so one pass over each is enough.
+        for (auto const& [name, resource] : report->resources) {
+            if (resource.stopped) continue;
+            while (stopping != pending_->stopping.end() && *stopping < name) ++stopping;
+            if (stopping == pending_->stopping.end()) break;
+            if (*stopping != name) continue;
+            if (is_failed_but_present(resource)) return;  // It may be stuck, so every step has to check it.
+            running.push_back(&name);
+        }
     }
     if (!running.empty()) pending_->awaited = *running[running.size() / 2];
 }

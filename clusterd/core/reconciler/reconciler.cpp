@@ -137,6 +137,7 @@ void Reconciler::find_due(Now now, Rights const& rights, Decision const* decisio
 
 void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out) {
     find_due(now, rights, decision);
+    Report const* const obstacles = report_with_obstacles(rights.peer);
     std::set<std::size_t> again;  // something was begun there, and what follows from that is seen by the next look
     for (std::size_t const i : agenda_.due()) {
         Group& g = groups_[i];
@@ -153,7 +154,7 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         mark_wanted(now, g, rights, decision, d, making_way);
         bool const staying = g.stays_until != forever && g.stays_until != long_ago;
         for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, l->clone && d ? d->owner : self_);
-        bool const blocked = weigh_obstacles(now, g, rights, d, out);
+        bool const blocked = weigh_obstacles(now, g, rights, obstacles, d, out);
         agenda_.set_watched(i, staying || blocked);
         if (ordered_) look_over(now, i);
         if (out.size() != before) again.insert(i);

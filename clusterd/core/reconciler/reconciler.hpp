@@ -99,7 +99,7 @@ private:
     struct Local;
     struct Needs {  // ResourceSpec::depends with its names looked up
         Dependency::Kind kind = Dependency::Kind::all;
-        Local const* local = nullptr;  // of a name
+        Local* local = nullptr;  // of a name
         std::vector<Needs> children;
     };
     struct Local {
@@ -215,7 +215,8 @@ private:
     static Instant next_recheck(Local const& l);
     void recheck_if_due(Now now, Local& l, Rights const& rights, Effects& out);
     static void log_waiting(Local& l, Effects& out);
-    bool weigh_obstacles(Now now, Group& g, Rights const& rights, GroupDecision const* d, Effects& out);
+    Report const* report_with_obstacles(Report const* peer) const;
+    bool weigh_obstacles(Now now, Group& g, Rights const& rights, Report const* obstacles, GroupDecision const* d, Effects& out);
     Local const* better_on_peer(Group const& g, Rights const& rights, GroupDecision const& d) const;
     bool is_cut_off(Local const& subject) const;
 
@@ -238,7 +239,8 @@ private:
     Local& take_in(Now now, GroupSpec const& g, ResourceSpec const& r, Locals& loose);
     void take_places(Now now);
     static void below(Needs const& needs, std::set<Local const*>& all);
-    Needs resolved(Dependency const& d) const;
+    static void note_dependent(Local const& dependent, std::vector<Needs const*>& left);
+    Needs resolved(Dependency const& d);
 
     void find_due(Now now, Rights const& rights, Decision const* decision);
     void take_change(Now now, Local& l, event::ResourceChanged const& e, Effects& out);

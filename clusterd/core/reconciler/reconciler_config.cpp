@@ -45,11 +45,8 @@ void Reconciler::gather(Now now, Group& g, Locals& loose) {
     g.members.reserve(g.spec->resources.size());
     for (auto const& r : g.spec->resources) g.members.push_back(&take_in(now, *g.spec, r, loose));
     for (Local* l : g.members) l->needs = resolved(l->spec->depends);
-    for (Local const* l : g.members) {
-        std::set<Local const*> all;
-        below(l->needs, all);
-        for (Local const* needed : all) locals_.at(needed->spec->name).dependents.push_back(l);
-    }
+    std::vector<Needs const*> left;
+    for (Local const* l : g.members) note_dependent(*l, left);
 }
 
 Reconciler::Local& Reconciler::take_in(Now now, GroupSpec const& g, ResourceSpec const& r, Locals& loose) {
@@ -100,7 +97,21 @@ void Reconciler::below(Needs const& needs, std::set<Local const*>& all) {
     }
 }
 
-Reconciler::Needs Reconciler::resolved(Dependency const& d) const {
+// Adds the resource to the dependents of everything that it needs, directly or not. `left` is empty before and after the call.
+void Reconciler::note_dependent(Local const& dependent, std::vector<Needs const*>& left) {
+    left.push_back(&dependent.needs);  // a chain may be longer than a stack is deep
+    while (!left.empty()) {
+        Needs const& n = *left.back();
+        left.pop_back();
+        if (n.local && (n.local->dependents.empty() || n.local->dependents.back() != &dependent)) {
+            n.local->dependents.push_back(&dependent);
+            left.push_back(&n.local->needs);
+        }
+        for (auto const& c : n.children) left.push_back(&c);
+    }
+}
+
+Reconciler::Needs Reconciler::resolved(Dependency const& d) {
     Needs n{d.kind, d.kind == Dependency::Kind::name ? &locals_.at(d.name) : nullptr, {}};
     for (auto const& c : d.children) n.children.push_back(resolved(c));
     return n;

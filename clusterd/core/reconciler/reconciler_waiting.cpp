@@ -83,15 +83,24 @@ void Reconciler::log_waiting(Local& l, Effects& out) {
     out.push_back(record_of(waits ? Severity::warning : Severity::info, EventKind::waiting, reason, subject(l)));
 }
 
-// Returns whether anything of the group is blocked on either node.
-bool Reconciler::weigh_obstacles(Now now, Group& g, Rights const& rights, GroupDecision const* d, Effects& out) {
+// Returns the peer's report, or null if that report is known to list no blocked resource. If most groups are due, one pass over
+// the report costs less than a lookup for each resource.
+Report const* Reconciler::report_with_obstacles(Report const* peer) const {
+    if (peer == nullptr || agenda_.due().size() <= groups_.size() / 2) return peer;
+    auto const blocked = [](auto const& resource) { return resource.second.blocked; };
+    return std::any_of(peer->resources.begin(), peer->resources.end(), blocked) ? peer : nullptr;
+}
+
+// Returns whether anything of the group is blocked on either node. `obstacles` comes from report_with_obstacles().
+bool Reconciler::weigh_obstacles(Now now, Group& g, Rights const& rights, Report const* obstacles, GroupDecision const* d,
+                                 Effects& out) {
     bool const owner = d != nullptr && owns(g.spec->name, *d);
     bool any = false;
     for (Local* l : g.members) {
         Waiting& w = l->waiting;
         NetworkSpec const* const down = network_among(*spec_, *l->spec, rights.networks_down);
         w.network = down == nullptr ? "" : text_of(reasons::resource_network_down(down->name));
-        w.on_peer = is_blocked(*spec_, *l->spec, {rights.peer});
+        w.on_peer = is_blocked(*spec_, *l->spec, {obstacles});
         w.standby = d != nullptr && !owner && d->wanted_online && l->spec->possible[at(self_)];
         w.holds_start = w.holds_start && l->wanted;
         log_waiting(*l, out);

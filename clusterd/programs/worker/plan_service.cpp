@@ -42,10 +42,10 @@ PlanAnswer compute_plan(ForecastInput const& input, Command const& command, Meas
 PlanService::PlanService(Loop& loop, Node const& node, History const& history, std::function<void()> finished)
     : loop_(loop), node_(node), history_(history), notify_finished_(std::move(finished)) {}
 
-std::optional<PlanAnswer> PlanService::plan(Command const& command) {
+std::optional<std::string> PlanService::plan(Command const& command) {
     std::string const request = command_json(command);
     if (finished_ && loop_.now().mono - finished_->at > plan_lifetime) finished_.reset();
-    if (finished_ && finished_->request == request) return std::exchange(finished_, std::nullopt)->answer;
+    if (finished_ && finished_->request == request) return std::move(std::exchange(finished_, std::nullopt)->json);
     if (state_ == State::idle) compute(request, command);
     return std::nullopt;
 }
@@ -57,9 +57,9 @@ void PlanService::compute(std::string const& request, Command const& command) {
     Measured times = measure(history_.failovers(), node_.spec().timing.permit);
     thread_->run([this, back = thread_->back(), request, command, input, times = std::move(times)] {
         as_any_thread();
-        back->post([this, request, answer = compute_plan(*input, command, times)] {
+        back->post([this, request, json = plan_json(compute_plan(*input, command, times))]() mutable {
             state_ = State::idle;
-            finished_ = Finished{request, answer, loop_.now().mono};
+            finished_ = Finished{request, std::move(json), loop_.now().mono};
             notify_finished_();
         });
     });

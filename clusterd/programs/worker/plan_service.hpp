@@ -18,14 +18,14 @@ class PlanService {
 public:
     PlanService(Loop& loop, Node const& node, History const& history, std::function<void()> finished);
 
-    // Returns nothing while this plan or another one is being computed. Ask again after `finished` has been called.
-    std::optional<PlanAnswer> plan(Command const& command);
+    // Returns the plan as JSON, or nothing while any plan is being computed. Ask again after `finished` has been called.
+    std::optional<std::string> plan(Command const& command);
 
 private:
     enum class State { idle, computing };
     struct Finished {
         std::string request;
-        PlanAnswer answer;
+        std::string json;
         Instant at;
     };
     void compute(std::string const& request, Command const& command);

@@ -49,7 +49,7 @@ std::optional<std::string> Revisions::xml(std::uint64_t revision) const {
 }
 
 void Revisions::write(ConfigRevision const& revision) {
-    store_.run([file = file_, line = revision_json(revision, true)] { (void)file->append(line); });
+    store_.run([file = file_, revision] { (void)file->append(revision_json(revision, true)); });
 }
 
 std::string Revisions::known() const {

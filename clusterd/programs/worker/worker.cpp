@@ -19,6 +19,17 @@ constexpr std::size_t many_effects = 1000;
 constexpr Duration trim_memory_after = std::chrono::seconds(10);
 constexpr char peer_config_name[] = "the cluster's configuration";
 
+// The groups have no fixed setting, and comparing thousands of resources would delay a heartbeat.
+std::vector<std::string> compare_fixed_settings(Spec const& before, Spec const& after) {
+    auto const without_groups = [](Spec const& spec) {
+        Spec settings;
+        settings.cluster = spec.cluster;
+        settings.nodes = spec.nodes;
+        return settings;
+    };
+    return compare(without_groups(before), without_groups(after)).fixed;
+}
+
 }  // namespace
 
 // ---- one step ----------------------------------------------------------------------------------------------------------------
@@ -95,7 +106,7 @@ void Worker::activate_configuration() {
 // A node without stored state starts from its own file, which may be outdated in a setting that cannot change at run time, such as
 // a node's name. Nothing is online yet, and the decision is stored, so the next worker starts from that.
 void Worker::restart_if_fixed_settings_differ(Spec const& before, Spec const& after) {
-    auto const fixed = compare(before, after).fixed;
+    auto const fixed = compare_fixed_settings(before, after);
     if (fixed.empty() || !guard_state_->is_shared()) return;
     recorder_.record(Severity::warning, EventKind::start_warning, reasons::worker_restarts_for_config(fixed.front()));
     enforcement_->revoke_permit_at_guard();

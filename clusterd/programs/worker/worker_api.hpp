@@ -43,7 +43,7 @@ private:
     std::vector<FailoverRecord> failovers() override { return uses_.recorder.history().failovers(); }
     TimingInfo timing() override { return uses_.report.timing(); }
     std::vector<NodeAddress> node_addresses() override { return uses_.addresses.node_addresses(); }
-    std::optional<PlanAnswer> plan(Command const& command) override { return uses_.plans.plan(command); }
+    std::optional<std::string> plan(Command const& command) override { return uses_.plans.plan(command); }
     std::shared_ptr<std::string const> metrics() override { return uses_.metrics.text(); }
     std::string config_xml() override { return uses_.node.config() ? uses_.node.config()->xml : ""; }
     bool revisions_read() override { return uses_.revisions.revisions() != nullptr; }
