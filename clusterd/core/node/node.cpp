@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t many_groups = 100;  // to plan takes about 1 µs for each: from here on that is worth a wake-up of its own
 constexpr int most_settle_rounds = 8;
+constexpr std::size_t effects_per_slice = 500;  // The core and the worker need a few milliseconds for so many actions.
 
 Membership make_membership(StartState const& s, Now now) {
     Spec const& spec = (s.stored ? s.stored->config : s.seed)->spec;
@@ -33,6 +34,7 @@ Node::Impl::Impl(StartState s, Now now)
       membership(make_membership(start, now)),
       replication(start.store, start.stored, start.terms),
       reconciler(start.self, start.incarnation) {
+    reconciler.limit_effects_per_slice(effects_per_slice);
     reconciler.configure(shared_spec(), now);
     copies.configure(shared_spec(), now);
     if (start.resume && start.resume->permit_end > now.mono) {  // else the guard has ended it all

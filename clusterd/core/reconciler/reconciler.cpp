@@ -133,6 +133,28 @@ void Reconciler::find_due(Now now, Rights const& rights, Decision const* decisio
     Under const under{decision, decision ? decision->id : DecisionId{}, rights.may_run, rights.may_start, rights.leaving_now, rights.peer_takes, rights.networks_down};
     if (under != std::exchange(under_, under)) look_at_all();
     agenda_.begin_round(now.mono);
+    if (slices_.advance(now.mono)) resume_postponed_groups();
+}
+
+// Only as many groups as one slice can serve become due, because each due group is examined again.
+void Reconciler::resume_postponed_groups() {
+    std::size_t resources = 0;
+    for (std::size_t const place : slices_.postponed()) {
+        if (resources >= slices_.limit()) return;
+        resources += groups_[place].members.size();
+        agenda_.make_due(place);
+    }
+}
+
+// Without a permit, a group that may be running is never postponed, because its stops are urgent. A group with a replicated
+// resource is never postponed either, because Copies needs a current start_is_due() in every round.
+bool Reconciler::postpones(std::size_t place) {
+    auto const replicated = [](Local const* l) { return l->spec->traits.replicated; };
+    bool const must_stop = !under_.may_run && (inherited_ || glances_[place].sum.known != 0);
+    bool const waits = slices_.is_full() && !must_stop && std::ranges::none_of(groups_[place].members, replicated);
+    if (waits) slices_.postpone(place);
+    else slices_.resume(place);
+    return waits;
 }
 
 void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out) {
@@ -164,7 +186,9 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
         Group const& g = groups_[i];
         std::size_t const before = out.size();
         mark_founded(g);
-        for (Local* l : g.members) drive(now, *l, rights, out);
+        if (!postpones(i))
+            for (Local* l : g.members) drive(now, *l, rights, out);
+        slices_.count(out.size() - before);
         look_over(now, i);
         if (out.size() != before) again.insert(i);
     }

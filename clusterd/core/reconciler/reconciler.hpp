@@ -8,6 +8,7 @@
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/reconciler/action_slices.hpp"
 #include "clusterd/core/reconciler/attempts.hpp"
 #include "clusterd/core/reconciler/group_agenda.hpp"
 #include "clusterd/core/reconciler/group_checks.hpp"
@@ -52,6 +53,8 @@ public:
     bool may_be_running(std::string const& resource) const;
     // `making_way`: not wanted, whatever the decision says of their group; another one only with another decision or after configure().
     void reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out);
+    // After so many effects, the actions of further groups wait for the next slice, which next_wakeup() announces.
+    void limit_effects_per_slice(std::size_t limit) { slices_.set_limit(limit); }
 
     // A decision is known by its place and id: whoever changes one in place says so.
     void look_at_all();
@@ -243,6 +246,8 @@ private:
     Needs resolved(Dependency const& d);
 
     void find_due(Now now, Rights const& rights, Decision const* decision);
+    void resume_postponed_groups();
+    bool postpones(std::size_t place);
     void take_change(Now now, Local& l, event::ResourceChanged const& e, Effects& out);
     void take_health(Now now, Local& l, event::HealthResult const& e, Effects& out);
     template <class There>
@@ -277,6 +282,7 @@ private:
     Glance::Sum sum_;               // of them all
     bool ordered_ = false;          // some group waits for another, or has priority
     GroupAgenda agenda_;            // by places in groups_
+    ActionSlices slices_;           // likewise
     Under under_;
     std::set<std::string> let_go_;  // by the peer
     ReportBuilder report_;

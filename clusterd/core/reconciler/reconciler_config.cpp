@@ -73,6 +73,7 @@ void Reconciler::take_places(Now now) {
     glances_.assign(groups_.size(), {});
     sum_ = {};
     agenda_.reset(groups_.size());
+    slices_.forget_postponed();  // All groups are due again.
     for (std::size_t place = 0; place < groups_.size(); ++place) {
         Group const& g = groups_[place];
         for (std::size_t i = 0; i < g.members.size(); ++i) {

@@ -23,6 +23,8 @@ void Reconciler::on_changed(Now now, event::ResourceChanged const& e, Effects& o
 void Reconciler::take_change(Now now, Local& l, event::ResourceChanged const& e, Effects& out) {
     if (e.action != 0 && e.action != l.action) return;  // of an action that was given up
     if (e.action == 0 && l.action != 0) return;          // its action will tell
+    // An agent host repeats its last known state to a new worker, even while a start is in progress. Only a probe waits for that start.
+    if (e.action == 0 && l.state == ResourceState::unknown && slices_.postponed().contains(l.place)) return;
     ActionKind const kind = l.kind;
     bool const asked = e.action != 0;
     l.action = 0;

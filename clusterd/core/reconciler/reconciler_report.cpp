@@ -54,7 +54,7 @@ Instant Reconciler::wakeup(Now now, Group const& g) {
 }
 
 Instant Reconciler::next_wakeup(Now now) const {
-    Instant at = forever;
+    Instant at = slices_.next_wakeup(now.mono);
     if (ordered_)
         for (Group const& g : groups_)
             for (Instant const until : {g.yields_until, g.awaits_checks_until})
