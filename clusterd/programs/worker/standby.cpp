@@ -18,6 +18,7 @@ constexpr Duration pace = std::chrono::minutes(1);
 constexpr Duration patience = std::chrono::seconds(8);       // for a look; systemd is given 5 s
 constexpr std::int64_t clocks_apart_ms = 2000;               // more is told: windows of failback and the history go by the wall clock
 constexpr std::size_t most_warnings = 10;
+constexpr std::size_t inspections_per_turn = 500;  // The loop also has heartbeats to send.
 constexpr Duration pace_while_lacking = std::chrono::seconds(15);  // so that a warning does not outlast its cause for long
 constexpr std::uint64_t least_free_bytes = 256 << 10;
 
@@ -46,23 +47,38 @@ void Standby::take_inspection(std::string const& resource, Inspection found) {
         for (auto& l : found.remarks) next_.remarks.push_back({resource, std::move(l)});
     }
     for (auto& s : found.settings) next_.settings.push_back({resource, std::move(s)});
-    if (awaited_.empty()) finish();
+    if (!is_looking()) finish();
 }
 
 // What it stands by for: resources that may run here and whose group the other node has, or that nobody has yet.
 void Standby::look() {
     pace_ = loop_.at(loop_.now().mono + pace, [this] { look(); });
-    asked_again_ = !awaited_.empty();
+    asked_again_ = is_looking();
     if (asked_again_) return;
     ConfigPtr const config = callbacks_.config();
-    DecisionPtr const decision = callbacks_.decision();
     next_ = {};
     owned_.clear();
     next_.node = config->spec.nodes[at(self_)].name;
     next_.version = CLUSTERD_VERSION;
     next_.round = ++rounds_;
     for (auto& lack : callbacks_.node()) next_.lacks.push_back({"", std::move(lack)});
-    for (auto const& g : config->spec.groups) {
+    look_at_groups_from(0, config);
+}
+
+void Standby::look_at_groups_from(std::size_t place, ConfigPtr const& config) {
+    next_turn_.reset();
+    if (config != callbacks_.config()) {  // The hosts would not respond for resources that have been removed.
+        awaited_.clear();
+        return look();
+    }
+    DecisionPtr const decision = callbacks_.decision();
+    for (std::size_t resources = 0; place < config->spec.groups.size(); ++place) {
+        if (resources >= inspections_per_turn) {
+            next_turn_ = loop_.at(loop_.now().mono, [this, place, config] { look_at_groups_from(place, config); });
+            return;
+        }
+        GroupSpec const& g = config->spec.groups[place];
+        resources += g.resources.size();
         GroupDecision const* const d = decision && decision->groups.contains(g.name) ? &decision->groups.at(g.name) : nullptr;
         if (!d || !d->draining_to) look_at_group(g, d && d->owner == self_);  // what is warm of a group that moves runs here already
     }

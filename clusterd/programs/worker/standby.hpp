@@ -39,6 +39,8 @@ public:
     std::vector<Warning> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more
 
 private:
+    void look_at_groups_from(std::size_t place, ConfigPtr const& config);
+    bool is_looking() const { return next_turn_ || !awaited_.empty(); }
     void look_at_group(GroupSpec const& group, bool owned);
     void look_at_directories();
     void take_inspection(std::string const& resource, Inspection found);
@@ -59,6 +61,7 @@ private:
     std::uint64_t rounds_ = 0;
     std::int64_t clock_apart_ms_ = 0;
     Loop::HandlePtr patience_, pace_;
+    Loop::HandlePtr next_turn_;  // exists while there are groups that the hosts have not been asked about
 };
 
 }  // namespace clusterd
