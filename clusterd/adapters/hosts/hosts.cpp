@@ -32,6 +32,8 @@ constexpr Duration announcing_again = std::chrono::seconds(3);
 constexpr Duration worth_another_host = std::chrono::seconds(2);
 // Lifetimes are whole seconds, and end up to 250 ms late: with a shorter permit they would be no second line behind the gate.
 constexpr Duration least_permit_for_lifetimes = std::chrono::milliseconds(1500);
+// So many resources are described to their hosts in one turn of the loop, which also has heartbeats to send.
+constexpr std::size_t resources_per_turn = 500;
 
 constexpr char const* alerts_host = "alerts";
 constexpr char const* hooks_host = "hooks";
@@ -82,8 +84,13 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         std::optional<host::State> known;  // as last told by its driver
         bool checked = false;
         std::unique_ptr<CopyView> view;  // as last shown to its driver
+        // What its hosts have not been sent yet. catch_up() sends it, at the latest before any other message about the resource.
+        bool drivers_untold = false, checks_untold = false, probe_owed = false;
     };
-    std::map<std::string, Resource> resources;
+    using Resources = std::unordered_map<std::string, Resource>;
+    Resources resources;
+    Resources::iterator next_to_catch_up = resources.end();  // Only configure() invalidates it, and then starts again.
+    bool catch_up_posted = false;
     std::vector<Resource const*> by_permit;  // those whose hosts may need the permit all the time
     std::map<std::string, std::unique_ptr<Connection>> connections;
     Instant permit_end = long_ago;
@@ -178,15 +185,64 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         if (c.name() == group_checks_host)
             for (auto const& [group, holder] : group_checks) start_group_checks(c, holder);
         for (auto& [name, r] : resources) {
-            bool const drives = drivers_host(*r.spec) == c.name(),
-                       checks = checks_host(*r.spec) == c.name() && !r.spec->health.empty();
-            if (drives || checks) c.send(told(*r.spec));
-            if (checks) c.send(host::Checks{name, r.checked});
-            if (drives && r.view) c.send(host::CopyViewed{name, *r.view});
-            if (drives) probe_again(c, name, r);
+            if (drivers_host(*r.spec) == c.name()) {
+                r.drivers_untold = true;
+                r.probe_owed = r.known.has_value();
+            } else if (checks_host(*r.spec) == c.name() && !r.spec->health.empty()) {
+                r.checks_untold = true;
+            }
+            if (c.busy_with(name)) catch_up(r);  // The connection sends the waiting actions next.
         }
+        begin_catching_up();
         c.send(host::Permit{permit_end});
         if (!peer_macs.macs.empty()) c.send(peer_macs);
+    }
+
+    // A host that is not connected needs nothing yet, because connected() marks its resources again.
+    void catch_up(Resource& r) {
+        ResourceSpec const& spec = *r.spec;
+        if (std::exchange(r.drivers_untold, false)) {
+            bool const probes = std::exchange(r.probe_owed, false);
+            if (Connection& c = connection(drivers_host(spec)); c.connected()) {
+                c.send(told(spec));
+                if (spec.isolate && !spec.health.empty()) c.send(host::Checks{spec.name, r.checked});
+                if (r.view) c.send(host::CopyViewed{spec.name, *r.view});
+                if (probes) probe_again(c, spec.name, r);
+            }
+        }
+        if (!std::exchange(r.checks_untold, false)) return;
+        if (Connection& c = connection(checks_host(spec)); c.connected()) {
+            c.send(told(spec));
+            c.send(host::Checks{spec.name, r.checked});
+        }
+    }
+
+    void begin_catching_up() {
+        next_to_catch_up = resources.begin();
+        continue_catching_up();
+    }
+
+    void continue_catching_up() {
+        for (std::size_t done = 0; next_to_catch_up != resources.end() && done < resources_per_turn; ++next_to_catch_up) {
+            Resource& r = next_to_catch_up->second;
+            if (!r.drivers_untold && !r.checks_untold) continue;
+            catch_up(r);
+            ++done;
+        }
+        if (next_to_catch_up == resources.end() || std::exchange(catch_up_posted, true)) return;
+        loop.post([self = weak_from_this()] {
+            auto const impl = self.lock();
+            if (!impl) return;
+            impl->catch_up_posted = false;
+            impl->continue_catching_up();
+        });
+    }
+
+    // Finds a resource about which a message is to be sent.
+    Resources::iterator find_and_catch_up(std::string const& name) {
+        auto const it = resources.find(name);
+        if (it != resources.end()) catch_up(it->second);
+        return it;
     }
 
     std::map<std::string, ResourceSpec> group_checks;  // by group
@@ -284,7 +340,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         if (a.kind == ActionKind::start) c.announcing_until = loop.now().mono;
         if (a.kind == ActionKind::prepare) return;
         if (is_copy_call(a.kind)) return deliver(event::CopyCallEnded{a.resource, a.action, false, why});
-        auto const it = resources.find(a.resource);
+        auto const it = find_and_catch_up(a.resource);
         // It isn't to blame, and what it ends gently would be killed now: the next host goes on with it, in the time that is left.
         Duration const left = a.deadline - loop.now().mono - worth_another_host;
         if (it != resources.end() && a.kind == ActionKind::stop && a.action != 0 && !a.again && left > Duration{0} && !hanging.contains(a.resource) && may_be_stopped_again(*it->second.spec)) {
@@ -323,6 +379,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void change(Resource& old, ResourceSpec const& now, bool other_addresses) {
+        catch_up(old);
         ResourceSpec const& before = *std::exchange(old.spec, &now);
         for (auto const& [was, is] :
              {std::pair(drivers_host(before), drivers_host(now)), std::pair(checks_host(before), checks_host(now))})
@@ -379,13 +436,14 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             hanging.erase(it->first);
             it = resources.erase(it);
         }
-        for (auto const& [name, r] : std::map(wanted.begin(), wanted.end())) {  // what is left: new, or other than it was
+        for (auto const& [name, r] : wanted) {  // what is left: new, or other than it was
             auto const it = resources.find(r->name);
             if (it == resources.end())
                 introduce(*r);
             else
                 change(it->second, *r, other_addresses(r->name));
         }
+        begin_catching_up();
         by_permit.clear();
         for (auto const& [name, r] : resources)
             if (reserves(*r.spec) || r.spec->type == "ip-address") by_permit.push_back(&r);
@@ -395,9 +453,10 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void introduce(ResourceSpec const& r) {
-        resources[r.name].spec = &r;
-        connection(drivers_host(r)).send(told(r));
-        if (!r.health.empty() && !r.isolate) connection(checks_host(r)).send(told(r));
+        Resource& entry = resources[r.name];
+        entry.spec = &r;
+        entry.drivers_untold = true;
+        entry.checks_untold = !r.health.empty() && !r.isolate;
     }
 
     // Hosts of resources that were isolated. The two common ones stay: they cost little.
@@ -425,7 +484,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     std::vector<std::unique_ptr<Connection>> retired;
 
     void perform(effect::ResourceAction const& a) {
-        auto const it = resources.find(a.resource);
+        auto const it = find_and_catch_up(a.resource);
         if (is_copy_call(a.kind) && (it == resources.end() || hanging.contains(a.resource)))
             return tell_later(event::CopyCallEnded{a.resource, a.action, false, "the resource's driver is not available"});
         if (it == resources.end()) {
@@ -450,7 +509,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void perform(effect::Checks const& c) {
-        auto const it = resources.find(c.resource);
+        auto const it = find_and_catch_up(c.resource);
         if (it == resources.end() || it->second.spec->health.empty() || it->second.checked == c.run) return;
         it->second.checked = c.run;
         Connection& host = connection(checks_host(*it->second.spec));
@@ -474,7 +533,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     }
 
     void announce(std::string const& resource, int times) {
-        auto const it = resources.find(resource);
+        auto const it = find_and_catch_up(resource);
         if (it == resources.end()) return;
         Connection& c = connection(drivers_host(*it->second.spec));
         c.send(host::Permit{permit_end});
@@ -508,7 +567,7 @@ void Hosts::perform(effect::Checks const& checks) {
     impl_->perform(checks);
 }
 void Hosts::perform(effect::ShowCopyView const& show) {
-    auto const it = impl_->resources.find(show.resource);
+    auto const it = impl_->find_and_catch_up(show.resource);
     if (it == impl_->resources.end()) return;
     it->second.view = std::make_unique<CopyView>(show.view);
     impl_->connection(drivers_host(*it->second.spec)).send(host::CopyViewed{show.resource, show.view});
@@ -525,7 +584,7 @@ void Hosts::peer_macs(std::vector<std::array<std::uint8_t, 6>> macs) {
     for (auto const& [name, c] : impl_->connections) c->send(impl_->peer_macs);
 }
 void Hosts::look(std::string const& resource, InspectionRequest request) {
-    auto const it = impl_->resources.find(resource);
+    auto const it = impl_->find_and_catch_up(resource);
     if (it != impl_->resources.end()) impl_->connection(drivers_host(*it->second.spec)).send(host::Look{resource, std::move(request)});
 }
 void Hosts::on_old_host(std::function<void()> found) {

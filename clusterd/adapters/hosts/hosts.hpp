@@ -38,6 +38,7 @@ public:
     // Once, before all else: whose claims on shared disks are made here.
     void identify(NodeIndex self, Incarnation incarnation);
     // The configuration that counts now: starts the hosts it needs, tells them what changed, ends those that aren't needed.
+    // Thousands of new resources are described to their hosts over several turns of the loop, each before its first action.
     void configure(std::shared_ptr<Spec const> const& spec);
     // From now on, addresses are renewed for a permit of this length, whatever a configuration says.
     void use_permit_length(Duration length);
