@@ -15,12 +15,13 @@ from helper import Helper
 from many import FILE, dummies, started
 from node import Node
 from runner import Run, Scenario
-from tools import wait_for
+from tools import LabError, wait_for
 from world import Lab
 
 INTERVALS_MS = {"default": 50, "fast": 20}
 # Work that follows an operation, such as the peer's handling of a report, belongs to that operation.
 AFTERMATH_MS = 250
+APPLY_ATTEMPTS = 5
 GET_METRICS = """
 import socket
 with socket.socket(socket.AF_UNIX) as api:
@@ -82,29 +83,51 @@ class Operations:
         gaps = [longest_gap(name, sniffer.lines()[1:], start_ms, end_ms) for name, sniffer in sniffers.items()]
         self.gaps.setdefault(operation, []).append(max(gaps, key=lambda gap: gap.length_ms))
 
-    def apply(self, count: int, *options: str, restart_limit: int = 3) -> None:
+    def apply(self, count: int, restart_limit: int = 3) -> None:
+        """A long gap makes the nodes lose contact, which interrupts the command. The table shows that gap, so the run continues."""
         alpha = self.run.alpha
         with open(os.path.join(alpha.directory, os.path.basename(FILE)), "w") as file:
             file.write(self.xml(extra=dummies(count), restart_limit=restart_limit))
-        alpha.ctl("apply", "--yes", *options, FILE, check=True, timeout=600)
+        for _ in range(APPLY_ATTEMPTS):
+            result = alpha.ctl("apply", "--yes", FILE, timeout=600)
+            if result.returncode == 0:
+                return
+            wait_for("the nodes to join again", lambda: self.run.permit(alpha) == "joined", every=0.2)
+        raise LabError(f"apply failed {APPLY_ATTEMPTS} times: {result.stderr.strip()}")
 
-    def wait_until_settled(self, owner: Node, *nodes: Node) -> None:
-        """Waits until the given nodes, or else both nodes, see all groups online on the owner."""
-        wait_for(f"all dummies on {owner.name}", lambda: len(started(owner)) == self.count, limit=300, every=0.2)
+    def wait_until_settled(self, *nodes: Node) -> None:
+        """Waits until the given nodes, or else both nodes, see all groups online. After a long gap, the owner may have changed."""
+        watched = nodes or (self.run.alpha, self.run.beta)
+        wait_for("all dummies", lambda: sum(len(started(node)) for node in watched) == self.count, limit=300, every=0.2)
 
         def is_settled(node: Node) -> bool:
             status = self.run.view(node)
             joined = bool(nodes) or status["permit"]["source"] == "joined"
-            return joined and all(group["state"] == "online" and group["owner"] == owner.name for group in status["groups"])
+            return joined and all(group["state"] == "online" and not group["draining_to"] for group in status["groups"])
 
-        for node in nodes or (self.run.alpha, self.run.beta):
+        for node in watched:
             wait_for(f"{node.name} to see all groups online", lambda node=node: is_settled(node), limit=300, every=0.2)
+
+    def drain(self, node: Node) -> None:
+        """The command fails if the nodes lose contact, so the result is read from the status."""
+        def is_drained() -> bool:
+            node.ctl("pause", node.name, "--drain", timeout=600)
+            self.wait_until_settled()
+            return not started(node)
+
+        wait_for(f"{node.name} to be drained", is_drained, limit=300)
+
+    def return_groups_to_alpha(self) -> None:
+        beta = self.run.beta
+        if started(beta):
+            self.drain(beta)
+            beta.ctl("resume", "beta", check=True)
 
     def replace_worker(self, node: Node, how: Callable[[], object]) -> None:
         old = node.the("clusterd-worker").pid
         how()
         wait_for("the new worker", lambda: node.the("clusterd-worker").pid != old and node.status(), every=0.3)
-        self.wait_until_settled(self.run.alpha)
+        self.wait_until_settled()
 
     def query(self) -> None:
         alpha = self.run.alpha
@@ -124,26 +147,25 @@ class Operations:
             time.sleep(0.5)
         with self.measuring("add all resources"):
             self.apply(self.count)
-            self.wait_until_settled(alpha)
+            self.wait_until_settled()
+        self.return_groups_to_alpha()
         with self.measuring("change one attribute"):
             self.apply(self.count, restart_limit=4)
         self.query()
-        with self.measuring("reload the owner"):
-            self.replace_worker(alpha, alpha.reload)
-        with self.measuring("reload the standby"):
-            self.replace_worker(beta, beta.reload)
-        with self.measuring("kill the owner's worker"):
-            self.replace_worker(alpha, alpha.kill_worker)
+        for operation, node, how in (("reload the owner", alpha, alpha.reload), ("reload the standby", beta, beta.reload),
+                                     ("kill the owner's worker", alpha, alpha.kill_worker)):
+            with self.measuring(operation):
+                self.replace_worker(node, how)
+            self.return_groups_to_alpha()
         with self.measuring("move all groups"):
-            alpha.ctl("pause", "alpha", "--drain", check=True, timeout=600)
-            self.wait_until_settled(beta)
+            self.drain(alpha)
         alpha.ctl("resume", "alpha", check=True)
         with self.measuring("take over all groups", alpha):
             beta.power_cut()
-            self.wait_until_settled(alpha, alpha)
+            self.wait_until_settled(alpha)
         with self.measuring("admit the returning node", alpha):
             beta.power_on()
-            self.wait_until_settled(alpha)
+            self.wait_until_settled()
         self.sniff(beta)
         with self.measuring("remove all resources"):
             self.apply(0)
