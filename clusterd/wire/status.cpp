@@ -495,6 +495,10 @@ std::string status_json(Status const& s) {
     if (!s.watchdog_device.empty()) document["watchdog"] = json::object{{"device", s.watchdog_device}, {"timeout_ms", s.watchdog_ms}};
     std::string text = write(std::move(document));
     text.pop_back();  // the closing brace
+    constexpr std::size_t usual_group_bytes = 512, usual_resource_bytes = 256;
+    std::size_t expected = text.size();
+    for (auto const& g : s.groups) expected += usual_group_bytes + g.resources.size() * usual_resource_bytes;
+    text.reserve(expected);  // A text of megabytes would be copied each time that it grows.
     Text out(text);
     out.raw(",\"groups\":[");
     for (auto const& g : s.groups) {

@@ -36,8 +36,8 @@ struct ApiBackend {
     virtual std::vector<FailoverRecord> failovers() = 0;  // oldest first
     virtual TimingInfo timing() = 0;
     virtual std::vector<NodeAddress> node_addresses() { return {}; }
-    // What would come of it; `fail` takes a node, too. nullopt: it is being found out, and event_recorded() tells when to ask again.
-    virtual std::optional<PlanAnswer> plan(Command const& command) = 0;
+    // What would come of it, as plan_json(); `fail` takes a node, too. nullopt: it is being found out, and event_recorded() tells when to ask again.
+    virtual std::optional<std::string> plan(Command const& command) = 0;
     // For Prometheus. null: it is being written, and event_recorded() tells when to ask again.
     virtual std::shared_ptr<std::string const> metrics() = 0;
     virtual std::string config_xml() = 0;  // of the configuration that counts; empty = none known

@@ -205,7 +205,7 @@ std::optional<Answer> Routes::plan(Call const& call) {
     if (!asked) return wrong(400, asked.error());
     if (asked->verb == Verb::apply || asked->verb == Verb::maintenance || asked->verb == Verb::reset || asked->verb >= Verb::outdate)
         return wrong(400, "the field 'verb': only 'move', 'pause', 'resume', 'online', 'offline' and 'fail' can be planned");
-    if (auto const answer = backend_.plan(*asked)) return Answer{200, plan_json(*answer)};
+    if (auto json = backend_.plan(*asked)) return Answer{200, std::move(*json)};
     if (call.at_last) return wrong(503, "the plan is not ready yet. Try again in a moment");
     return std::nullopt;
 }

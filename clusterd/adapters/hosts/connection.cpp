@@ -124,7 +124,12 @@ void Connection::send(host::Message const& message) {
 }
 
 void Connection::write_queued() {
-    while (!queue_.empty()) {
+    constexpr int frames_per_turn = 500;  // A host may read as fast as the worker writes, and heartbeats must not wait for that.
+    for (int written = 0; !queue_.empty(); ++written) {
+        if (written == frames_per_turn) {
+            if (!writable_) writable_ = loop_.on_writable(fd_, [this] { write_queued(); });
+            return;
+        }
         std::string const& frame = queue_.front();
         ssize_t const n = ::send(fd_, frame.data(), frame.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
         if (n < 0 && errno == EINTR) continue;

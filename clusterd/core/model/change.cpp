@@ -8,6 +8,7 @@ namespace clusterd {
 
 namespace {
 
+// The worker passes only the cluster's name and the nodes when it needs this list (compare_fixed_settings in worker.cpp).
 void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change) {
     auto const differs = [&change](bool other, std::string what) {
         if (other) change.fixed.push_back(std::move(what));
@@ -25,6 +26,11 @@ bool differ_only_in_real_servers(AttributeMap const& was, AttributeMap const& is
         return attributes;
     };
     return was == is || without_real_servers(was) == without_real_servers(is);
+}
+
+// The resource is in both configurations, and has to be stopped and started again.
+bool is_replaced(Found const& old, Found const& next, Spec const& was, Spec const& is) {
+    return next.group->name != old.group->name || !goes_on_as(*old.resource, *next.resource) || loses_its_link(*old.resource, was, is);
 }
 
 }  // namespace
@@ -52,7 +58,16 @@ std::set<std::string> ConfigChange::makes_way() const {
 std::set<std::string> what_makes_way(Config const& counts, Decision const* acting) {
     if (!acting) return {};
     std::set<std::string> all = acting->making_way;
-    if (acting->config && acting->config->hash != counts.hash) all.merge(compare(counts.spec, acting->config->spec).makes_way());
+    if (!acting->config || acting->config->hash == counts.hash) return all;
+    OtherGroups const groups = other_groups(counts.spec, acting->config->spec);
+    if (groups.was.empty()) return all;
+    ResourcesByName const after = resources_by_name(groups.is);
+    for (auto const& [name, group] : groups.was) {
+        for (ResourceSpec const& resource : group->resources) {
+            auto const found = after.find(resource.name);
+            if (found == after.end() || is_replaced({group, &resource}, found->second, counts.spec, acting->config->spec)) all.insert(resource.name);
+        }
+    }
     return all;
 }
 
@@ -80,13 +95,12 @@ ConfigChange compare(Spec const& was, Spec const& is) {
     auto const before = resources_by_name(groups.was), after = resources_by_name(groups.is);
     for (auto const& [name, old] : before) {
         auto const found = after.find(name);
-        if (found == after.end()) change.dropped.emplace(name);
-        else if (found->second.group->name != old.group->name || !goes_on_as(*old.resource, *found->second.resource)) change.replaced.emplace(name);
-        else if (loses_its_link(*old.resource, was, is)) change.replaced.emplace(name);
+        if (found == after.end()) change.dropped.emplace_hint(change.dropped.end(), name);
+        else if (is_replaced(old, found->second, was, is)) change.replaced.emplace(name);
         else if (*old.resource != *found->second.resource) change.adjusted.emplace(name);
     }
     for (auto const& [name, place] : after)
-        if (!before.contains(name)) change.added.emplace(name);
+        if (!before.contains(name)) change.added.emplace_hint(change.added.end(), name);
     for (auto const* side : {&groups.was, &groups.is})
         for (auto const& [name, group] : *side) change.groups.emplace(name);
     return change;

@@ -23,12 +23,20 @@ Result<ConfigPtr> make_config(std::string xml, std::string const& file_name, Sta
     return ConfigPtr(std::move(config));
 }
 
-ConfigReader::ConfigReader(Loop& loop, std::pair<Hash, Telling> last_parsed) : loop_(loop), last_parsed_(std::move(last_parsed)) {}
+ConfigReader::ConfigReader(Loop& loop, std::pair<Hash, Telling> last_parsed) : loop_(loop), parsed_{std::move(last_parsed)} {}
+
+// The sync channel remembers a few configurations, and does not parse one of them again when the cluster returns to it.
+void ConfigReader::remember(Hash const& hash, Telling telling) {
+    constexpr std::size_t most_remembered = 8;
+    std::erase_if(parsed_, [&](auto const& entry) { return entry.first == hash; });
+    if (parsed_.size() == most_remembered) parsed_.erase(parsed_.begin());
+    parsed_.emplace_back(hash, std::move(telling));
+}
 
 Result<ConfigPtr> ConfigReader::read(std::string const& xml, std::string const& file_name) {
     Telling telling;
     auto config = make_config(xml, file_name, Standing::counts, &telling);
-    if (config) last_parsed_ = {(*config)->hash, std::move(telling)};
+    if (config) remember((*config)->hash, std::move(telling));
     return config;
 }
 
@@ -40,14 +48,15 @@ void ConfigReader::read_in_background(std::string xml, std::string file_name, St
         Telling telling;
         auto config = make_config(std::move(xml), file_name, standing, &telling);
         back->post([this, done = std::move(done), config = std::move(config), telling = std::move(telling)]() mutable {
-            if (config) last_parsed_ = {(*config)->hash, std::move(telling)};
+            if (config) remember((*config)->hash, std::move(telling));
             done(config);
         });
     });
 }
 
 Telling ConfigReader::monitoring_of(Config const& config) const {
-    if (last_parsed_.first == config.hash) return last_parsed_.second;
+    for (auto const& [hash, telling] : parsed_)
+        if (hash == config.hash) return telling;
     return parse_config(config.xml, "the configuration", Standing::counts).telling;
 }
 

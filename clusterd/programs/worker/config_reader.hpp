@@ -1,5 +1,5 @@
 // Parses configurations for the worker. With thousands of resources, parsing takes longer than a heartbeat may wait, so it can run
-// on another thread, and the settings for metrics and alerts are kept from the last parse.
+// on another thread, and the settings for metrics and alerts are kept from the last few parses.
 #pragma once
 
 #include "clusterd/core/model/decision.hpp"
@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace clusterd {
 
@@ -31,9 +32,11 @@ public:
     Telling monitoring_of(Config const& config) const;
 
 private:
+    void remember(Hash const& hash, Telling telling);
+
     Loop& loop_;
-    std::pair<Hash, Telling> last_parsed_;
-    std::unique_ptr<IoThread> thread_;  // Created when it is first needed.
+    std::vector<std::pair<Hash, Telling>> parsed_;  // The newest comes last.
+    std::unique_ptr<IoThread> thread_;              // Created when it is first needed.
 };
 
 }  // namespace clusterd

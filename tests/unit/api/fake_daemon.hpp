@@ -70,10 +70,10 @@ public:
     }
     std::vector<FailoverRecord> failovers() override { return moves; }
     TimingInfo timing() override { return timing_info; }
-    std::optional<PlanAnswer> plan(Command const& command) override {
+    std::optional<std::string> plan(Command const& command) override {
         given.push_back(command);
         if (plan_takes-- > 0) return std::nullopt;
-        return planned;
+        return plan_json(planned);
     }
     std::shared_ptr<std::string const> metrics() override {
         ++metrics_asked;
