@@ -1,14 +1,16 @@
-// Fetches a URL with libcurl. See http.hpp.
+// Fetches a URL, with libcurl unless the request is a plain one. See http.hpp.
 #include "agents/http.hpp"
 
 #include "agents/curl.hpp"
 #include "agents/http_answer.hpp"
+#include "agents/plain_http.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 
 #include <unistd.h>
 #include <algorithm>
+#include <atomic>
 
 namespace clusterd {
 namespace {
@@ -28,9 +30,24 @@ public:
         expected_.body = attributes_.text("body");
         if (auto header = parse_header(attributes_.text("header")))
             std::tie(expected_.header_name, expected_.header_value) = *header;
+        plain_ = plain_http_request(attributes_);
     }
 
     CheckOutcome check(Instant deadline) override {
+        if (!plain_ || needs_curl_) return check_with_curl(deadline);
+        if (auto outcome = check_plain_http(*plain_, expected_, deadline)) {
+            outcome->message = url_ + ": " + outcome->message;
+            return *outcome;
+        }
+        needs_curl_ = true;
+        CheckOutcome outcome = check_with_curl(deadline);
+        // The repeated request had only the rest of the timeout, which is not the server's fault.
+        if (outcome.result == Health::failed && ms_left(deadline) <= 1) outcome.result = Health::unknown;
+        return outcome;
+    }
+
+private:
+    CheckOutcome check_with_curl(Instant deadline) const {
         if (auto const loaded = load_curl(); !loaded) return {Health::unknown, loaded.error()};
         HttpAnswer answer;
         List headers, connect_to;
@@ -57,7 +74,6 @@ public:
         return fetch_failed(easy.get(), code, url_, no_socket, error);
     }
 
-private:
     // Empty = all set; else what is missing on this node.
     std::string set_up(CURL* easy, List& headers) const {
         std::string const method = attributes_.text("method", "GET");
@@ -102,6 +118,8 @@ private:
     Attributes const attributes_;
     std::string url_;
     HttpExpectation expected_;
+    std::optional<PlainHttpRequest> plain_;
+    std::atomic<bool> needs_curl_{false};  // The server has sent an unusual response.
 };
 
 }  // namespace

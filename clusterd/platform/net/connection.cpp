@@ -59,13 +59,20 @@ Connection::~Connection() {
 CheckOutcome Connection::open(Instant deadline) {
     if (!to_.broken.empty()) return {Health::unknown, to_.broken};
     auto const refused = [this](int error) {
+        error_ = error;
         return CheckOutcome{own_fault(error) ? Health::unknown : Health::failed, fmt::format("{}: {}", to_.where, std::strerror(error))};
     };
     fd_ = socket(to_.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    if (fd_ < 0) return {Health::unknown, fmt::format("{}: cannot open a socket: {}", to_.where, std::strerror(errno))};
+    if (fd_ < 0) {
+        error_ = errno;
+        return {Health::unknown, fmt::format("{}: cannot open a socket: {}", to_.where, std::strerror(error_))};
+    }
     if (connect(fd_, reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) {
         if (errno != EINPROGRESS) return refused(errno);
-        if (!wait_for(fd_, POLLOUT, deadline)) return {Health::failed, to_.where + ": the connection attempt timed out"};
+        if (!wait_for(fd_, POLLOUT, deadline)) {
+            error_ = ETIMEDOUT;
+            return {Health::failed, to_.where + ": the connection attempt timed out"};
+        }
         int error = 0;
         socklen_t size = sizeof error;
         getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size);
@@ -77,6 +84,7 @@ CheckOutcome Connection::open(Instant deadline) {
 CheckOutcome Connection::say(std::string_view text, Instant deadline) {
     while (!text.empty()) {
         ssize_t const n = ::send(fd_, text.data(), text.size(), MSG_NOSIGNAL);
+        if (n < 0) error_ = errno;
         if (n >= 0)
             text.remove_prefix(static_cast<std::size_t>(n));
         else if (errno != EAGAIN && errno != EINTR)

@@ -43,11 +43,14 @@ std::string load() {
 
 }  // namespace
 
+// A failure is not remembered, because the first call may come at a moment when the process has no free descriptor.
 Result<Done> load_curl() {
-    static std::once_flag once;
-    static std::string why_not;
-    std::call_once(once, [] { why_not = load(); });
-    return why_not.empty() ? Result<Done>(Done{}) : Error{why_not};
+    static std::mutex mutex;
+    static bool loaded = false;
+    std::lock_guard const lock(mutex);
+    std::string const why_not = loaded ? "" : load();
+    loaded = why_not.empty();
+    return loaded ? Result<Done>(Done{}) : Error{why_not};
 }
 
 CurlLibrary const& curl() { return library; }
