@@ -2,13 +2,31 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/lazy_library.hpp"
 
 #include <libmount.h>
 #include <cstdio>
 #include <memory>
+#include <stdexcept>
 
 namespace clusterd::os {
 namespace {
+
+constexpr char const* libmount_file = "libmount.so.1";
+
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_free_iter);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_devno);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_fs_options);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_fstype);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_root);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_source);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_target);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_fs_get_vfs_options);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_new_iter);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_new_table);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_table_next_fs);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_table_parse_stream);
+CLUSTERD_LAZY_FUNCTION(libmount_file, mnt_unref_table);
 
 struct MountTableDeleter {
     void operator()(libmnt_table* table) const { mnt_unref_table(table); }
@@ -62,6 +80,8 @@ Result<std::vector<MountEntry>> parse_mount_table(std::string_view mountinfo) {
     std::vector<MountEntry> entries;
     std::string text = without_root_source(mountinfo);
     if (text.empty()) return entries;
+    // Some callers treat an error like an empty table, which must not hide a mount for as long as the library is missing.
+    if (!mnt_new_table.available()) throw std::runtime_error("cannot load libmount.so.1 to read the mount table. Install libmount");
     std::unique_ptr<std::FILE, MountTableDeleter> const stream(::fmemopen(text.data(), text.size(), "r"));
     std::unique_ptr<libmnt_table, MountTableDeleter> const table(mnt_new_table());
     std::unique_ptr<libmnt_iter, MountTableDeleter> const iterator(mnt_new_iter(MNT_ITER_FORWARD));

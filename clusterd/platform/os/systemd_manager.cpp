@@ -2,10 +2,10 @@
 #include "clusterd/platform/os/systemd_manager.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemd_library.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 
 #include <fmt/format.h>
-#include <systemd/sd-bus.h>
 
 #include <poll.h>
 #include <unistd.h>

@@ -1,6 +1,6 @@
 #include "clusterd/platform/os/unit_journal.hpp"
 
-#include <systemd/sd-journal.h>
+#include "clusterd/platform/os/systemd_library.hpp"
 
 #include <memory>
 #include <string_view>
@@ -27,7 +27,7 @@ std::string current_journal_message(sd_journal* journal) {
 std::string last_messages_of_unit(std::string const& unit, std::chrono::system_clock::time_point since) {
     sd_journal* opened = nullptr;
     if (sd_journal_open(&opened, SD_JOURNAL_LOCAL_ONLY | SD_JOURNAL_SYSTEM) < 0) return {};
-    std::unique_ptr<sd_journal, void (*)(sd_journal*)> const journal(opened, sd_journal_close);
+    std::unique_ptr<sd_journal, void (*)(sd_journal*)> const journal(opened, [](sd_journal* each) { sd_journal_close(each); });
     std::string const match = "_SYSTEMD_UNIT=" + unit;
     if (sd_journal_add_match(opened, match.data(), match.size()) < 0 || sd_journal_seek_tail(opened) < 0) return {};
     auto const since_us = std::chrono::duration_cast<std::chrono::microseconds>(since.time_since_epoch()).count();
