@@ -30,7 +30,7 @@ template <class Visit>
 bool for_each_mount(DeviceNumber device, Visit visit) {
     FILE* file = std::fopen("/proc/self/mountinfo", "re");
     if (!file) return false;
-    static thread_local char line[8192];
+    char line[8192];
     while (std::fgets(line, sizeof line, file)) {
         unsigned major = 0, minor = 0;
         char point[4096], options[64];
@@ -101,7 +101,7 @@ bool any_link(int pid, Is is) {
 
 inline bool maps_it(int pid, DeviceNumber device) {
     char path[64];
-    static thread_local char line[4352];
+    char line[4352];
     std::snprintf(path, sizeof path, "/proc/%d/maps", pid);
     FILE* file = std::fopen(path, "re");
     if (!file) return false;
