@@ -2,6 +2,7 @@
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/memory.hpp"
 
 #include <sys/socket.h>
 #include <cerrno>
@@ -211,6 +212,10 @@ void pay_owed(std::int64_t now) {
                 continue;  // emergency_stop: answered when it is done
         }
     }
+}
+
+void release_answer_buffer() {
+    release_pages(out + short_packet, std::end(out));
 }
 
 }  // namespace clusterd::guard

@@ -331,20 +331,14 @@ void forget_ended(char const* resource) {
 
 bool record(char const* resource) {
     static OwnedProcess processes[max_processes];
-    static OwnedAddress addresses[max_addresses];
-    static OwnedMount mounts[max_mounts];
-    int n_processes = 0, n_addresses = 0, n_mounts = 0;
+    int n_processes = 0;
     for (Process const& process : g.processes)
         if (process.pid && process.running && process.resource == resource) processes[n_processes++] = {process.pid, process.start};
-    for (OwnedAddress const& owned : g.addresses)
-        if (!owned.address.empty() && owned.resource == resource) addresses[n_addresses++] = owned;
-    for (OwnedMount const& owned : g.mounts)
-        if (!owned.point.empty() && owned.resource == resource) mounts[n_mounts++] = owned;
     char const* cgroup = nullptr;
     for (OwnedCgroup const& owned : g.cgroups)
         if (owned.resource == resource) cgroup = owned.path.s;
     ObjectLine const object = object_record_of(resource);
-    bool const ok = write_owned(g.options.run_dir.s, resource, {processes, n_processes, addresses, n_addresses, mounts, n_mounts, cgroup, object.s});
+    bool const ok = write_owned(g.options.run_dir.s, resource, {processes, n_processes, g.addresses, g.mounts, cgroup, object.s});
     if (!ok)
         log(Level::error, "resource %s: can't record the resource's processes and addresses in %s/owned: %s", resource, g.options.run_dir.s, strerror(errno));
     return ok;

@@ -6,6 +6,7 @@
 //
 // The promise: once the permit's end - K has come, nothing of any resource is left to run and no address of ours is left, whatever
 // worker and hosts do; and without a permit nothing that needs one is started. Tables have fixed sizes: the guard never allocates.
+// Their free entries take no memory, and an emergency stop must not write to one (memory.hpp).
 // The one exception is the server of a replicated resource that is not armed (servers.cpp).
 #pragma once
 
@@ -188,6 +189,7 @@ void kill_server_tree(Process const& server);
 bool refused(char const* what, char const* resource, bool needs_permit, Line& why);
 bool good_resource(char const* resource, Line& why);
 void handle_message(int slot);
+void release_request_buffers();
 void handle_start(int process);  // its error_fd has something to say
 
 // ---- mount_stop.cpp
@@ -217,6 +219,7 @@ void send_emergency_done();
 void send_watchdog_armed(char const* path, int seconds, char const* why);  // 0 seconds: it isn't, `why`
 void pay_owed(std::int64_t now);  // answers that can be given now
 bool any_owed();
+void release_answer_buffer();
 
 // ---- reexec.cpp
 void reexec();           // returns only where it failed

@@ -4,6 +4,7 @@
 #include "clusterd/programs/guard/farewell.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/memory.hpp"
 
 #include <sched.h>
 #include <sys/file.h>
@@ -153,6 +154,7 @@ bool start_fresh() {
     if (!set_up_loop()) return false;
     record_own_cgroup();
     arm_recorded_watchdog();  // what an earlier guard left is swept: it may be fed
+    release_unused_memory();
     return true;
 }
 
@@ -179,6 +181,7 @@ bool start_again() {
     g.shared->granted.store(granted);
     record_own_cgroup();
     arm_recorded_watchdog();
+    release_unused_memory();
     log(Level::notice, "re-executed as clusterd " CLUSTERD_VERSION "; cluster-agent processes and resources keep running");
     return true;
 }

@@ -39,6 +39,7 @@ void own(char const* resource, char const* point, DeviceNumber device, Line& why
     if (!owned && why.empty()) why.add("the limit of %d filesystems per node is reached", max_mounts);
     if (!why.empty()) return;
     OwnedMount const before = *owned;
+    if (owned->point.empty()) *owned = {};  // This makes the whole entry resident (memory.hpp).
     owned->resource.set(resource);
     owned->point.set(point);
     owned->device = device;

@@ -4,6 +4,7 @@
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/memory.hpp"
 
 #include <sys/wait.h>
 
@@ -82,7 +83,8 @@ bool guest_must_die(OwnedObject& guest) {
 
 void search_all_guests() {
     search_guests(objects.begin(), objects.end(), guest_must_die);
-    for (OwnedObject& guest : objects) guest.was_gone = is_banned(guest) && !guest.present;
+    for (OwnedObject& guest : objects)
+        if (!guest.resource.empty()) guest.was_gone = is_banned(guest) && !guest.present;
     last_guest_search = boot_now();
 }
 
@@ -366,6 +368,10 @@ bool read_object(char const* line) {
     if (!is_valid_object_name(object.kind, object.name.s)) return false;
     *entry = object;
     return true;
+}
+
+void release_free_objects() {
+    release_free_entries(objects, [](OwnedObject const& object) { return object.resource.empty(); });
 }
 
 bool sweep_objects() {

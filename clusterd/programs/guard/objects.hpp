@@ -61,6 +61,7 @@ void write_objects(FILE* file);
 bool read_object(char const* line);
 // Ends the objects that read_object() took from a dead guard's records. False if one remains, which is logged.
 bool sweep_objects();
+void release_free_objects();
 
 // ---- guests.cpp
 // Sets `present` in each guest of the table, and kills the guests for which `must_die` returns true.

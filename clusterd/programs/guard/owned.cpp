@@ -5,12 +5,13 @@
 #include "clusterd/programs/guard/address.hpp"
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/memory.hpp"
 #include "clusterd/programs/guard/proctree.hpp"
 
 #include <dirent.h>
 #include <sys/stat.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -179,21 +180,16 @@ bool end_mounts_of_record() {
     return clean;
 }
 
-// Of use at the start only: its 0.3 MB needn't stay locked in memory.
-void give_back(Sweep& sweep) {
-    auto const page = static_cast<std::uintptr_t>(sysconf(_SC_PAGESIZE));
-    auto const begin = reinterpret_cast<std::uintptr_t>(&sweep), first = (begin + page - 1) / page * page, end = (begin + sizeof sweep) / page * page;
-    munlock(reinterpret_cast<void*>(first), end - first);
-    madvise(reinterpret_cast<void*>(first), end - first, MADV_DONTNEED);  // refused where it is still locked
-}
-
 }  // namespace
 
 bool write_owned(char const* run_dir, char const* resource, Belongings const& all) {
     Path path, draft;
     path.add("%s/owned/res-%s", run_dir, resource);
     draft.add("%s/owned/.res-%s", run_dir, resource);
-    if (all.n_processes == 0 && all.n_addresses == 0 && all.n_mounts == 0 && !all.cgroup && all.object[0] == 0) return unlink(path.s) == 0 || errno == ENOENT;
+    auto const its_address = [resource](OwnedAddress const& owned) { return !owned.address.empty() && owned.resource == resource; };
+    auto const its_mount = [resource](OwnedMount const& owned) { return !owned.point.empty() && owned.resource == resource; };
+    bool const has_entries = std::ranges::any_of(all.addresses, its_address) || std::ranges::any_of(all.mounts, its_mount);
+    if (all.n_processes == 0 && !has_entries && !all.cgroup && all.object[0] == 0) return unlink(path.s) == 0 || errno == ENOENT;
     FILE* file = std::fopen(draft.s, "we");
     if (!file) return false;
     Text<64> boot_id;
@@ -201,10 +197,10 @@ bool write_owned(char const* run_dir, char const* resource, Belongings const& al
     std::fprintf(file, "boot %s\n", boot_id.s);
     for (int i = 0; i < all.n_processes; ++i)
         std::fprintf(file, "process %d %lu\n", all.processes[i].pid, static_cast<unsigned long>(all.processes[i].start));
-    for (int i = 0; i < all.n_addresses; ++i)
-        std::fprintf(file, "address %s %s\n", all.addresses[i].address.s, all.addresses[i].interface.s);
-    for (int i = 0; i < all.n_mounts; ++i)
-        std::fprintf(file, "mount %s %u %u\n", all.mounts[i].point.s, all.mounts[i].device.major, all.mounts[i].device.minor);
+    for (OwnedAddress const& owned : all.addresses)
+        if (its_address(owned)) std::fprintf(file, "address %s %s\n", owned.address.s, owned.interface.s);
+    for (OwnedMount const& owned : all.mounts)
+        if (its_mount(owned)) std::fprintf(file, "mount %s %u %u\n", owned.point.s, owned.device.major, owned.device.minor);
     if (all.cgroup) std::fprintf(file, "cgroup %s\n", all.cgroup);
     std::fputs(all.object, file);
     bool const written = std::fclose(file) == 0;  // outlives the guard in the page cache; a reboot ends what it names anyway
@@ -250,8 +246,11 @@ bool sweep(char const* run_dir, char const* cgroup_base, char const* mark) {
         remove_cgroup(cgroup_base);
         mkdir(cgroup_base, 0755);
     }
-    give_back(swept);
     return true;
+}
+
+void release_sweep_tables() {
+    release_pages(&swept, &swept + 1);
 }
 
 }  // namespace clusterd::guard

@@ -6,6 +6,7 @@
 #include "clusterd/programs/guard/util.hpp"
 
 #include <sys/types.h>
+#include <span>
 
 namespace clusterd::guard {
 
@@ -35,10 +36,8 @@ struct OwnedProcess {
 struct Belongings {
     OwnedProcess const* processes = nullptr;
     int n_processes = 0;
-    OwnedAddress const* addresses = nullptr;
-    int n_addresses = 0;
-    OwnedMount const* mounts = nullptr;
-    int n_mounts = 0;
+    std::span<OwnedAddress const> addresses;  // These two are whole tables, with free entries and those of other resources.
+    std::span<OwnedMount const> mounts;
     char const* cgroup = nullptr;
     char const* object = "";  // A whole line (objects.hpp).
 };
@@ -48,5 +47,6 @@ bool write_owned(char const* run_dir, char const* resource, Belongings const& al
 // Ends what a dead guard of the same run directory left behind: processes by cgroup (also units'), by record and by the mark in their
 // environment (`mark`: NAME=value), then filesystems and addresses. False: something can't be ended (logged); nothing may be started.
 bool sweep(char const* run_dir, char const* cgroup_base, char const* mark);
+void release_sweep_tables();
 
 }  // namespace clusterd::guard

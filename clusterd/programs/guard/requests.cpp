@@ -3,6 +3,7 @@
 #include "clusterd/programs/guard/cgroup.hpp"
 #include "clusterd/programs/guard/guard.hpp"
 #include "clusterd/programs/guard/log.hpp"
+#include "clusterd/programs/guard/memory.hpp"
 #include "clusterd/programs/guard/notify.hpp"
 #include "clusterd/programs/guard/proctree.hpp"
 #include "clusterd/programs/guard/spawn.hpp"
@@ -474,6 +475,11 @@ void handle_start(int index) {
         answer(process.asked_by, process.id, why.s);
     else
         answer_number(process.asked_by, process.id, static_cast<std::uint32_t>(process.pid));
+}
+
+void release_request_buffers() {
+    release_pages(in + short_packet, std::end(in));
+    release_pages(out + short_packet, std::end(out));
 }
 
 }  // namespace clusterd::guard

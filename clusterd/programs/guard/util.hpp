@@ -1,5 +1,5 @@
 // Small things that libc doesn't have: strings of a fixed size, time since boot, whole small files. For the guard only.
-// Nothing allocates: after mlockall the guard needs no memory that it hasn't got.
+// Nothing allocates: an emergency stop needs no memory that the guard hasn't got (memory.hpp).
 #pragma once
 
 #include <fcntl.h>
