@@ -33,3 +33,12 @@ if(CLUSTERD_SANITIZE)
 else()
   add_link_options(-Wl,-z,relro,-z,now)  # With `now`, no symbol is looked up for the first time during an emergency stop.
 endif()
+
+# Packed relocations take about 2% of the space of the usual ones. They need binutils 2.38, and glibc 2.36, which defines DT_RELR.
+include(CheckLinkerFlag)
+include(CheckSymbolExists)
+check_symbol_exists(DT_RELR elf.h CLUSTERD_LIBC_HAS_RELR)
+check_linker_flag(C "-Wl,--fatal-warnings,-z,pack-relative-relocs" CLUSTERD_LINKER_HAS_RELR)
+if(CLUSTERD_LIBC_HAS_RELR AND CLUSTERD_LINKER_HAS_RELR)
+  set(CLUSTERD_PACKED_RELOCATIONS -Wl,-z,pack-relative-relocs)
+endif()
