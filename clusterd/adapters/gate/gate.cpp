@@ -4,6 +4,7 @@
 #include "clusterd/adapters/gate/in_time.hpp"
 #include "clusterd/adapters/gate/netlink.hpp"
 #include "clusterd/adapters/gate/nft.hpp"
+#include "clusterd/adapters/gate/notice_filter.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/clock.hpp"
@@ -404,6 +405,7 @@ struct Gate::Impl {
         if (auto opened = events.open(true); !opened) return unavailable(opened.error());
         for (gate::Netlink* const socket : {&control, &renewer->socket})
             if (auto opened = socket->open(false); !opened) return unavailable(opened.error());
+        gate::ignore_notices_caused_by(renewer->socket, events);  // It changes only elements that noticed() ignores.
         renewer->table = options.table;
         renewer->margin = options.margin;
         hooked = options.interfaces;
