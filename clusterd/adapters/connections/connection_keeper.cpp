@@ -39,12 +39,30 @@ std::vector<std::string> encode_all(std::vector<ListUpdate> const& updates) {
 
 ConnectionKeeper::ConnectionKeeper(Loop& loop, Callbacks callbacks) : loop_(loop), callbacks_(std::move(callbacks)) {}
 
+// A look that is polling must end, so that the thread can end.
+ConnectionKeeper::~ConnectionKeeper() {
+    lists_->waiting_jobs.add(1);
+}
+
+void ConnectionKeeper::WaitingJobs::add(int count) {
+    std::lock_guard const lock(mutex_);
+    count_ += count;
+    changed_.notify_one();
+}
+
+bool ConnectionKeeper::WaitingJobs::any_within(Duration time) {
+    std::unique_lock lock(mutex_);
+    return changed_.wait_for(lock, time, [this] { return count_ > 0; });
+}
+
 void ConnectionKeeper::with_lists(std::function<Completion(Lists&)> job) {
     if (!thread_) {
         thread_.emplace("connections", loop_);
         thread_->run(as_any_thread);
     }
+    lists_->waiting_jobs.add(1);
     thread_->run([this, job = std::move(job), lists = lists_, back = thread_->back()] {
+        lists->waiting_jobs.add(-1);
         std::size_t const before = lists->received.size();
         if (Completion completion = job(*lists)) back->post(std::move(completion));
         if (std::size_t const after = lists->received.size(); after != before)
@@ -137,25 +155,35 @@ void ConnectionKeeper::look_after(Duration delay) {
 void ConnectionKeeper::look() {
     std::set<IpAddress> addresses;
     for (auto const& [address, timer] : served_) addresses.insert(address);
-    with_lists([this, addresses](Lists& lists) -> Completion {
-        Duration const began = processor_time_of_thread();
-        std::string const counters = connections::connection_counters();
-        std::vector<std::string> updates;
-        std::string error;
-        if (counters.empty() || counters != lists.counters_when_complete) {
-            auto const current = connections::list_connections(addresses);
-            auto const round = current ? lists.sent.follow(*current) : connections::SentLists::Updates{};
-            lists.counters_when_complete = round.complete ? counters : "";
-            updates = encode_all(round.updates);
-            if (!current) error = current.error();
+    with_lists([this, addresses](Lists& lists) { return look_when_changed(lists, addresses); });
+}
+
+// This runs on the thread. While no connection opens or closes, the thread polls the counters without waking the loop. Another job
+// ends the polling at once, and the next look then comes when the next poll was due.
+ConnectionKeeper::Completion ConnectionKeeper::look_when_changed(Lists& lists, std::set<IpAddress> const& addresses) {
+    connections::ConnectionCounters kernel;
+    std::string counters = kernel.read();
+    while (!counters.empty() && counters == lists.counters_when_complete) {
+        Instant const due = boot_now() + between_looks;
+        if (lists.waiting_jobs.any_within(between_looks)) {
+            return [this, due] {
+                looking_ = false;
+                look_after(std::clamp(due - boot_now(), Duration{0}, between_looks));
+            };
         }
-        return [this, updates = std::move(updates), error, took = processor_time_of_thread() - began] {
-            send(updates);
-            if (!error.empty()) report(error);
-            looking_ = false;
-            look_after(std::max(between_looks, took * pause_per_look));
-        };
-    });
+        counters = kernel.read();
+    }
+    Duration const began = processor_time_of_thread();
+    auto const current = connections::list_connections(addresses);
+    auto const round = current ? lists.sent.follow(*current) : connections::SentLists::Updates{};
+    lists.counters_when_complete = round.complete ? counters : "";
+    std::string const error = current ? "" : current.error();
+    return [this, updates = encode_all(round.updates), error, took = processor_time_of_thread() - began] {
+        send(updates);
+        if (!error.empty()) report(error);
+        looking_ = false;
+        look_after(std::max(between_looks, took * pause_per_look));
+    };
 }
 
 void ConnectionKeeper::send(std::vector<std::string> const& updates) const {

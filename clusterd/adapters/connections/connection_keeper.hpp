@@ -8,9 +8,11 @@
 #include "clusterd/adapters/connections/ledger.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 
+#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -24,6 +26,9 @@ public:
         std::function<void(std::string const& why)> failed;  // It is called only for the first failure.
     };
     ConnectionKeeper(Loop& loop, Callbacks callbacks);
+    ~ConnectionKeeper();
+    ConnectionKeeper(ConnectionKeeper const&) = delete;
+    ConnectionKeeper& operator=(ConnectionKeeper const&) = delete;
 
     void configure(std::map<std::string, IpAddress> addresses_by_resource);
     void online(std::string const& resource, bool here);
@@ -35,10 +40,21 @@ public:
     void take(std::string_view update);
 
 private:
+    class WaitingJobs {
+    public:
+        void add(int count);
+        bool any_within(Duration time);
+
+    private:
+        std::mutex mutex_;
+        std::condition_variable changed_;
+        int count_ = 0;
+    };
     struct Lists {
         connections::SentLists sent;
         connections::ReceivedLists received;
         std::string counters_when_complete;
+        WaitingJobs waiting_jobs;  // Only this member is also used by the loop's thread.
     };
     using Completion = std::function<void()>;
 
@@ -49,6 +65,7 @@ private:
     void address_left(IpAddress const& address);
     void look_after(Duration delay);
     void look();
+    Completion look_when_changed(Lists& lists, std::set<IpAddress> const& addresses);
     void send(std::vector<std::string> const& updates) const;
     void schedule_tickles(IpAddress const& address, std::size_t round);
     void tickle(IpAddress const& address, std::size_t round);

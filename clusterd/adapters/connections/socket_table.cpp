@@ -1,21 +1,22 @@
 // See socket_table.hpp.
 #include "clusterd/adapters/connections/socket_table.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/netlink.hpp"
-#include "clusterd/platform/os/files.hpp"
 
+#include <fcntl.h>
 #include <libmnl/libmnl.h>
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <cstring>
 #include <functional>
 #include <memory>
-#include <sstream>
 
 namespace clusterd::connections {
 namespace {
@@ -80,6 +81,12 @@ Result<Done> for_each_socket(SocketVisitor visitor) {
     return Done{};
 }
 
+std::string_view pop_counter_field(std::string_view& line) {
+    std::string_view const field = line.substr(0, line.find(' '));
+    line.remove_prefix(std::min(field.size() + 1, line.size()));
+    return field;
+}
+
 }  // namespace
 
 Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& addresses) {
@@ -109,20 +116,24 @@ void abort_connections(IpAddress const& address) {
     for (DiagRequest const& request : requests) (void)mnl_socket_sendto(socket.get(), &request, sizeof request);
 }
 
+ConnectionCounters::ConnectionCounters() : file_(::open("/proc/net/snmp", O_RDONLY | O_CLOEXEC)) {}
+
 // The file has a line of names and a line of values for each protocol. Its TCP counters cover IPv6 too.
-std::string connection_counters() {
-    auto const text = os::read_file("/proc/net/snmp", 65536);
-    if (!text) return {};
-    std::istringstream file(*text);
-    std::string names;
-    std::string values;
-    while (std::getline(file, names) && std::getline(file, values) && !names.starts_with("Tcp:")) {
-    }
-    std::istringstream name_list(names);
-    std::istringstream value_list(values);
+std::string ConnectionCounters::read() {
+    constexpr std::size_t largest_file = 65536;
+    ssize_t size = 0;
+    while ((size = ::pread(file_.get(), buffer_.data(), buffer_.size(), 0)) == std::ssize(buffer_) && buffer_.size() < largest_file)
+        buffer_.resize(2 * buffer_.size());
+    std::string_view text(buffer_.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
+    text.remove_prefix(std::min(text.find("Tcp:"), text.size()));
+    std::string_view names = pop_line(text);
+    std::string_view values = pop_line(text);
     std::string counters;
-    for (std::string name, value; name_list >> name && value_list >> value;)
-        if (name == "ActiveOpens" || name == "PassiveOpens" || name == "CurrEstab") counters += value + " ";
+    while (!names.empty() && !values.empty()) {
+        std::string_view const name = pop_counter_field(names);
+        std::string_view const value = pop_counter_field(values);
+        if (name == "ActiveOpens" || name == "PassiveOpens" || name == "CurrEstab") counters.append(value).append(" ");
+    }
     return counters;
 }
 

@@ -4,6 +4,7 @@
 
 #include "clusterd/adapters/connections/ledger.hpp"
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
 #include <set>
 #include <string>
@@ -17,8 +18,17 @@ Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& address
 // It does nothing on a kernel without CONFIG_INET_DIAG_DESTROY.
 void abort_connections(IpAddress const& address);
 
-// A value that changes whenever a connection opens or closes. Reading it is much cheaper than list_connections().
-// It is empty if the kernel's counters cannot be read.
-std::string connection_counters();
+class ConnectionCounters {
+public:
+    ConnectionCounters();
+
+    // A value that changes whenever a connection opens or closes. Reading it is much cheaper than list_connections().
+    // It is empty if the kernel's counters cannot be read.
+    std::string read();
+
+private:
+    UniqueFd file_;
+    std::string buffer_ = std::string(4096, '\0');
+};
 
 }  // namespace clusterd::connections
