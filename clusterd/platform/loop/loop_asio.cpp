@@ -121,9 +121,7 @@ public:
     void listen() {
         descriptor_.async_wait(stream_descriptor::wait_read, [self = shared_from_this()](boost::system::error_code failed) {
             if (failed) return;
-            std::uint64_t expirations = 0;
-            [[maybe_unused]] ssize_t const got = read(self->descriptor_.native_handle(), &expirations, sizeof expirations);
-            self->run_due();
+            self->run_due();  // It sets the timerfd again, which also clears the expiration, so no read() is needed.
             self->listen();
         });
     }
