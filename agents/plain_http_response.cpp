@@ -47,8 +47,9 @@ private:
     // A field after the header is a trailer.
     void on_field_impl(beast::http::field field, Text name, Text value, ErrorCode& error) override {
         bool const other_coding = field == beast::http::field::transfer_encoding && (value != "chunked" || version_ != 11);
-        bool const list_of_lengths = field == beast::http::field::content_length && value.find(',') != Text::npos;
-        if (header_read_ || other_coding || list_of_lengths) error = unusual;
+        // libcurl ignores a length that does not fit in 63 bits.
+        bool const odd_length = field == beast::http::field::content_length && (value.find(',') != Text::npos || value.size() > 18);
+        if (header_read_ || other_coding || odd_length) error = unusual;
         if (!answer_.header_line(std::string(name) + ": " + std::string(value))) error = unusual;
     }
 

@@ -54,6 +54,7 @@ std::vector<ResponseSample> response_samples() {
         {ok + " folded\r\n\r\nfine", ResponseState::unusual},
         {ok + "no colon\r\n\r\nfine", ResponseState::unusual},
         {ok + "Content-Length: 4, 4\r\n\r\nfine", ResponseState::unusual},
+        {ok + "Content-Length: 18446744073709551615\r\n\r\nfine", ResponseState::unusual},
         {ok + "Transfer-Encoding: gzip\r\n\r\nfine", ResponseState::unusual},
         {ok + "X-Long: " + std::string(PlainHttpResponse::max_framing, 'x') + "\r\n\r\nfine", ResponseState::unusual},
         {"HTTP/1.1 100 Continue\r\n\r\n" + ok + "\r\nfine", ResponseState::unusual},
