@@ -24,6 +24,24 @@ bool has_folded_line(std::string_view header) {
     return header.find("\n ") != std::string_view::npos || header.find("\n\t") != std::string_view::npos;
 }
 
+enum class ChunkStart : std::uint8_t { incomplete, usual, unusual };
+
+// Some versions of Beast fail an assertion if the last chunk arrives in parts, so Beast gets that chunk only when it is whole.
+// The text may begin with the line end of the previous chunk.
+ChunkStart classify_chunk_start(std::string_view text) {
+    constexpr std::string_view line_end = "\r\n";
+    constexpr std::size_t most_digits_in_curl = 16;
+    if (text.starts_with(line_end)) text.remove_prefix(line_end.size());
+    std::size_t const end = text.find(line_end);
+    if (end == std::string_view::npos) return ChunkStart::incomplete;
+    std::string_view const digits = text.substr(0, text.find_first_not_of("0123456789abcdefABCDEF"));
+    if (digits.empty() || digits.size() > most_digits_in_curl) return ChunkStart::unusual;
+    if (digits.find_first_not_of('0') != std::string_view::npos) return ChunkStart::usual;
+    std::string_view const after_last_chunk = text.substr(end + line_end.size());
+    if (after_last_chunk.size() < line_end.size()) return ChunkStart::incomplete;
+    return after_last_chunk.starts_with(line_end) ? ChunkStart::usual : ChunkStart::unusual;  // Trailers are unusual.
+}
+
 }  // namespace
 
 // Every error, whether Beast's or one of these callbacks', means that the response is unusual.
@@ -32,6 +50,7 @@ public:
     HttpAnswer const& answer() const { return answer_; }
     int status() const { return status_; }
     std::uint64_t body_received() const { return body_received_; }
+    bool awaits_chunk() const { return is_header_done() && chunked() && left_in_chunk_ == 0; }
 
 private:
     using ErrorCode = beast::error_code;
@@ -44,12 +63,11 @@ private:
         if (status < 200 || status > 599 || (version != 10 && version != 11)) error = unusual;
     }
 
-    // A field after the header is a trailer.
     void on_field_impl(beast::http::field field, Text name, Text value, ErrorCode& error) override {
         bool const other_coding = field == beast::http::field::transfer_encoding && (value != "chunked" || version_ != 11);
         // libcurl ignores a length that does not fit in 63 bits.
         bool const odd_length = field == beast::http::field::content_length && (value.find(',') != Text::npos || value.size() > 18);
-        if (header_read_ || other_coding || odd_length) error = unusual;
+        if (other_coding || odd_length) error = unusual;
         if (!answer_.header_line(std::string(name) + ": " + std::string(value))) error = unusual;
     }
 
@@ -66,21 +84,23 @@ private:
     }
 
     std::size_t on_chunk_body_impl(std::uint64_t /*remaining*/, Text body, ErrorCode& error) override {
+        left_in_chunk_ -= body.size();
         return on_body_impl(body, error);
     }
 
-    void on_header_impl(ErrorCode& /*error*/) override { header_read_ = true; }
+    void on_chunk_header_impl(std::uint64_t size, Text /*extensions*/, ErrorCode& /*error*/) override { left_in_chunk_ = size; }
+
+    void on_header_impl(ErrorCode& /*error*/) override {}
     void on_request_impl(beast::http::verb /*verb*/, Text /*method*/, Text /*target*/, int /*version*/,
                          ErrorCode& /*error*/) override {}
     void on_body_init_impl(boost::optional<std::uint64_t> const& /*length*/, ErrorCode& /*error*/) override {}
-    void on_chunk_header_impl(std::uint64_t /*size*/, Text /*extensions*/, ErrorCode& /*error*/) override {}
     void on_finish_impl(ErrorCode& /*error*/) override {}
 
     HttpAnswer answer_;
     std::uint64_t body_received_ = 0;
     int status_ = 0;
     int version_ = 0;
-    bool header_read_ = false;
+    std::uint64_t left_in_chunk_ = 0;
 };
 
 PlainHttpResponse::PlainHttpResponse(bool to_head_request) : parser_(std::make_unique<Parser>()) {
@@ -105,7 +125,11 @@ PlainHttpResponse::State PlainHttpResponse::receive(std::string_view bytes) {
     std::size_t parsed = 0;
     beast::error_code error;
     while (!error && parsed < unparsed_.size()) {
-        parsed += parser_->put(boost::asio::const_buffer(unparsed_.data() + parsed, unparsed_.size() - parsed), error);
+        std::string_view const rest = std::string_view(unparsed_).substr(parsed);
+        ChunkStart const chunk = parser_->awaits_chunk() ? classify_chunk_start(rest) : ChunkStart::usual;
+        if (chunk == ChunkStart::unusual) return State::unusual;
+        if (chunk == ChunkStart::incomplete) break;
+        parsed += parser_->put(boost::asio::const_buffer(rest.data(), rest.size()), error);
         if (!error && (parser_->is_done() || parser_->answer().body_cut())) return State::complete;
     }
     if (!parser_->is_header_done() || (error && error != beast::http::error::need_more)) return State::unusual;
