@@ -30,6 +30,7 @@ unity_batch(resources/shares samba_share)
 unity_batch(resources/storage filesystem)
 unity_batch(resources/commands process)
 unity_batch(agents disk program smb_answer)
+unity_batch(agents plain_http_response)
 unity_batch(clusterd/programs/agent pool)
 
 # The lab replaces these two objects to build a worker with another protocol version, so each must be an object by itself.

@@ -2,9 +2,9 @@
 #include "resources/shares/ganesha_bus.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemd_library.hpp"
 
 #include <fmt/format.h>
-#include <systemd/sd-bus.h>
 
 #include <poll.h>
 #include <algorithm>

@@ -6,7 +6,7 @@ add_library(replay OBJECT replay.cpp)
 if(CLUSTERD_CORE_ONLY)
   # The parsers outside config and wire. Only their files are compiled, because their whole rooms take minutes under sanitizers.
   set(sources
-      agents/http_answer agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
+      agents/http_answer agents/plain_http_response agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid
       resources/replication/postgres/formats
       clusterd/adapters/connections/connection_list

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -179,12 +180,19 @@ DiskOpener in_own_process(std::string program, std::function<int()> lock) {
 int serve_disk(int socket) {
     std::unique_ptr<DiskFile> file;
     std::map<std::string, int> locks;
+    BlockBuffer read_buffer(std::size_t{0});
+    BlockBuffer write_buffer(std::size_t{0});
     for (Ask ask; receive_all(socket, &ask, sizeof ask);) {
         std::string text;
         Answer answer;
         if (ask.speaks != language || ask.size > most_bytes) return 1;
         if (ask.what != What::read && ask.what != What::close && !receive_text(socket, text, ask.size)) return 0;
-        BlockBuffer block(ask.what == What::read ? std::string(ask.size, '\0') : ask.what == What::write ? text : std::string());
+        // aligned_alloc() does not reuse a freed buffer of the same size, so the regular requests would spread over hundreds of KiB.
+        BlockBuffer& block = ask.what == What::write ? write_buffer : read_buffer;
+        if (ask.what == What::read || ask.what == What::write) {
+            if (block.size() != ask.size) block = BlockBuffer(static_cast<std::size_t>(ask.size));
+            std::fill(std::copy(text.begin(), text.end(), block.data()), block.data() + block.size(), '\0');
+        }
         if (ask.what == What::open) {
             std::string const path = std::move(text);
             answer = opened(ask, path, file, text);
