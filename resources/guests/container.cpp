@@ -104,6 +104,8 @@ private:
         return argv;
     }
 
+    bool starts_through_daemon() const override { return engine_ != "podman"; }
+
     // podman's monitor may inherit the environment, and must not carry the marks by which clusterd kills a resource's leftovers.
     // podman cannot start a container again whose monitor was killed before it had recorded the exit.
     std::vector<std::string> prepare_launch(std::string const& identity, Instant /*deadline*/) override {

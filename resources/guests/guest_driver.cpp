@@ -63,12 +63,12 @@ DriverOutcome GuestDriver::start(Instant deadline) {
 }
 
 // The daemon may still complete a start whose command was killed, so the guard searches for such a guest every few milliseconds.
-// `found` spares the guard that work if the command has reported the failure itself.
+// `found` spares the guard that work if no daemon is involved, and the command has reported the failure itself.
 Result<Done> GuestDriver::launch(std::string const& identity, Instant deadline) {
     OneShot shot = make_shot();
     ToolOutcome const outcome = attempt(shot, "start", prepare_launch(identity, deadline), deadline);
     if (outcome.output) return Done{};
-    if (outcome.has_finished) {
+    if (outcome.has_finished && !starts_through_daemon()) {
         [[maybe_unused]] auto const reported = track(guard::ObjectAction::found, kind_, identity);
     }
     return outcome.output.failure();

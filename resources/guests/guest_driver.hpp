@@ -25,6 +25,8 @@ protected:
     virtual Result<std::string> create(Instant deadline) = 0;
     // Returns the command that runs the guest. The command must not exit while the start is still in progress.
     virtual std::vector<std::string> prepare_launch(std::string const& identity, Instant deadline) = 0;
+    // A daemon may complete a start even after its client has reported a failure, for example after a lost connection.
+    virtual bool starts_through_daemon() const { return true; }
     // Asks the guest to exit, and waits for the exit until `until`. Whatever remains is killed afterwards.
     virtual void shut_down(Instant until, Instant deadline) = 0;
 

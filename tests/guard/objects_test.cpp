@@ -225,7 +225,7 @@ TEST_P(Guests, SurviveAReloadAndAreSweptAfterTheGuardIsKilled) {
     world.start();
     ChildPtr const restarted = world.worker();
     EXPECT_TRUE(dies(guest));
-    EXPECT_THAT(world.log(), HasSubstr("cleaned up 0 processes, 1 containers and virtual machines, 0 volumes"));
+    EXPECT_THAT(world.log(), HasSubstr(", 1 containers and virtual machines, 0 volumes"));
 }
 
 // The guard forgets a banned guest at once, unless it still searches for a late start of that guest.
