@@ -164,7 +164,7 @@ void merge_members(VrrpGroup& group, VrrpGroup const& peer, Draft& draft) {
 }
 
 // Returns the reason why no result of the weighted checks can move the addresses under keepalived, or null.
-char const* why_weights_move_nothing(VrrpGroup const& group, VrrpGroup const* peer, std::int64_t sum) {
+char const* why_weights_move_nothing(VrrpGroup const& group, VrrpGroup const* peer) {
     if (group.priority == address_owner_priority || (peer != nullptr && peer->priority == address_owner_priority))
         return "the node with the priority 255 ignores weighted checks";
     if (peer == nullptr)
@@ -172,7 +172,8 @@ char const* why_weights_move_nothing(VrrpGroup const& group, VrrpGroup const* pe
                    ? nullptr
                    : "of nopreempt. The other node is assumed to have nopreempt too; to be sure, import both nodes' files";
     if (!group.preempts && !peer->preempts) return "of nopreempt";
-    return sum < std::abs(group.priority - peer->priority) ? "the priorities differ by more than all weights together" : nullptr;
+    if (std::max(group.priority_range, peer->priority_range) >= std::abs(group.priority - peer->priority)) return nullptr;
+    return "the priorities differ by more than all weights together";
 }
 
 // keepalived moves the addresses only if a weight outweighs the difference of the priorities, and the other node preempts.
@@ -189,7 +190,7 @@ void translate_weights(VrrpGroup& group, VrrpGroup const* peer, Draft& draft) {
         has_unweighted = has_unweighted || weight_of(member) == 0;
         if (weight_of(member) != 0) weighted.push_back(&member);
     }
-    if (char const* const reason = why_weights_move_nothing(group, peer, sum)) {
+    if (char const* const reason = why_weights_move_nothing(group, peer)) {
         for (Element* const check : weighted) {
             check->set("weight", "0");
             draft.report(check->origin, Level::note,

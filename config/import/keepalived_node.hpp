@@ -1,6 +1,7 @@
 // Translates one node's keepalived configuration. keepalived.cpp combines the results of both nodes.
 #pragma once
 
+#include "config/import/keepalived_stops.hpp"
 #include "config/import/keepalived_syntax.hpp"
 
 namespace clusterd::importing {
@@ -16,6 +17,7 @@ struct VrrpGroup {
     std::int64_t priority = 100;
     bool starts_as_master = false;
     bool preempts = true;
+    std::int64_t priority_range = 0;  // The weighted checks together can change the priority by at most this much.
     std::vector<Element> members;  // Their names are not unique yet.
 };
 
@@ -75,6 +77,7 @@ private:
     Draft& draft_;
     IncludedFiles const& files_;
     std::map<std::string, std::optional<std::string>> scripts_;  // The key is the path.
+    std::map<std::string, KeepalivedUse> keepalived_uses_;       // The key is the path.
     std::optional<Place> first_stop_;                // The script of this statement stops keepalived (keepalived_stops.hpp).
     std::map<std::string, Definition> definitions_;  // The key is the track_... keyword, a space and the name.
     Statement const* script_user_ = nullptr;

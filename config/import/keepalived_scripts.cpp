@@ -144,7 +144,7 @@ std::optional<std::string> KeepalivedNode::script_text(std::vector<std::string> 
         if (text) draft_.spend(text->size() / 64);
         if (text && text->size() <= max_script_bytes && text->find('\0') == std::string::npos) entry->second = *text;
     }
-    if (entry->second) draft_.spend(entry->second->size());
+    if (entry->second) draft_.spend(entry->second->size() / 64);
     return entry->second;
 }
 
@@ -153,7 +153,12 @@ std::vector<std::string> KeepalivedNode::follow_script(std::vector<std::string> 
                                                        bool may_replace_stops) {
     auto const text = script_text(command);
     if (!text) return command;
-    KeepalivedUse const use = find_keepalived_use(*text);
+    auto const [known, is_new] = keepalived_uses_.try_emplace(command[script_file_index(command).value_or(0)]);
+    if (is_new) {
+        draft_.spend(text->size());
+        known->second = find_keepalived_use(*text);
+    }
+    KeepalivedUse const& use = known->second;
     auto const remark = [&](Level level, int line, std::string const& rest) {
         if (line != 0) draft_.remark(statement, level, fmt::format("line {} of the script {}", line, rest));
     };
@@ -224,6 +229,8 @@ void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracki
     draft_.spend(members.size());
     auto const same = [&](Element const& member) { return member.attributes == check.attributes; };
     if (std::none_of(members.begin(), members.end(), same)) members.push_back(check);
+    // keepalived multiplies the weight of a file by the number in the file.
+    tracking.group.priority_range += kind == "track_file" && weight.value != 0 ? address_owner_priority : std::abs(weight.value);
 }
 
 void KeepalivedNode::add_checks(Statement& owner, Tracking const& tracking) {

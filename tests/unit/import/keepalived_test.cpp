@@ -67,6 +67,27 @@ TEST(ImportKeepalived, WeightsThatCanNeverMoveTheAddressBecomeZero) {
     EXPECT_THAT(findings_of(keepalived({sticky}), Level::note), HasSubstr("assumed to have nopreempt too"));
 }
 
+TEST(ImportKeepalived, AWeightStaysIfAFileOrTheOtherNodeCanOutweighThePriorities) {
+    auto const with_file = [](std::string const& priority) {
+        return instance("track_file { drain }\npriority " + priority) + "track_file drain {\nfile /run/drain\nweight -1\n}";
+    };
+    EXPECT_THAT(keepalived({with_file("150"), with_file("100")}).xml, HasSubstr(R"(weight="1")"));
+    EXPECT_THAT(keepalived({tracking(100, "weight -5"), tracking(150, "weight -60")}).xml, HasSubstr(R"(weight="5")"));
+}
+
+TEST(ImportKeepalived, ManyInstancesMayUseOneLargeScript) {
+    std::string file;
+    for (int number = 1; number <= 100; ++number) {
+        std::string const id = std::to_string(number);
+        file += "vrrp_instance web" + id + " {\ninterface eth0\nvirtual_router_id " + id + "\n";
+        file += "virtual_ipaddress { 10.0.1." + id + "/24 }\n";
+        file += "notify_master /k/notify\nnotify_backup /k/notify\nnotify_fault /k/notify\n}\n";
+    }
+    std::string script = "#!/bin/sh\n";
+    while (script.size() < 20'000) script += "echo changed\n";
+    EXPECT_THAT(value_of(try_keepalived({file, file}, two_nodes(), {{"/k/notify", script}})).xml, HasSubstr("web100"));
+}
+
 TEST(ImportKeepalived, NoWeightMovesTheAddressFromThePriority255) {
     std::string const owner = tracking(255, "weight -20");
     for (auto const& files : {std::vector{owner}, {tracking(250, "weight -20"), owner}}) {
