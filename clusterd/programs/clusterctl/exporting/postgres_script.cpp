@@ -47,6 +47,8 @@ END
 prepare() {
     require_stopped_server "Stop clusterd first. On a new node, stop the server that the package has started."
     [ -s "$password_file" ] || fail "$password_file is missing. Copy the file from another node."
+    parent=$(dirname "$data")
+    as_user test -w "$parent" || fail "the user $user cannot create directories in $parent. Allow that, and run this script again."
     if [ -n "$cluster" ]; then
         actual=$(pg_conftool --short "${cluster%/*}" "${cluster#*/}" show data_directory)
         [ "$actual" = "$data" ] || fail "the data is in $actual. Replace $data with that path in this script and in cib.xml."
@@ -72,6 +74,7 @@ prepare() {
 copy() {
     require_stopped_server "If the server is an outdated replica, put this node into standby first: crm_standby --update on"
     [ -e "$agent_directory/pgpass" ] || fail "this node is not prepared. Run this script with the argument 'prepare' first."
+    ! mountpoint -q "$data" || fail "$data is a mount point, so it cannot be replaced. Keep the data in a directory below it."
     time=$(date +%Y%m%d-%H%M%S)
     as_user "$programs/pg_basebackup" --pgdata "$data.new-$time" --checkpoint fast --no-password \
         --dbname "host=$address port=$port user=clusterd_replication passfile=$agent_directory/pgpass"
