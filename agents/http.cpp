@@ -39,7 +39,7 @@ public:
             outcome->message = url_ + ": " + outcome->message;
             return *outcome;
         }
-        needs_curl_ = true;
+        needs_curl_ = static_cast<bool>(load_curl());  // Without libcurl, usual responses can still be checked.
         CheckOutcome outcome = check_with_curl(deadline);
         // The repeated request had only the rest of the timeout, which is not the server's fault.
         if (outcome.result == Health::failed && ms_left(deadline) <= 1) outcome.result = Health::unknown;

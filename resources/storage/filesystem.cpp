@@ -392,6 +392,7 @@ private:
 }  // namespace
 
 DriverPtr make_filesystem_driver(ResourceSpec const& resource, DriverContext context) {
+    os::load_mount_library();
     if (!can_be_shut_down(Attributes(resource.attributes).text("type"))) return make_plain_mount_driver(resource, std::move(context));
     return std::make_unique<Filesystem>(resource, std::move(context));
 }

@@ -1,4 +1,5 @@
 // The driver and the readiness check of <luks>. See docs/types/luks.md.
+#include "clusterd/platform/os/mount_table.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_driver.hpp"
 #include "resources/storage/missing_device.hpp"
@@ -108,6 +109,7 @@ private:
 }  // namespace
 
 DriverPtr make_luks_driver(ResourceSpec const& resource, DriverContext context) {
+    os::load_mount_library();
     return std::make_unique<LuksDriver>(resource, std::move(context));
 }
 

@@ -1,4 +1,5 @@
 // The driver and the readiness check of <lvm>. See docs/types/lvm.md.
+#include "clusterd/platform/os/mount_table.hpp"
 #include "config/storage_rules.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_driver.hpp"
@@ -215,6 +216,7 @@ void check_logical_volume_exists(ReadinessCheck& check, ToolRunner const& tool) 
 }  // namespace
 
 DriverPtr make_lvm_driver(ResourceSpec const& resource, DriverContext context) {
+    os::load_mount_library();
     return std::make_unique<LvmDriver>(resource, std::move(context));
 }
 

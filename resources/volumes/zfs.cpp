@@ -138,6 +138,7 @@ private:
 }  // namespace
 
 DriverPtr make_zfs_driver(ResourceSpec const& resource, DriverContext context) {
+    os::load_mount_library();
     return std::make_unique<ZfsDriver>(resource, std::move(context));
 }
 

@@ -76,6 +76,10 @@ Result<std::vector<MountEntry>> read_mount_table_of(pid_t pid) {
     return read_mountinfo_file("/proc/" + std::to_string(pid) + "/mountinfo");
 }
 
+void load_mount_library() {
+    mnt_new_table.available();
+}
+
 Result<std::vector<MountEntry>> parse_mount_table(std::string_view mountinfo) {
     std::vector<MountEntry> entries;
     std::string text = without_root_source(mountinfo);

@@ -23,6 +23,10 @@ struct MountEntry {
     std::string root = {};           // The directory of the filesystem that is mounted. It is "/" except in bind mounts.
 };
 
+// A long-lived process calls this as soon as it knows that it will need the table. Months later, the installed libmount may need
+// a newer libc than the process has. After a failure, the next read of the table tries again.
+void load_mount_library();
+
 // The entries are in the kernel's order, with the newest last.
 Result<std::vector<MountEntry>> read_mount_table();
 

@@ -478,7 +478,7 @@ void handle_start(int index) {
 }
 
 void release_request_buffers() {
-    release_pages(in + short_packet, std::end(in));
+    // `in` stays resident, because a long request may arrive during an emergency stop.
     release_pages(out + short_packet, std::end(out));
 }
 
