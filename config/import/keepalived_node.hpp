@@ -18,7 +18,7 @@ struct VrrpGroup {
     bool starts_as_master = false;
     bool preempts = true;
     std::int64_t priority_range = 0;  // The weighted checks together can change the priority by at most this much.
-    std::vector<Element> members;  // Their names are not unique yet.
+    std::vector<Element> members;     // Their names are not unique yet.
 };
 
 class KeepalivedNode {
