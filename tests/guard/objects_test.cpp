@@ -257,14 +257,28 @@ TEST_F(Objects, AStartThatHasCaughtASignalIsExpectedToCompleteLate) {
     EXPECT_TRUE(track(ObjectAction::query, ObjectKind::container)->recorded);
 }
 
-TEST_F(Objects, AFailedStartIsExpectedToCompleteLateOnlyIfItsCommandWasKilled) {
-    for (std::string const start : {"exit 125", "exit 0", "kill -KILL $$"}) {
-        fake_tool("docker", fmt::format("ps*) echo 'clusterd-web|{}';;\nstart*) {};;", id, start));
-        make("container", {{"engine", "docker"}, {"image", "web:1"}});
-        EXPECT_EQ(driver->start(soon()).state, ResourceState::failed) << start;
+class FailedStart : public Objects {
+protected:
+    bool is_expected_late(std::string const& engine, std::string const& start) {
+        fake_tool(engine, fmt::format("ps*) echo 'clusterd-web|{}';;\nstart*) {};;", id, start));
+        fake_tool("env", fmt::format(R"(*) shift 3; exec '{}/podman' "$@";;)", world.dir));
+        make("container", {{"engine", engine}, {"image", "web:1"}});
+        EXPECT_EQ(driver->start(soon()).state, ResourceState::failed);
+        EXPECT_THAT(calls(), HasSubstr("[start]"));
         driver.reset();
-        EXPECT_EQ(track(ObjectAction::query, ObjectKind::container)->recorded, start.starts_with("kill")) << start;
+        return track(ObjectAction::query, ObjectKind::container)->recorded;
     }
+};
+
+TEST_F(FailedStart, OfPodmanMayCompleteLateOnlyIfItsCommandWasKilled) {
+    EXPECT_FALSE(is_expected_late("podman", "exit 125"));
+    EXPECT_FALSE(is_expected_late("podman", "exit 0"));
+    EXPECT_TRUE(is_expected_late("podman", "kill -KILL $$"));
+}
+
+TEST_F(FailedStart, OfDockerMayCompleteLateUnlessItsCommandHasSucceeded) {
+    EXPECT_FALSE(is_expected_late("docker", "exit 0"));
+    EXPECT_TRUE(is_expected_late("docker", "echo 'error during connect: EOF'; exit 1"));
 }
 
 TEST_F(Objects, AreRefusedWithoutAPermitOrWithABadName) {
