@@ -5,6 +5,7 @@
 #include "clusterd/platform/databases/redis_answer.hpp"
 #include "agents/rpc.hpp"
 #include "tests/unit/agents/servers.hpp"
+#include "tests/unit/reserved_port.hpp"
 
 #include <gtest/gtest.h>
 
@@ -17,7 +18,7 @@
 namespace clusterd {
 namespace {
 
-int free_port() { return RefusingPort().port(); }
+int free_port() { return test::reserved_port(); }
 
 // A program that runs until the end of the test, in a folder of its own.
 class Program {

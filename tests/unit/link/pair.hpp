@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/key.hpp"
+#include "tests/unit/reserved_port.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -18,22 +19,7 @@ inline Key test_key(std::uint8_t seed = 1) {
 }
 
 // A port of `address` that nothing uses, for UDP and TCP.
-inline std::uint16_t free_port(char const* address = "127.0.0.1") {
-    for (int n = 0; n < 100; ++n) {
-        int const tcp = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), udp = ::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-        sockaddr_in a{};
-        a.sin_family = AF_INET;
-        inet_pton(AF_INET, address, &a.sin_addr);
-        socklen_t size = sizeof a;
-        bool good = ::bind(tcp, reinterpret_cast<sockaddr*>(&a), size) == 0 &&
-                    ::getsockname(tcp, reinterpret_cast<sockaddr*>(&a), &size) == 0;
-        good = good && ::bind(udp, reinterpret_cast<sockaddr*>(&a), size) == 0;
-        ::close(tcp);
-        ::close(udp);
-        if (good) return ntohs(a.sin_port);
-    }
-    return 0;
-}
+inline std::uint16_t free_port() { return static_cast<std::uint16_t>(reserved_port()); }
 
 // ::1 stands for both ends of an IPv6 link: then the ports differ.
 inline Spec pair_spec(bool ipv6 = false, std::string cluster = "pair") {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "tests/unit/quorum/support.hpp"
+#include "tests/unit/reserved_port.hpp"
 
 #include <arpa/inet.h>
 #include <csignal>
@@ -34,11 +35,7 @@ inline int listening(int& port) {
     port = ntohs(at.sin_port);
     return fd;
 }
-inline int free_port() {
-    int port = 0;
-    ::close(listening(port));
-    return port;
-}
+inline int free_port() { return reserved_port(); }
 inline int connected(int port) {
     int const fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in const at = loopback(port);

@@ -42,6 +42,7 @@ protected:
         unsetenv("CLUSTERD_RUN_DIR");
     }
     void start_named() {
+        world_.write("named.log", "");
         named_ = fork();
         if (named_ == 0) {
             prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -50,6 +51,7 @@ protected:
             execl((world_.dir + "/named").c_str(), "named", "-g", "-n", "1", "-c", (world_.dir + "/named.conf").c_str(), nullptr);
             _exit(127);
         }
+        for (int i = 0; i < 1200 && world_.read("named.log").find(" running\n") == std::string::npos; ++i) usleep(50'000);
         for (int i = 0; i < 300 && dig("ns.shop.test A") != "127.0.0.1\n"; ++i) usleep(50'000);
         ASSERT_EQ(dig("ns.shop.test A"), "127.0.0.1\n") << world_.read("named.log");
     }
@@ -67,6 +69,12 @@ protected:
         std::map<std::string, std::string> all{{"dns-name", "web.shop.test"}, {"server", "127.0.0.1"}, {"port", port_}, {"address", "10.0.0.100"}, {"key-file", world_.dir + "/web.key"}};
         for (auto const& [name, value] : more) all[name] = value;
         return world_.make(make_network_name_driver, all);
+    }
+
+    testing::AssertionResult starts(Driver& name) const {
+        DriverOutcome const started = name.start(in(60s));
+        if (started.state == ResourceState::online) return testing::AssertionSuccess();
+        return testing::AssertionFailure() << started.message << "\n" << world_.read("named.log");
     }
 
     DriverWorld world_;
@@ -96,7 +104,7 @@ TEST_F(NetworkNames, WhatWasThereBeforeIsReplaced) {
     update("update add web.shop.test 60 A 10.9.9.9\\nupdate add web.shop.test 60 AAAA fd00::9\\nupdate add web.shop.test 60 TXT kept\\n");
     ASSERT_EQ(dig("web.shop.test A"), "10.9.9.9\n");
     Driver& name = make();
-    ASSERT_EQ(name.start(in(60s)).state, ResourceState::online);
+    ASSERT_TRUE(starts(name));
     EXPECT_EQ(dig("web.shop.test A"), "10.0.0.100\n");
     EXPECT_EQ(dig("web.shop.test AAAA"), "");
     name.stop(in(30s));
@@ -104,11 +112,11 @@ TEST_F(NetworkNames, WhatWasThereBeforeIsReplaced) {
 }
 
 TEST_F(NetworkNames, ANodeThatComesBackLateLeavesTheOtherOnesName) {
-    ASSERT_EQ(make().start(in(60s)).state, ResourceState::online);  // on alpha, which then goes dark
+    ASSERT_TRUE(starts(make()));  // on alpha, which then goes dark
     be("beta");
     Driver& on_beta = make();
     EXPECT_EQ(on_beta.probe(in(10s)).state, ResourceState::offline);  // the name is there, but not by beta
-    ASSERT_EQ(on_beta.start(in(60s)).state, ResourceState::online);
+    ASSERT_TRUE(starts(on_beta));
     be("alpha");
     Driver& on_alpha = make();
     EXPECT_EQ(on_alpha.probe(in(10s)).state, ResourceState::offline);
@@ -120,7 +128,7 @@ TEST_F(NetworkNames, ANodeThatComesBackLateLeavesTheOtherOnesName) {
 
 TEST_F(NetworkNames, RemoveNoLeavesIt) {
     Driver& name = make({{"remove", "no"}});
-    ASSERT_EQ(name.start(in(60s)).state, ResourceState::online);
+    ASSERT_TRUE(starts(name));
     EXPECT_EQ(name.stop(in(30s)).state, ResourceState::offline);
     EXPECT_EQ(dig("web.shop.test A"), "10.0.0.100\n");
     EXPECT_EQ(name.probe(in(10s)).state, ResourceState::offline);
@@ -128,7 +136,7 @@ TEST_F(NetworkNames, RemoveNoLeavesIt) {
 
 TEST_F(NetworkNames, ChangedBySomebodyElseItIsNoticedAndLeftAtTheStop) {
     Driver& name = make({{"check-every", "200ms"}});
-    ASSERT_EQ(name.start(in(60s)).state, ResourceState::online);
+    ASSERT_TRUE(starts(name));
     update("update delete web.shop.test A\\nupdate add web.shop.test 60 A 10.9.9.9\\n");
     DriverOutcome const told = world_.wait_told();
     EXPECT_EQ(told.state, ResourceState::failed);
@@ -161,7 +169,7 @@ TEST_F(NetworkNames, WhatTheServerRefusesIsToldInWords) {
 
 TEST_F(NetworkNames, AServerThatIsDownHindersNoStop) {
     Driver& name = make({{"check-every", "100ms"}});
-    ASSERT_EQ(name.start(in(60s)).state, ResourceState::online);
+    ASSERT_TRUE(starts(name));
     kill(named_, SIGSTOP);
     EXPECT_EQ(name.probe(in(2s)).state, ResourceState::online);  // as this node has left it
     DriverOutcome const stopped = name.stop(in(60s));
@@ -179,7 +187,7 @@ TEST_F(NetworkNames, AServerThatIsDownHindersNoStop) {
 
 TEST_F(NetworkNames, OnlineAServerThatIsDownIsNoFailure) {
     Driver& name = make({{"check-every", "50ms"}});
-    ASSERT_EQ(name.start(in(60s)).state, ResourceState::online);
+    ASSERT_TRUE(starts(name));
     end_named();
     usleep(600'000);  // several looks
     EXPECT_FALSE(world_.has_told());

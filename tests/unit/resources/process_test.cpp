@@ -2,6 +2,7 @@
 #include "resources/commands/process.hpp"
 
 #include "tests/unit/resources/driver_world.hpp"
+#include "tests/unit/reserved_port.hpp"
 
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
@@ -27,11 +28,7 @@ int port_of(int fd) {
     getsockname(fd, reinterpret_cast<sockaddr*>(&at), &size);
     return ntohs(at.sin_port);
 }
-int free_port() {
-    int const fd = bound_socket(), port = port_of(fd);
-    close(fd);
-    return port;
-}
+int free_port() { return test::reserved_port(); }
 
 struct Process : testing::Test {
     DriverWorld world;

@@ -1,6 +1,8 @@
 // Real programs beside a driver under test: what one says, and a port for a server.
 #pragma once
 
+#include "tests/unit/reserved_port.hpp"
+
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -20,16 +22,6 @@ inline std::string output_of(std::string const& command) {
 }
 
 // Nobody's at this moment.
-inline int free_port() {
-    int const fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    sockaddr_in at{};
-    at.sin_family = AF_INET;
-    at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t size = sizeof at;
-    bind(fd, reinterpret_cast<sockaddr*>(&at), size);
-    getsockname(fd, reinterpret_cast<sockaddr*>(&at), &size);
-    close(fd);
-    return ntohs(at.sin_port);
-}
+inline int free_port() { return test::reserved_port(); }
 
 }  // namespace clusterd
