@@ -113,22 +113,29 @@ class Process:
         return f"{self.pid} {' '.join(self.arguments) or self.name}"
 
 
+def read_process(pid):
+    """The process, or None if it has exited. While a process exits or executes another program, its command line is briefly empty or belongs
+    to the other program, so such a process is read again. One that is stopped in the middle of that gets its name as its only argument."""
+    try:
+        for _ in range(200):
+            program = os.readlink(f"/proc/{pid}/exe")
+            with open(f"/proc/{pid}/cmdline", "rb") as file:
+                arguments = [each.decode(errors="replace") for each in file.read().split(b"\0") if each]
+            with open(f"/proc/{pid}/stat", "rb") as file:
+                parent = int(file.read().rsplit(b")", 1)[1].split()[1])
+            if os.readlink(f"/proc/{pid}/exe") == program and arguments:
+                break
+            time.sleep(0.001)
+    except OSError:
+        return None  # gone, or a zombie
+    name = os.path.basename(program).removesuffix(" (deleted)")
+    return Process(pid, name, parent, arguments or [name])
+
+
 def processes_in(pid_namespace):
     """Everything alive in a pid namespace, by the numbers of ours."""
-    found = []
-    for entry in os.listdir("/proc"):
-        if not entry.isdigit() or namespace(entry, "pid") != pid_namespace:
-            continue
-        try:
-            name = os.path.basename(os.readlink(f"/proc/{entry}/exe")).removesuffix(" (deleted)")
-            with open(f"/proc/{entry}/cmdline", "rb") as file:
-                arguments = [each.decode(errors="replace") for each in file.read().split(b"\0") if each]
-            with open(f"/proc/{entry}/stat", "rb") as file:
-                parent = int(file.read().rsplit(b")", 1)[1].split()[1])
-        except OSError:
-            continue  # gone, or a zombie
-        found.append(Process(int(entry), name, parent, arguments))
-    return found
+    found = (read_process(int(entry)) for entry in os.listdir("/proc") if entry.isdigit() and namespace(entry, "pid") == pid_namespace)
+    return [each for each in found if each]
 
 
 def zombies_in(pid_namespace):
