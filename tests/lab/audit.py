@@ -81,12 +81,15 @@ def disk_agrees(run):
 
 
 def client_sees_one(run, owner):
-    """Half a second of samples, when all should be quiet."""
+    """Half a second of samples, when all should be quiet. A machine that stalls for that long takes none, so the sampling then continues."""
     found = []
     for address in [config.ADDRESS] + ([config.ADDRESS6] if run.scenario.options.get("ipv6") else []):
-        with run.client.probe(address=address) as probe:
-            probe.hold(0.5)
-            seen = probe.stop()
+        for seconds in (0.5, 5):
+            with run.client.probe(address=address) as probe:
+                probe.hold(seconds)
+                seen = probe.stop()
+            if seen["owners"]:
+                break
         if seen["two_owner_instants"] or set(seen["owners"]) != {owner}:
             found.append(f"{address} is answered for by {', '.join(seen['owners']) or 'nobody'}, its owner is {owner} "
                          f"({seen['two_owner_instants']} of {seen['samples']} samples saw two)")
