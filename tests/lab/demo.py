@@ -9,7 +9,7 @@ import time
 import config
 import demo_console
 from runner import Run, Scenario, prerequisites
-from tools import LabError, Skip
+from tools import LabError, Skip, wait_for
 from world import Lab, clean, come_first, end_on_signals
 
 BEGAN = time.monotonic()
@@ -66,8 +66,9 @@ def play(lab):
         print(f"  the client is served by beta, {served['ms'] - when:.0f} ms after the plug was pulled", flush=True)
         probe.hold(0.5)
         seen = probe.stop()
+    failover = wait_for("the failover to be recorded", lambda: newest_failover(beta))
     show(beta, "failovers")
-    show(beta, "failovers", newest_failover(beta))
+    show(beta, "failovers", failover)
     print("What the client saw:")
     tell_client(seen)
 

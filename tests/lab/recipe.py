@@ -54,7 +54,7 @@ class Recipe:
         service = config.SERVICE_NET
         for old, new in (("10.0.0.100", config.ADDRESS), ("10.0.0.11", f"{service}.1"), ("10.0.0.12", f"{service}.2"),
                          ("192.168.50", config.HEARTBEAT_NET), ("/dev/disk/by-id/scsi-36001405b", "/run/shared-fs"),
-                         ('"/dev/disk/by-id/scsi-36001405a"/>', '"/run/quorum"/> <timing permit="3s"/>')):
+                         ('"/dev/disk/by-id/scsi-36001405a"/>', '"/run/quorum"/> <timing permit="3s" suspect="1s"/>')):
             text = text.replace(old, new)
         return re.sub(r'<cluster name="\w+"', '<cluster name="lab"', text)
 

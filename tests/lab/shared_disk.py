@@ -1,6 +1,7 @@
 """The lab's disk for data that both nodes reach: an emulated one and, in a virtual machine (tests/vm/lab), a real SCSI disk. Called by world.py; scenarios/reservations.py
 asks it what came of it."""
 import os
+import pathlib
 import re
 
 import config
@@ -68,14 +69,19 @@ class SharedDisk:
     def _disconnect(self, name):
         """Once its kernel, which is ours, has let go of the filesystem."""
         device = self.lab.loops.pop(f"shared-{name}")
+        backing_file = pathlib.Path(f"/sys/block/{os.path.basename(device)}/loop/backing_file")
+        ours = backing_file.read_text()
         run(["losetup", "-d", device], check=False)
-        wait_for(f"{name}'s end of the shared disk to be let go", lambda: not os.path.exists(f"/sys/block/{os.path.basename(device)}/loop/backing_file"), limit=60)
+        # Another lab may take the device as soon as it is free.
+        wait_for(f"{name}'s end of the shared disk to be let go", lambda: _tried(backing_file.read_text) != ours, limit=60)
 
     def writers(self):
         """Who wrote, in order, and who reserved it, each only where it is another one than before: [("reserved", "alpha"), ("wrote", "alpha"), ...]"""
         seen = []
         with open(self.log) as file:
             for line in file:
+                if not line.endswith("\n"):  # It is still being written.
+                    break
                 words = line.split()
                 each = ("reserved", words[1]) if words[0] == "reserved" else ("wrote", words[0])
                 if not seen or seen[-1] != each:

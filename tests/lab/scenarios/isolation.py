@@ -61,7 +61,7 @@ def until(run, name, what, limit=30, **wanted):
     return wait_for(f"{name}: {what}", look, limit, every=0.1)
 
 
-@scenario(extra=DEVICES, fresh=True)
+@scenario(extra=DEVICES, fresh=True, **config.PATIENT)
 def device_hangs(run):
     """A device that never answers: under a disk resource, under a check's program that can't be killed then, and under a driver that waits in the
     kernel with the host that all drivers share. All else is driven and checked as before; once the device answers, the state of each is found out."""
@@ -109,7 +109,7 @@ AGENTS = f"""  <group name="odd" preferred="alpha">
 """
 
 
-@scenario(extra=AGENTS, fresh=True)
+@scenario(extra=AGENTS, fresh=True, **config.PATIENT)
 def agent_misbehaves(run):
     """An agent that crashes its host, that leaks, that never returns and spins: its host ends and is started again each time. Agents elsewhere don't
     notice, and neither do those beside it once it behaves."""

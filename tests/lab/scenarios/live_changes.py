@@ -5,6 +5,7 @@ import os
 import config
 from runner import scenario
 from scenarios.configurations import apply, write
+from scenarios.networks import events
 from scenarios.versions import start_on_programs_of_their_own, upgrade
 from tools import wait_for
 
@@ -30,7 +31,8 @@ def start(run):
 
 
 def changes_ended(node):
-    return node.ctl("events", check=True).stdout.count("the third vote has ended")
+    """Counts only the node's own events, because the peer's event about the previous change may still arrive."""
+    return sum("the third vote has ended" in each for each in events(node, "note"))
 
 
 def change(run, node, text, *options, says=""):

@@ -77,6 +77,11 @@ def move(run, group, to):
     run.alpha.ctl("move", group, "--to", to, check=True)
 
 
+def move_edge_back(run):
+    """The leader may be beta, which refuses the move until it has heard that alpha's network works again."""
+    wait_for("the move back", lambda: run.alpha.ctl("move", "edge", "--to", "alpha").returncode == 0, every=0.2)
+
+
 def events(node, kind):
     lines = [json.loads(line) for line in node.ctl("--json", "events", "-n", "1000").stdout.splitlines() if line]
     return [each["message"] for each in lines if each["node"] == node.name and each["kind"] == kind]
@@ -118,7 +123,7 @@ def interfaces_differ_between_the_nodes(run):
     run.expect(run.alpha.addresses("wan0") & {"10.66.0.100", "10.66.0.101"} == set(), "alpha kept an address")
     run.lab.heal()
     wait_for("check-standby to find nothing", lambda: run.alpha.ctl("check-standby").returncode == 0, limit=60)
-    move(run, "edge", "alpha")
+    move_edge_back(run)
 
 
 @scenario(fresh=True)
@@ -141,7 +146,7 @@ def an_address_for_each_site(run):
     run.lab.add_faults(['iifname "alpha2" drop'])
     edge_is_on(run, "beta")
     run.lab.heal()
-    wait_for("the move back", lambda: run.alpha.ctl("move", "edge", "--to", "alpha").returncode == 0, every=0.2)
+    move_edge_back(run)
 
 
 @scenario(fresh=True, ipv6=True)
@@ -233,7 +238,7 @@ def only_address_on_the_uplink(run):
         probe.hold(3, lambda: is_down(run.alpha))
     run.lab.heal()
     wait_for("the old owner's uplink to be healthy", lambda: not is_down(run.alpha))
-    move(run, "edge", "alpha")
+    move_edge_back(run)
 
 
 @scenario(fresh=True)

@@ -65,6 +65,7 @@ def quorum_forced(run):
     run.alpha.power_cut()
     run.beta.power_on()
     wait_for("beta to go on alone", lambda: run.permit(run.beta) == "alone" and run.web(run.beta)["owner"] == "beta")
+    wait_for("beta to probe its resources", lambda: run.web(run.beta)["state"] != "unknown")
     run.expect(run.web(run.beta)["state"] == "offline", "beta doesn't know what was ordered on the forced node")
     run.alpha.power_on()
     wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta), limit=60)

@@ -32,7 +32,7 @@ def moves(node):
     return node.ctl("--json", "failovers", check=True).stdout
 
 
-@scenario(fresh=True, extra=NEEDS_A_FILE)
+@scenario(fresh=True, extra=NEEDS_A_FILE, **config.PATIENT)
 def move_to_a_standby_that_is_not_ready(run):
     """On a terminal, `move` names what the standby is missing and asks first. It does not ask about a group that can move."""
     os.mkdir(os.path.join(run.alpha.directory, "only-alpha"))
@@ -47,7 +47,7 @@ def move_to_a_standby_that_is_not_ready(run):
     run.alpha.ctl("offline", "job", check=True)
 
 
-@scenario(shared=True, extra=data("permit"))
+@scenario(shared=True, extra=data("permit"), **config.PATIENT)
 def move_from_inside_the_filesystem(run):
     """On a terminal, `move` warns a user whose working directory is on the filesystem that it will unmount."""
     begin(run)

@@ -1,4 +1,5 @@
 """Our own processes and the service's: killed, frozen, stopped, restarted; and what they cost."""
+import contextlib
 import os
 import signal
 
@@ -17,15 +18,15 @@ def idle_cost(run):
     def cpu_ms(node):
         total = 0
         for each in node.ours():
-            with open(f"/proc/{each.pid}/stat", "rb") as file:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{each.pid}/stat", "rb") as file:
                 fields = file.read().rsplit(b")", 1)[1].split()
-            total += (int(fields[11]) + int(fields[12])) * 1000 / os.sysconf("SC_CLK_TCK")
+                total += (int(fields[11]) + int(fields[12])) * 1000 / os.sysconf("SC_CLK_TCK")
         return total
 
     def memory_kib(node):
         total = 0
         for each in node.ours():
-            with open(f"/proc/{each.pid}/smaps_rollup") as file:
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError), open(f"/proc/{each.pid}/smaps_rollup") as file:
                 total += sum(int(line.split()[1]) for line in file if line.startswith("Pss:"))
         return total
 
@@ -141,6 +142,8 @@ def restarted_in_place(run, kill, begun=False):
     with run.watching() as probe:
         old = run.alpha.the("nginx").pid
         kill()
+        # Until then, the status may be the old one, and an orphaned worker of nginx looks like a new master.
+        wait_for("the restart", lambda: any(each["restarts_in_window"] for each in run.web(run.alpha)["resources"]))
         wait_for("another nginx", lambda: run.alpha.the("nginx").pid != old)
         run.settled("alpha")
         server = next(each for each in run.web(run.alpha)["resources"] if each["name"] == "web-server")
@@ -220,6 +223,7 @@ def maintenance_leaves_alone(run):
     run.start_both()
     with run.watching() as probe:
         run.expect(run.beta.ctl("maintenance", "on", "web", "--for", "10min").returncode == 0, "maintenance on failed")
+        wait_for("the owner to know of the maintenance", lambda: run.web(run.alpha)["maintenance"])
         os.kill(next(each.pid for each in run.alpha.processes("nginx") if config.is_master(each)), signal.SIGKILL)
         wait_for("the server to be seen failed", lambda: any(r["name"] == "web-server" and r["state"] != "online" for r in run.web(run.alpha)["resources"]), limit=30)
         told = run.alpha.ctl("status").stdout

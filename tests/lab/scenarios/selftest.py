@@ -6,7 +6,7 @@ import socket
 import config
 from audit import audit, client_sees_one, one_story
 from runner import scenario
-from tools import LabError, boot_ms, end_process, identity, wait_for
+from tools import LabError, boot_ms, end_process, identity, wait_for, zombies_in
 
 
 def serve(node):
@@ -90,7 +90,7 @@ def lab_two_owners_are_seen(run):
     serve(run.beta)
     for address in (config.ADDRESS, config.ADDRESS6):
         with run.client.probe(address=address) as probe:
-            probe.hold(0.5)
+            probe.hold(1.5)  # No samples are taken while the machine stalls.
             seen = probe.stop()
         run.expect(seen["two_owner_instants"] > 50, f"{address}: {seen['two_owner_instants']} of {seen['samples']} samples saw two owners")
     stop_serving(run.alpha)
@@ -190,13 +190,16 @@ def lab_audit_finds_what_is_left(run):
     unwaited = "import os, time\nif os.fork() == 0: os._exit(0)\ntime.sleep(1000)"
     beta.run(["sh", "-c", f"python3 -c '{unwaited}' </dev/null >/dev/null 2>&1 &"])
     wait_for("nginx on beta", lambda: len(beta.processes("nginx")) >= 2)
-    held = socket.socket(socket.AF_UNIX)
-    held.connect(f"/proc/{beta.init[0]}/root/run/clusterd/clusterd.sock")
+    wait_for("the zombie", lambda: any("python" in each for each in zombies_in(beta.pid_namespace())))
+    held = [socket.socket(socket.AF_UNIX) for _ in range(4)]  # The baseline may include files that were open only briefly.
+    for each in held:
+        each.connect(f"/proc/{beta.init[0]}/root/run/clusterd/clusterd.sock")
     found = " | ".join(audit(run, limit=1))
     for what in (f"address {config.ADDRESS} is left over on eth1", "a process of web-server is left over", "a process of nobody", "mount /run/left is left over",
                  "a zombie", "clusterd-worker has", *([f"the cgroup {cgroup} of web-server is left over"] if cgroup else [])):
         run.expect(what in found, f"planted, and not found: {what}; found: {found}")
-    held.close()
+    for each in held:
+        each.close()
     for each in beta.processes("nginx", "sleep", *{each.name for each in beta.processes() if each.name.startswith("python")}):
         end_process(identity(each.pid))
     del beta.all_addresses

@@ -2,6 +2,7 @@
 import os
 import shutil
 
+import config
 from runner import scenario
 from scenarios.reservations import audit_data, begin, data, group, online_on, writes_on
 from tools import wait_for
@@ -33,14 +34,14 @@ def wait_for_stray_event(run, words):
     wait_for(f"an event that contains '{words}'", found, limit=60)
 
 
-@scenario(disk="none", fresh=True)
+@scenario(disk="none", fresh=True, **config.PATIENT)
 def standby_without_a_third_vote(run):
     """Without a quorum disk the standby is not ready, because it would not take over from a node that loses power."""
     run.start_both()
     expect_not_ready(run, "no third vote")
 
 
-@scenario(fresh=True, extra="""  <group name="link" preferred="alpha" start="manual">
+@scenario(fresh=True, **config.PATIENT, extra="""  <group name="link" preferred="alpha" start="manual">
     <ocf name="proxy" agent="heartbeat:symlink"/>
   </group>
 """)
@@ -50,7 +51,7 @@ def standby_whose_agent_cannot_start(run):
     expect_not_ready(run, "the agent heartbeat:symlink reports that the resource's configuration is invalid (6)")
 
 
-@scenario(shared=True, extra=data("permit"))
+@scenario(shared=True, extra=data("permit"), **config.PATIENT)
 def standby_with_another_uid(run):
     """A paused standby is not ready. Neither is one on which the owner of the group's files has another uid."""
     begin(run)
@@ -99,7 +100,7 @@ def stray_mount_on_the_standby(run):
     wait_for("a new worker", lambda: run.alpha.the("clusterd-worker").pid != worker)
     run.settled("alpha")
     writes_on(run, run.alpha)
-    events = " ".join(run.alpha.ctl("events").stdout.split())
+    events = " ".join(run.alpha.ctl("events", "-n", "1000").stdout.split())
     run.expect(events.count("The filesystem was shut down") == 2, "another mount was shut down")
     run.alpha.ctl("move", "data", "--to", "beta", check=True)
     online_on(run, "beta", run.beta)
@@ -127,7 +128,8 @@ def mount_by_hand_on_the_owner(run):
     wait_for_stray_event(run, "root: maintenance off data")
     online_on(run, "alpha", run.alpha)
     writes_on(run, run.alpha)
-    run.expect(run.alpha.ctl("events").stdout.count("/run/shared-fs was mounted") == 1, "the mount of the maintenance was removed")
+    events = run.alpha.ctl("events", "-n", "1000").stdout
+    run.expect(events.count("/run/shared-fs was mounted") == 1, "the mount of the maintenance was removed")
 
 
 def filesystem_state(run):

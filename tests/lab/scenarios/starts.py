@@ -197,8 +197,8 @@ def joins_with_another_configuration(run):
             file.write(old)
         run.beta.start()
         run.settled("alpha")
-        warned = " ".join(run.view(run.beta).get("warnings", []))
-        run.expect("differs from the committed configuration" in warned, f"beta's status doesn't say that its file counts for nothing: {warned or 'no warnings'}")
+        wait_for("beta's status to say that its file has no effect",
+                 lambda: "differs from the committed configuration" in " ".join(run.view(run.beta).get("warnings", [])))
         shown = [node.ctl("show", "config", check=True).stdout for node in (run.alpha, run.beta)]
         run.expect(shown[0] == shown[1] and 'preferred="alpha"' in shown[1], "the nodes don't show the same, committed configuration")
         run.judge(probe, lost=0, only_by="alpha")

@@ -96,6 +96,7 @@ def forced_decision_is_handed_down(run):
     wait_for("web to be online by force", lambda: run.web(run.alpha)["state"] == "online")
     run.alpha.ctl("pause", "alpha", check=True)
     run.alpha.kill_guard_and_worker()
+    wait_for("alpha's processes to end", lambda: not run.alpha.ours())
     run.alpha.start()  # without quorum, so it decides nothing before its files are shut
     run.alpha.run(["chattr", "+i", f"{state}/decision.0", f"{state}/decision.1"])  # ext4 refuses also who has them open
     run.lab.disk("both", "ok")

@@ -25,6 +25,11 @@ def read(path):
         return file.read()
 
 
+def complete_lines(path):
+    """Of a file that another process appends to."""
+    return read(path).split("\n")[:-1] if os.path.exists(path) else []
+
+
 class Prometheus:
     """One in the client's place on the network, that looks at both nodes every second."""
 
@@ -134,7 +139,8 @@ class Hook(http.server.BaseHTTPRequestHandler):
         self.end_headers()
 
 
-http.server.HTTPServer((sys.argv[1], int(sys.argv[2])), Hook).serve_forever()
+# A node that loses power in the middle of a request never closes its connection.
+http.server.ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), Hook).serve_forever()
 '''
 
 
@@ -156,11 +162,11 @@ def alerts(run):
     run.start_both()
 
     def events(node):
-        return [json.loads(line) for line in node.ctl("--json", "events", check=True).stdout.splitlines()]
+        return [json.loads(line) for line in node.ctl("--json", "events", "-n", "1000", check=True).stdout.splitlines()]
 
     def told(node):
         path = os.path.join(node.directory, "told")
-        return [line.split() for line in read(path).splitlines()] if os.path.exists(path) else []
+        return [line.split() for line in complete_lines(path)]
 
     def all_told(node):
         """Of each event of its own but failing alerts, once and in order."""
@@ -182,11 +188,12 @@ def alerts(run):
 
     run.step("the webhook and the command that fails")
     def posted():
-        return [json.loads(line.removeprefix("Bearer lab ")) for line in read(took).splitlines()] if os.path.exists(took) else []
+        return [json.loads(line.removeprefix("Bearer lab ")) for line in complete_lines(took)]
     wait_for("the webhook to have beta's takeover", lambda: any(each["kind"] == "takeover" and each["node"] == "beta" and each["cluster"] == "lab" for each in posted()), limit=60, every=0.2)
-    run.expect(len({each["id"] for each in posted()}) == len(posted()), f"the webhook got something twice: {posted()}")
+    ids = [each["id"] for each in posted()]
+    run.expect(len(set(ids)) == len(ids), f"the webhook got something twice: {posted()}")
     wait_for("an event about the failing command", lambda: [e for e in events(run.beta) if e["kind"] == "alerts-fail" and FAILS in e["message"]], limit=60, every=0.2)
-    run.expect(any(FAILS in warning for warning in run.view(run.beta)["warnings"]), "status doesn't warn of the failing command")
+    wait_for("status to warn of the failing command", lambda: any(FAILS in each for each in run.view(run.beta)["warnings"]))
     run.expect(not any(kind == "alerts-fail" for node in (run.alpha, run.beta) for _, kind in told(node)), "an alert was sent about failing alerts")
     run.alpha.power_on()
     run.settled("beta")

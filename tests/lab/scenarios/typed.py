@@ -1,6 +1,7 @@
 """Commands as people type them out of habit, and the report for a bug."""
 import json
 
+import config
 from runner import scenario
 
 
@@ -9,7 +10,7 @@ def resource_reports(run):
     return {each["name"]: each for each in run.web(run.alpha)["resources"]}
 
 
-@scenario(fresh=True, restart_limit=0)
+@scenario(fresh=True, restart_limit=0, **config.PATIENT)
 def restarted_by_an_operator(run):
     """clusterctl restart of a resource, a dependency and a group, from either node: nothing counts as a failure."""
     run.start_both()

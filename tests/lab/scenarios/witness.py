@@ -2,7 +2,7 @@
 from runner import PERMIT_MS, scenario
 from scenarios.links import goes_on_here
 from scenarios.power import power_cut
-from tools import boot_ms, wait_for
+from tools import LabError, boot_ms, wait_for
 
 
 def quorum(run, node):
@@ -11,6 +11,15 @@ def quorum(run, node):
 
 def in_words(node):
     return node.ctl("status", check=True).stdout
+
+
+def wait_until_said(node, *phrases):
+    def look():
+        said = in_words(node)
+        if not all(phrase in said for phrase in phrases):
+            raise LabError(f"it says {said}")
+        return True
+    wait_for(f"{node.name} to say {phrases}", look, every=0.1)
 
 
 @scenario(disk="witness")
@@ -34,8 +43,7 @@ def witness_down(run):
         run.lab.witness.stop()
         for node in (run.alpha, run.beta):
             wait_for(f"{node.name} to see it", lambda: quorum(run, node)["state"] == "failed")
-            said = in_words(node)
-            run.expect("can't be used" in said and "the loss of a node or of all links stops all groups" in said, f"{node.name} says {said}")
+            wait_until_said(node, "can't be used", "the loss of a node or of all links stops all groups")
         probe.hold(2 * PERMIT_MS / 1000)
         run.judge(probe, lost=0, only_by="alpha")
     with run.watching() as probe:
