@@ -111,6 +111,11 @@ class Pair:
         self.wait_alone(node)
         self.wait(f"{node.name} to run web", lambda: node.has_address() and node.runs_service())
 
+    def wait_sole_owner(self, owner):
+        """If both nodes ran the group in a partition, the other node begins to stop it only when the nodes have joined."""
+        other = self.other(owner)
+        wait_for(f"{other.name} to give up the address", lambda: not other.has_address(), limit=10)
+
     def cut_heartbeats(self):
         """The nodes' own packets are lost, but ARP still passes between the nodes."""
         self.run.lab.cut(links=(1,))
@@ -149,9 +154,14 @@ def freeze(_pair, node):
     return lambda: node.on() and node.thaw()
 
 
-def kill_daemon(_pair, node):
+def kill_daemon(pair, node):
+    def restart():
+        pair.wait(f"the rest of clusterd on {node.name} to exit", lambda: not node.ours())
+        if node.on():
+            node.start()
+
     node.kill_guard_and_worker()
-    return lambda: node.on() and not node.ours() and node.start()
+    return restart
 
 
 def clean_stop(_pair, node):
@@ -218,6 +228,8 @@ def run_faults(pair, faults, count, may_have_two_owners=()):
         run.step(f"{number}: {fault.__name__}, {node.name}")
         with run.watching() as probe:
             owner = inject(pair, fault, node, chance)
+            if fault in may_have_two_owners:
+                pair.wait_sole_owner(owner)
             probe.wait_served(by=owner.name)
             if fault not in may_have_two_owners:
                 run.judge(probe)

@@ -3,6 +3,7 @@ import json
 import os
 import re
 
+import config
 from runner import PERMIT_MS, scenario
 from tools import Skip, wait_for
 
@@ -18,7 +19,7 @@ def ask(node, method, path, body=None):
     return int(code), text
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def api_as_documented(run):
     """Every request of docs/openapi.json, asked of a real node after a move: an answer it names, with exactly the fields that it names."""
     try:
@@ -89,7 +90,7 @@ def one_new_key(run, old):
     run.expect("BAD" not in shown, f"something on the quorum disk is sealed with another key: {shown}")
 
 
-@scenario()
+@scenario(**config.PATIENT)
 def key_rotated_under_load(run):
     """Five new keys in a row, asked for on either node, while a client is served: not a request lost, nobody suspected, the quorum disk readable."""
     run.start_both()

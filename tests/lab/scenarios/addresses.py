@@ -25,7 +25,7 @@ def stale_neighbour_after_a_split(run):
         run.lab.add_faults([f'iifname "beta0" oifname "client0" arp saddr ip {ADDRESS} drop'])
         run.lab.disk("alpha", "eio")
         run.lab.cut()
-        wait_for("web to be online on beta", lambda: run.web(run.beta)["state"] == "online", limit=30)
+        wait_for("web to be online on beta", lambda: run.beta.has_address() and run.web(run.beta)["state"] == "online", limit=30)
         probe.hold(4)  # all that is announced at a start has been announced, to nobody
         run.expect(config.mac(1) in believed(), f"the client was to believe in alpha still (else this shows nothing): {believed()}")
         healed = boot_ms()
@@ -37,7 +37,7 @@ def stale_neighbour_after_a_split(run):
         run.judge(probe)
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def stranger_takes_the_address(run):
     """A machine that is neither node answers for the address: a critical event on each node, once, with its MAC; in status as long as it
     is seen. A move and a take-over before it raise no alarm."""

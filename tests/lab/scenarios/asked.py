@@ -2,6 +2,7 @@
 import json
 import subprocess
 
+import config
 from runner import PERMIT_MS, scenario
 from tools import LabError, dies_with_us, wait_for
 
@@ -95,7 +96,7 @@ def clients_are_asked_for(run):
 
     def told(what, to, nodes, probe):
         for node in nodes:
-            line = wait_for(f"{node.name} to tell what clients had of it", lambda: with_clients(newest(run, to) if node is to else last(run, node)), limit=30)
+            line = wait_for(f"{node.name} to tell what clients had of it", lambda: with_clients(last(run, node, to)), limit=30)
             run.expect(line["phases"][-1]["name"] == "first answer", f"the time line doesn't end with the first answer: {line}")
             run.expect(0 <= line["client_ms"] < 3 * PERMIT_MS, f"clients had no answer for {line['client_ms']} ms?")
         seen = run.judge(probe, blackout_below=3 * PERMIT_MS)["blackout_ms"]
@@ -113,7 +114,7 @@ def clients_are_asked_for(run):
     run.settled("beta")
     run.step("the node that was away learns of it, and tells it as the reason")
     taken = newest(run, run.beta)
-    wait_for("alpha to know", lambda: last(run, run.alpha) == taken, limit=30)
+    wait_for("alpha to know", lambda: last(run, run.alpha, run.beta) == taken, limit=30)
     run.expect(why(run, run.alpha, "web")["failover"]["id"] == taken["id"], "why names another failover")
 
 
@@ -123,21 +124,20 @@ def with_clients(line):
     return line
 
 
-def last(run, node):
-    return json.loads(node.ctl("--json", "failovers", check=True).stdout.splitlines()[-1])
+def last(run, node, to):
+    """The newest time line that the node knows. LabError until that one is about a change of owner to `to`."""
+    lines = [json.loads(line) for line in node.ctl("--json", "failovers", check=True).stdout.splitlines()]
+    if not lines or lines[-1]["to"] != to.name:
+        raise LabError("no time line yet")
+    return lines[-1]
 
 
 def newest(run, node):
     """The newest time line that this node knows, once it is about its own group."""
-    def look():
-        lines = [json.loads(line) for line in node.ctl("--json", "failovers", check=True).stdout.splitlines()]
-        if not lines or lines[-1]["to"] != node.name:
-            raise LabError("no time line yet")
-        return lines[-1]
-    return wait_for("the time line", look, limit=20)
+    return wait_for("the time line", lambda: last(run, node, node), limit=20)
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def standby_that_lacks(run):
     """Defects planted on the standby, one at a time, each told by check-standby on both nodes, and by status, before a failover needs it."""
     run.start_both()

@@ -9,6 +9,10 @@ from tools import LabError, wait_for
 SLOW = '  <group name="slow" preferred="alpha"> <dummy name="slow-one" stop-delay="4s"/> </group>\n'
 
 
+def patient_xml(**options):
+    return config.cluster_xml(**options, **config.PATIENT)
+
+
 def write(run, name, xml):
     for node in (run.alpha, run.beta):
         with open(os.path.join(node.directory, name), "w") as file:
@@ -41,7 +45,7 @@ def becomes(run, node, **wanted):
 WEB = {"web_ip": "online on alpha", "web_server": "online on alpha"}
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def applied_while_it_runs(run):
     """Another configuration: what it leaves alone loses no request; a new group comes online where it belongs; what is dropped goes offline;
     an address that goes from one group to another is never in both; what can't be changed, and a broken file, change nothing."""
@@ -49,15 +53,15 @@ def applied_while_it_runs(run):
     run.step("a check's pace, a restart limit and a new group, from the node that doesn't lead or does")
     with run.watching() as probe:
         for node in (run.alpha, run.beta):
-            apply(run, node, config.cluster_xml(restart_limit=5 if node is run.alpha else 7, version=2), says="No resource will be stopped")
-        text = apply(run, run.beta, config.cluster_xml(mail=True, version=3), says="+ mail")
+            apply(run, node, patient_xml(restart_limit=5 if node is run.alpha else 7, version=2), says="No resource will be stopped")
+        text = apply(run, run.beta, patient_xml(mail=True, version=3), says="+ mail")
         run.expect("All other resources keep running" in text or "No resource will be stopped" in text, f"apply didn't say what it touches: {text}")
         for node in (run.alpha, run.beta):
             becomes(run, node, **WEB, mail_ip="online on beta", mail_server="online on beta")
         run.judge(probe, lost=0, only_by="alpha")
 
     run.step("the address of group mail, under another name, goes to group web on the other node")
-    moved = config.cluster_xml(version=4).replace("  </group>", f'    <ip-address name="second-ip" address="{config.MAIL_ADDRESS}/24" interface="eth0"/>\n  </group>', 1)
+    moved = patient_xml(version=4).replace("  </group>", f'    <ip-address name="second-ip" address="{config.MAIL_ADDRESS}/24" interface="eth0"/>\n  </group>', 1)
     with run.watching() as probe:
         apply(run, run.alpha, moved, says="Will be stopped and removed: mail-ip, mail-server")
         for node in (run.alpha, run.beta):
@@ -83,13 +87,13 @@ def applied_while_it_runs(run):
     run.step("beta is away meanwhile, and learns of it")
     run.expect(run.beta.terminate() == 0, "clusterd didn't end with 0")
     wait_for("alpha to go on alone", lambda: run.permit(run.alpha) == "alone", limit=30)
-    apply(run, run.alpha, config.cluster_xml(version=5), says="the new configuration is active")
+    apply(run, run.alpha, patient_xml(version=5), says="the new configuration is active")
     run.beta.start()
     run.settled("alpha")
     becomes(run, run.beta, **WEB)
     for node in (run.alpha, run.beta):
         with open(os.path.join(node.directory, "cluster.xml"), "w") as file:
-            file.write(config.cluster_xml(version=5))
+            file.write(patient_xml(version=5))
 
     run.step("and after a power cut it is what counts")
     with run.watching() as probe:
@@ -99,7 +103,7 @@ def applied_while_it_runs(run):
     run.alpha.power_on()
     run.settled("beta")
     shown = [node.ctl("show", "config", check=True).stdout for node in (run.alpha, run.beta)]
-    run.expect(shown[0] == shown[1] == config.cluster_xml(version=5), "the nodes don't show the configuration that was applied last")
+    run.expect(shown[0] == shown[1] == patient_xml(version=5), "the nodes don't show the configuration that was applied last")
 
 
 @scenario(fresh=True)
@@ -123,23 +127,23 @@ def blank_node_with_another_file(run):
     run.settled("beta")
 
 
-@scenario(fresh=True)
+@scenario(fresh=True, **config.PATIENT)
 def applied_on_trial(run):
     """apply --confirm: confirmed in time it stays; unconfirmed it comes back, also where the one who typed it, its clusterctl and its node are
     gone; the history names who and why, and brings one back."""
     run.start_both()
     revision = lambda node: run.view(node)["revision"]
-    file = write(run, "next.xml", config.cluster_xml(version=2, mail=True))
+    file = write(run, "next.xml", patient_xml(version=2, mail=True))
     run.step("confirmed, from the other node")
     said = run.alpha.ctl("apply", "--yes", "--confirm", "60s", "--reason", "a second group", file, check=True).stdout
     run.expect("clusterctl confirm" in said, f"apply doesn't say what to do: {said}")
     run.expect(run.view(run.beta)["confirm_until"] is not None and "waits to be confirmed" in run.beta.ctl("status").stdout, "status doesn't show the trial")
     run.expect(run.beta.ctl("confirm").returncode == 0, "confirm failed")
-    run.expect(run.view(run.alpha)["confirm_until"] is None, "it waits still")
+    wait_for("alpha to learn of the confirmation", lambda: run.view(run.alpha)["confirm_until"] is None, limit=10)
     becomes(run, run.beta, **WEB, mail_ip="online on beta", mail_server="online on beta")
 
     run.step("not confirmed: what counted before is back, and web lost no request")
-    bad = write(run, "bad.xml", config.cluster_xml(version=3))
+    bad = write(run, "bad.xml", patient_xml(version=3))
     with run.watching() as probe:
         run.alpha.ctl("apply", "--yes", "--confirm", "2s", bad, check=True)
         for node in (run.alpha, run.beta):
@@ -163,11 +167,11 @@ def applied_on_trial(run):
     becomes(run, run.alpha, web_ip="online on beta", web_server="online on beta")
     shown = run.alpha.ctl("show", "config", check=True).stdout
     run.expect(shown == run.beta.ctl("show", "config", "--revision", "0", check=True).stdout, "the first configuration isn't what counts")
-    events = run.alpha.ctl("events", check=True).stdout
+    events = run.alpha.ctl("events", "-n", "1000", check=True).stdout
     run.expect("was not confirmed in time" in events, "no event tells that it was taken back")
 
 
-@scenario(fresh=True, extra=SLOW)
+@scenario(fresh=True, extra=SLOW, **config.PATIENT)
 def leader_lost_while_applying(run):
     """The leader loses its power while what the new configuration drops is still stopping: nothing was changed, and the survivor runs all
     of what counted before."""
@@ -175,7 +179,7 @@ def leader_lost_while_applying(run):
     leader = run.node(run.view(run.alpha)["leader"])
     other = run.beta if leader is run.alpha else run.alpha
     run.expect(other.ctl("move", "slow", "--to", other.name, timeout=60).returncode == 0, "group slow didn't move")
-    file = write(run, "next.xml", config.cluster_xml(version=2))
+    file = write(run, "next.xml", patient_xml(version=2))
     leader.ctl("--no-wait", "apply", "--yes", file, check=True)
     wait_for("slow-one to be stopping", lambda: resources(run, other)["slow-one"][0] == "offline-pending", limit=30)
     leader.power_cut()

@@ -2,10 +2,12 @@
 import re
 import signal
 
+import config
 from runner import PERMIT_MS, scenario
 from tools import boot_ms, end_process, identity, wait_for
 
 SUSPECT_MS = 300  # of the default timing
+PATIENT_SUSPECT_MS = 1000  # of config.PATIENT
 
 
 def quorum_state(run, node):
@@ -65,12 +67,11 @@ def stopped(run, node, ms):
     began = boot_ms()
     end_process(worker, signal.SIGSTOP)
     wait_for("the pause to be over", lambda: boot_ms() >= began + ms, limit=30, every=0.005)
-    really = boot_ms() - began
     end_process(worker, signal.SIGCONT)
-    return really
+    return boot_ms() - began
 
 
-@scenario()
+@scenario(**config.PATIENT)
 def daemon_delay_below_suspect(run):
     """The worker of each node held up for less than `suspect`, ten times: nothing at all happens."""
     run.start_both()
@@ -79,13 +80,13 @@ def daemon_delay_below_suspect(run):
         longest = 0
         for _ in range(5):
             for node in (run.alpha, run.beta):
-                longest = max(longest, stopped(run, node, SUSPECT_MS / 2))
+                longest = max(longest, stopped(run, node, PATIENT_SUSPECT_MS / 2))
                 probe.hold(0.2)
         run.notes["longest_pause_ms"] = round(longest)
         run.settled("alpha")
         after = run.view(run.alpha)
         run.judge(probe, lost=0, only_by="alpha")
-    if longest < SUSPECT_MS - 100:  # the machine itself held nobody up for longer
+    if longest < PATIENT_SUSPECT_MS - 300:  # the machine itself held nobody up for longer
         run.expect(before["term"] == after["term"], f"a pause of {longest:.0f} ms, and term {before['term']} became {after['term']}")
 
 

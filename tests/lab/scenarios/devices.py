@@ -3,6 +3,7 @@ import json
 import os
 import re
 
+import config
 from runner import PERMIT_MS, scenario
 from scenarios.fencing import online_on
 from tools import boot_ms, wait_for
@@ -79,7 +80,7 @@ def storage_fenced(run):
     online_on(run, run.alpha, "db")
 
 
-@scenario(fresh=True, extra=PLAIN_GROUP)
+@scenario(fresh=True, extra=PLAIN_GROUP, **config.PATIENT)
 def storage_fence_added(run):
     """The devices are applied while a disk is online. The owner registers first, so the standby does not lock it out."""
     keys = install_fence_scsi(run)

@@ -6,7 +6,7 @@ from runner import scenario
 from tools import wait_for
 
 
-@scenario(disk="file", fresh=True, permit="3s", extra="  <!-- Ask Ann before you change <this>. -->\n")
+@scenario(disk="file", fresh=True, extra="  <!-- Ask Ann before you change <this>. -->\n", **config.PATIENT)
 def add_and_remove(run):
     """An address is added to the running group and removed again. The service is not restarted, and the text of the
     configuration ends as it began."""

@@ -60,7 +60,7 @@ def gateway_vote_partition(run):
         probe.wait_served(by="beta", since=when)
         run.expect(run.alpha.has_address(), "the first owner has stopped")
         owner = pair.repair()
-        run.expect(not pair.other(owner).has_address(), "both nodes still have the address")
+        pair.wait_sole_owner(owner)
         probe.wait_served(by=owner.name, since=when)
 
 

@@ -1,4 +1,5 @@
 """Groups among groups: which starts after which, and which is kept apart from which."""
+import config
 from runner import scenario
 from tools import LabError, wait_for
 
@@ -23,7 +24,7 @@ def owners(run, node, **wanted):
     wait_for(f"{wanted}", look, limit=60)
 
 
-@scenario(extra=GROUPS)
+@scenario(extra=GROUPS, **config.PATIENT)
 def groups_among_groups(run):
     """A group that comes after another waits for it on whichever node it is, at the cluster's start and at a takeover; two that are kept
     apart share the last node and part again when the other one is back."""

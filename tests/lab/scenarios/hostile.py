@@ -53,6 +53,12 @@ def refused(run, node, *parts):
         run.expect(part in said, f"{node.name}: clusterd doesn't say '{part}' but: {said.strip()[-600:]}")
 
 
+def if_connected(node, *arguments):
+    """The command's result, or None if it was refused only because the node has no connection to the leader yet."""
+    done = node.ctl("--json", *arguments)
+    return None if "leader-unreachable" in done.stdout else done
+
+
 class Attack:
     """hostile_peer.py in a node's namespaces: a process of its own until stop()."""
 
@@ -147,7 +153,8 @@ def strange_connections(run):
             # A session that ends meanwhile finds its way back between them.
             run.beta.kill_worker()
             wait_for("beta's next worker", lambda: run.beta.status())
-            resumed = run.alpha.ctl("resume", "beta")
+            # If beta leads, alpha refuses commands until the session is back.
+            resumed = wait_for("alpha to reach the leader", lambda: if_connected(run.alpha, "resume", "beta"), every=0.2)
             run.expect(resumed.returncode == 0, f"resume: exit {resumed.returncode}: {resumed.stderr}")
         run.settled("alpha")
         run.judge(probe, lost=0, only_by="alpha")
@@ -361,7 +368,10 @@ def endless_checks(run):
     """Checks that write random bytes, one line without end, or go on although nobody reads, or say nothing: unknown, or failed at the timeout; memory stays
     bounded, they are ended, and the other group is not disturbed."""
     run.start_both()
-    watched = [(each.pid, run.alpha.memory_kib(each.pid)) for each in run.alpha.processes("cluster-agent", "clusterd-worker")]
+    # Only the guard's children: a check that is being started has its host's name until it executes its command.
+    guard = run.alpha.the("clusterd").pid
+    lasting = [each for each in run.alpha.processes("cluster-agent", "clusterd-worker") if each.parent == guard]
+    watched = [(each.pid, run.alpha.memory_kib(each.pid)) for each in lasting]
     grown = 0
     with run.watching() as probe:
         def health():
