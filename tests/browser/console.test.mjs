@@ -120,6 +120,9 @@ await step("markup in a reason stays text", async () => {
   await see(page, `by root: ${MARKUP}`);
   await inspect(page, "actions");
   await follow(page, "All events");
+  await page.getByLabel("Search the events").waitFor();
+  // A new screen takes the focus after it is painted. Text that is being entered at that moment would be lost.
+  await until("the screen to take the focus", () => page.evaluate(() => document.activeElement?.tagName === "MAIN"));
   await page.getByLabel("Search the events").fill("onerror");
   await see(page.getByRole("status"), /^1 of the newest/);
   await page.getByText(MARKUP).click();

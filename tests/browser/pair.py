@@ -54,6 +54,9 @@ class Pair:
         for node in self.lab.nodes.values():
             node.start(wait=False)
         self.settle()
+        # Chromium aborts its requests with ERR_NETWORK_CHANGED when an address of its machine becomes valid.
+        tentative = ["ip", "-6", "-oneline", "address", "show", "tentative"]
+        wait_for("the client's link-local address to be valid", lambda: not self.lab.client.run(tentative).stdout, every=0.1)
 
     def settle(self):
         """Waits until both nodes are joined and report every group online."""

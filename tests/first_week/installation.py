@@ -6,6 +6,9 @@ from office import DISKS
 HERE = os.path.dirname(os.path.abspath(__file__))
 MARIADB = "[mysqld]\nbind-address=0.0.0.0\nskip-name-resolve\ninnodb_log_file_size=8M\ninnodb_buffer_pool_size=16M\n"
 SAMBA = "[global]\n  map to guest = bad user\n  load printers = no\n  include = /run/samba/clusterd.conf\n"
+# The short form does not limit the clients' gaps, and a stall of the machine must not cause an emergency stop there.
+# From a permit of 1500 ms on, addresses have a lifetime, which would change what the reload of the network tests.
+PATIENT_TIMING = '<timing permit="1450ms" suspect="500ms"/>'
 
 
 def append(node, path, text):
@@ -40,6 +43,8 @@ def install(office):
     alpha, beta = office["alpha"], office["beta"]
     with open(os.path.join(HERE, "office.xml")) as file:
         xml = file.read().replace("VERSION", office.postgres)
+    if office.system_root is None:
+        xml = xml.replace("<group ", f"{PATIENT_TIMING}\n\n  <group ", 1)
     for node in (alpha, beta):
         node.boot()
         if office.system_root is None:

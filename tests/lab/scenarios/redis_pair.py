@@ -84,6 +84,8 @@ def stale_primary_is_refused(run, pair):
     pair.wait("beta's append-only file to be complete",
               lambda: pair.ask(lambda connection: connection.info("persistence"))["aof_rewrite_in_progress"] == "0")
     saved = pair.ask(pair.adapter.keys)
+    pair.wait("beta to write these keys to the file",  # Redis postpones the write while an fsync is in progress.
+              lambda: pair.ask(lambda connection: connection.info("persistence"))["aof_buffer_length"] == "0")
     signal_process(pair.server(run.beta)[0], signal.SIGSTOP)
     run.beta.run(["sh", "-c", "cd /var/lib/redis/appendonlydir; truncate -s +70000 $(ls -v *.incr.aof | tail -1); sync -f ."])
     run.beta.power_cut()
@@ -173,6 +175,7 @@ def wait_for_message(pair, node, text):
 
 def old_files_outlast_failed_transfer(run, pair):
     run.step("beta needs a full resynchronisation, and the first transfer is broken off")
+    pair.wait("the files of an earlier rebuild to be removed", lambda: "clusterd-old" not in data_files(run.beta))
     pair.ask(lambda connection: connection("SAVE"), "beta")
     snapshot = os.stat(run.beta.data_disk.path("redis/dump.rdb")).st_ino
     primary, frozen = pair.server(run.alpha)[0], pair.server(run.beta)[0]

@@ -19,6 +19,7 @@ def administer(run, etcd):
     wait_until_usable(run)
     run.alpha.ctl("quorum", "replace", etcd.name, check=True, timeout=120)
     run.expect(run.view(run.alpha)["quorum"]["disk"] == etcd.name, "the new keys are not the third vote")
+    wait_until_usable(run)  # The command waits only for alpha's view of the vote.
 
 
 def rotate_key(run, etcd):
@@ -30,7 +31,7 @@ def rotate_key(run, etcd):
     run.expect(slots[1] == "ok" and slots[0] != "bad", f"with the new key, the slots are {slots}")
 
 
-@scenario(disk="none", fresh=True, permit="3s")
+@scenario(disk="none", fresh=True, permit="3s", suspect="1s")
 def etcd_loses_leader_and_majority(run):
     """The third vote moves to other keys. Then etcd's leader hangs and the active node loses power: the other node takes over
     through the remaining members. When etcd loses its majority too, that node stops until a member returns. Finally, a rotation
