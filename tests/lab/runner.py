@@ -98,6 +98,7 @@ class Run:
     def start_both(self):
         """A pair with its group on alpha and all forgotten that was: started, or the last scenario's."""
         if self.lab.running:
+            self.settled()
             self.alpha.ctl("reset", "web", check=True)
             if self.settled() != "alpha":
                 self.alpha.ctl("move", "web", "--to", "alpha", check=True)

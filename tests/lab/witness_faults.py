@@ -87,4 +87,5 @@ def run_faults(run, vote, permit_s):
         run.alpha.ctl("reset", "web")
     wait_until_usable(run)
     slots = [slot["state"] for slot in vote.show(run.alpha)["slots"]]
-    run.expect(slots == ["ok", "ok"], f"the witness's slots are {slots}")
+    # A node that always found its peer's claim first has never written its own slot.
+    run.expect("ok" in slots and set(slots) <= {"ok", "never-written"}, f"the witness's slots are {slots}")

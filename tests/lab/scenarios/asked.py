@@ -141,17 +141,23 @@ def newest(run, node):
 def standby_that_lacks(run):
     """Defects planted on the standby, one at a time, each told by check-standby on both nodes, and by status, before a failover needs it."""
     run.start_both()
-    done = run.alpha.ctl("check-standby")
+
+    def check_standby(node):
+        """The first result may come from a periodic inspection that began before the defect was planted or repaired."""
+        node.ctl("check-standby")
+        return node.ctl("check-standby")
+
+    done = check_standby(run.alpha)
     run.expect(done.returncode == 0 and "beta could take over: web-ip, web-server" in done.stdout, f"a sound standby isn't ready: {done.stdout}{done.stderr}")
 
     def told(what, words):
         for node in (run.alpha, run.beta):
-            done = node.ctl("check-standby")
+            done = check_standby(node)
             run.expect(done.returncode == 1 and words in done.stdout, f"{what}: {node.name} says {done.stdout}{done.stderr}")
             run.expect(words in node.ctl("status").stdout.replace("\n  ", " "), f"{what}: {node.name}'s status doesn't say '{words}'")
 
     def well(what):
-        done = run.alpha.ctl("check-standby")
+        done = check_standby(run.alpha)
         run.expect(done.returncode == 0, f"{what} is mended, and it still says {done.stdout}")
 
     run.step("its interface is down")

@@ -9,6 +9,7 @@ from tools import wait_for
 
 
 def report(run, node=None):
+    (node or run.alpha).ctl("check-standby")  # This result may come from an inspection that began before the last change.
     done = (node or run.alpha).ctl("check-standby")
     return done.returncode, " ".join(done.stdout.split())
 
