@@ -238,6 +238,7 @@ TEST_F(GateTest, ASecondFlushDuringTheRestorationClosesNothing) {
     std::string directory = "/tmp/clusterd-test-XXXXXX";
     ASSERT_NE(mkdtemp(directory.data()), nullptr);
     options.nft = directory + "/nft";
+    options.nft_deadline = 30s;  // The script runs nft three times.
     std::ofstream(options.nft) << "#!/bin/sh\ncd " << directory << "\ncat >input\n"
                                << "grep -q 'hook input' input && rm armed 2>/dev/null || exec nft -f input\n"
                                << "nft flush ruleset\nnft -f input\nstatus=$?\nnft list ruleset >seen\nexit $status\n";

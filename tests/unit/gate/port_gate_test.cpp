@@ -16,6 +16,7 @@ class PortGateTest : public testing::Test {
 protected:
     static constexpr std::uint16_t port = 7;
     static constexpr char const* stranger = "10.91.0.250";
+    static constexpr Duration open_for = 6s;  // After a delayed write, the gate closes earlier by twice the delay.
 
     void SetUp() override {
         if (!test::World::possible()) GTEST_SKIP() << "needs root: namespaces and nftables";
@@ -44,6 +45,15 @@ protected:
     bool passes(int connection) { return world->echoes(connection, 10s); }
     bool is_blocked(int connection) { return !world->echoes(connection, 200ms); }
 
+    // A renewal that waits for an earlier renewal is sent only while the loop runs.
+    bool passes_with_loop_running(int connection) {
+        for (Instant const limit = boot_now() + 10s; boot_now() < limit;) {
+            loop.run_for(10ms);
+            if (world->echoes(connection, 200ms)) return true;
+        }
+        return false;
+    }
+
     std::unique_ptr<test::World> world;
     test::PollLoop loop;
     GateOptions options;
@@ -56,7 +66,7 @@ TEST_F(PortGateTest, TheKernelBlocksAnArmedPortWhenThePermitEnds) {
     install();
     auto const v4 = connections(3);
     auto const v6 = connections(2, test::World::address6);
-    Instant const end = boot_now() + 2s;
+    Instant const end = boot_now() + open_for;
     gate->permit(end);
     gate->arm("db", port, forever);
     EXPECT_TRUE(passes(v4[0]));
@@ -76,7 +86,7 @@ TEST_F(PortGateTest, AfterTheAdmissionLimitOnlyThePeerPasses) {
     auto const client = connections(4);
     auto const peer = connections(2, test::World::address6);
     gate->permit(boot_now() + 100s);
-    Instant const limit = boot_now() + 2s;
+    Instant const limit = boot_now() + open_for;
     gate->arm("db", port, limit);
     EXPECT_TRUE(passes(client[0]));
     std::this_thread::sleep_for(limit - boot_now());
@@ -127,7 +137,7 @@ TEST_F(PortGateTest, ANewWorkerRenewsAnInheritedPortAndCanCloseIt) {
     gate->permit(end);
     gate->permit(boot_now() + 100s);
     loop.run_for(end - boot_now());
-    EXPECT_TRUE(passes(client[1]));
+    EXPECT_TRUE(passes_with_loop_running(client[1]));
     gate->close_all();
     EXPECT_TRUE(is_blocked(client[2]));
     gate->disarm("db", 0);
