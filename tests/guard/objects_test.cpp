@@ -6,6 +6,7 @@
 #include "resources/driver.hpp"
 #include "tests/guard/world.hpp"
 #include "tests/loop_device.hpp"
+#include "tests/paths.hpp"
 
 #include <fmt/format.h>
 #include <gmock/gmock.h>
@@ -63,7 +64,7 @@ protected:
         if (slice.empty() || mkdir(slice.c_str(), 0755) != 0) GTEST_SKIP() << "a writable cgroup v2 is needed";
         cgroup = slice + "/docker-" + id + ".scope";
         pid_file = world.dir + "/machine.pid";
-        world.start();
+        world.start(guard_environment);
         worker = world.worker();
         grant(*worker, 100s);
         agent = world.agent(*worker);
@@ -163,6 +164,7 @@ protected:
     static Instant soon() { return boot_now() + 60s; }
 
     std::string const id = fmt::format("{:032x}{:032x}", getpid(), std::random_device()());
+    std::map<std::string, std::string> guard_environment;
     World world;
     ChildPtr worker;
     ChildPtr agent;
@@ -175,6 +177,24 @@ protected:
     DriverPtr driver;
     std::jthread feeding;
 };
+
+class IncompleteListings : public Objects {
+protected:
+    IncompleteListings() {
+        guard_environment = {{"LD_PRELOAD", binary_dir() + "/bin/guard_skipping_readdir.so"},
+                             {"SKIPPED_ENTRY", "docker-" + id + ".scope"}};
+    }
+};
+
+TEST_F(IncompleteListings, DoNotHideARunningContainer) {
+    ASSERT_TRUE(track(ObjectAction::start, ObjectKind::container));
+    pid_t const guest = start_guest(ObjectKind::container);
+    EXPECT_TRUE(track(ObjectAction::found, ObjectKind::container)->present);
+    for (int i = 0; i < 3; ++i) EXPECT_EQ(*agent->guard->count("web"), 1);
+    expire_permit_of_frozen_node();
+    EXPECT_THAT(text_of(cgroup + "/cgroup.events"), HasSubstr("populated 0"));
+    EXPECT_TRUE(dies(guest));
+}
 
 class Guests : public Objects, public testing::WithParamInterface<ObjectKind> {};
 INSTANTIATE_TEST_SUITE_P(Kind, Guests, testing::Values(ObjectKind::container, ObjectKind::machine),

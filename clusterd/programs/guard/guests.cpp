@@ -3,6 +3,7 @@
 #include "clusterd/programs/guard/objects.hpp"
 
 #include <sys/stat.h>
+#include <algorithm>
 #include <csignal>
 #include <initializer_list>
 
@@ -11,12 +12,21 @@ namespace {
 
 constexpr int deepest_container_cgroup = 6;
 constexpr std::size_t container_id_length = 64;
+// On some kernels, a listing can skip a cgroup if the cgroup before it is removed at that moment. One search therefore does not
+// prove that a container has gone.
+constexpr int confirming_searches = 2;
 
 struct GuestSearch {
     OwnedObject* begin;
     OwnedObject* end;
     bool (*must_die)(OwnedObject& guest);
+    bool only_missing = false;
 };
+
+bool is_newly_missing_container(OwnedObject const& guest) {
+    bool const known_to_be_gone = guest.was_gone && guest.state == OwnedObject::State::banned;
+    return !guest.resource.empty() && guest.kind == ObjectKind::container && !guest.present && !known_to_be_gone;
+}
 
 // The engines name a container's cgroup ID, docker-ID.scope, libpod-ID or libpod-ID.scope. The group libpod-conmon-ID.scope holds
 // podman's monitor, which must survive to record the exit. The result is null for any other name.
@@ -30,7 +40,7 @@ char const* container_id_in(char const* group) {
 
 void visit_container_cgroup(char const* path, char const* id, GuestSearch const& search) {
     for (OwnedObject* guest = search.begin; guest != search.end; ++guest) {
-        if (guest->resource.empty() || guest->kind != ObjectKind::container) continue;
+        if (guest->resource.empty() || guest->kind != ObjectKind::container || (search.only_missing && guest->present)) continue;
         if (std::strncmp(guest->name.s, id, container_id_length) != 0 || !cgroup_populated(path)) continue;
         guest->present = true;
         if (search.must_die(*guest)) kill_cgroup(path);
@@ -78,7 +88,11 @@ void search_guests(OwnedObject* begin, OwnedObject* end, bool (*must_die)(OwnedO
         guest->present = process != 0;
         if (guest->present && must_die(*guest)) kill(process, SIGKILL);
     }
-    if (char const* const root = any_container ? cgroup2_mount() : nullptr) search_cgroups(root, 1, {begin, end, must_die});
+    char const* const root = any_container ? cgroup2_mount() : nullptr;
+    if (root == nullptr) return;
+    search_cgroups(root, 1, {begin, end, must_die});
+    for (int i = 0; i < confirming_searches && std::any_of(begin, end, is_newly_missing_container); ++i)
+        search_cgroups(root, 1, {.begin = begin, .end = end, .must_die = must_die, .only_missing = true});
 }
 
 }  // namespace clusterd::guard
