@@ -33,6 +33,10 @@ mutant("heartbeats-keep-their-pace", "A node sends slow heartbeats while its pee
        (TRANSITION, "timing.heartbeat = «limited_to(timing.heartbeat, transition.heartbeat)»;", "timing.heartbeat"))
 mutant("permit-of-the-file-is-kept", "A node with an empty store keeps a permit of the length in its own file.",
        ("node_adoption.cpp", "«membership.limit_permit_to_last_grant(out);»", ";"))
+mutant("takeover-by-an-outdated-wait", "A node with an old state directory waits only for the short permit that it has stored.",
+       ("leader.cpp", "«timing_in_force(base.get(), node_.spec()).longest_permit() <= waited»;", "true"))
+mutant("undoing-restores-a-long-permit", "A node that undoes a change of the disk returns to a permit longer than the peer's wait.",
+       (CHANGE, "!draft.transition.vote_suspended && «peer_waits»)", "true"))
 
 # ---- the links -----------------------------------------------------------------------------------------------------------------
 

@@ -157,6 +157,39 @@ TEST(LiveTiming, ANodeWithAnEmptyStoreGivesUpTheLongPermitOfItsFile) {
     EXPECT_LE(pair.c.machine(b).permit_end - pair.c.clock(b), timing_of("default").permit);
 }
 
+// Beta is switched off and gets back a decision from before the changes. Alpha continues alone, and so writes to the quorum disk.
+void apply_and_forget_on_beta(LivePair& pair, std::vector<ConfigPtr> const& changes) {
+    DecisionPtr const outdated = pair.c.machine(b).stored;
+    for (ConfigPtr const& next : changes) {
+        ASSERT_EQ(pair.apply(a, next), Outcome::done);
+        ASSERT_TRUE(pair.ends_soon());
+    }
+    pair.c.power_cut(b);
+    pair.run(40 * s);
+    pair.c.machine(b).stored = outdated;
+}
+
+TEST(LiveTiming, ANodeWithAnOldStoreWaitsForThePermitThatTheDiskNames) {
+    LivePair pair;
+    apply_and_forget_on_beta(pair, {timed(pair.first(), 1, "wan")});
+    pair.c.power_cut(a);
+    Ns const lost = pair.c.now;
+    pair.c.power_on(b);
+    ASSERT_TRUE(pair.run_until([&] { return pair.web_on(b); }));
+    EXPECT_GE(Duration{pair.c.now - lost}, timing_of("wan").permit);
+}
+
+TEST(LiveTiming, ANodeWithAnOldStoreDoesNotReturnToItsLongPermit) {
+    LivePair pair(timed(config(), 1, "wan"));
+    ConfigPtr const other_access = changed(config(), 2, [](Spec& spec) { spec.witness.ca_file = "/etc/clusterd/ca.pem"; });
+    apply_and_forget_on_beta(pair, {config(), other_access});
+    pair.c.power_cut(a);
+    pair.c.power_on(b);
+    ASSERT_TRUE(pair.run_until([&] { return pair.web_on(b); }));
+    EXPECT_EQ(pair.counts(b), other_access->hash);
+    EXPECT_TRUE(pair.uses(b, "default"));
+}
+
 TEST(LiveTiming, IsRefusedIfHeartbeatsAreTooSlowForIt) {
     LivePair pair(timed(config(), 1, "wan"));
     pair.forbid_stops();
