@@ -9,7 +9,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <csignal>
 
 namespace clusterd::copy_test {
 namespace {
@@ -22,8 +21,6 @@ using ::testing::Not;
 class ReplicatedDatabase : public ::testing::Test {
 protected:
     ReplicatedDatabase() {
-        // clusterctl may refuse a command and exit before its input is written. Unlike SIG_IGN, a handler is not inherited.
-        std::signal(SIGPIPE, [](int) {});
         status.facts.known = status.facts.has_state = status.facts.has_vote = true;
         group().resources[1].name = "pg";
         group().resources[1].type = "postgres";

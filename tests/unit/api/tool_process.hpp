@@ -46,9 +46,10 @@ public:
         int const failed =
             posix_spawn(&pid_, arguments[0].c_str(), &actions, nullptr, pointers(arguments).data(), pointers(environment).data());
         posix_spawn_file_actions_destroy(&actions);
-        for (int const fd : {in[0], out[1], err[1]}) close(fd);
+        for (int const fd : {out[1], err[1]}) close(fd);
         [[maybe_unused]] ssize_t const written = write(in[1], input.data(), input.size());
         close(in[1]);
+        close(in[0]);  // While this end is open, the write cannot raise SIGPIPE, even if the program has already exited.
         out_ = out[0];
         err_ = err[0];
         if (failed != 0) throw std::runtime_error("can't start " + arguments[0]);
