@@ -38,6 +38,7 @@ class Server:
 class ThirdVote:
     def __init__(self, lab):
         self.lab, self.servers, self.name, self.files = lab, [], "", {}
+        self.element = ""  # for cluster.xml
 
     def give_to_nodes(self, attribute, content):
         self.files[attribute] = f"/run/lab/{attribute}"
@@ -51,7 +52,8 @@ class ThirdVote:
 
     def become_third_vote(self, place):
         attributes = "".join(f" {name}={quoteattr(value)}" for name, value in {**place, **self.files}.items())
-        self.lab.write_config(self.lab.xml.replace("  <timing", f"  <quorum{attributes}/>\n  <timing"))
+        self.element = f"  <quorum{attributes}/>"
+        self.lab.write_config(self.lab.xml.replace("  <timing", f"{self.element}\n  <timing"))
         self.lab["alpha"].ctl("quorum", "init", self.name, "--cluster", "lab", *self.options(), check=True)
 
     def show(self, node):

@@ -196,8 +196,11 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     std::string others;  // what else a hard one takes along
     for (auto const& g : s.groups)
         if (hard && g.name != name && g.owner == group.owner) others += (others.empty() ? "" : ", ") + g.name;
+    if (hard && s.quorum.tiebreaker.kind == TiebreakerSpec::Kind::fence)
+        throw Stop{exit_refused, fmt::format("--hard is refused, because the fence devices are the third vote: {} would cut the "
+                                             "power of {}. Run the drill without --hard.", to, from)};
     if (hard && !s.quorum.gateway_responds && s.quorum.state != QuorumState::ok && s.quorum.state != QuorumState::slow)
-        throw Stop{exit_refused, fmt::format("--hard needs a working quorum disk or witness. Without a quorum disk or witness, {} cannot take over, and both nodes stop all their groups. See 'clusterctl status'.", to)};
+        throw Stop{exit_refused, fmt::format("--hard needs a working quorum disk, witness or gateway. Without this third vote, {} cannot take over, and both nodes stop all their groups. See 'clusterctl status'.", to)};
     std::vector<std::string> moving;
     for (auto const& g : s.groups)
         if (g.name == name || (hard && g.owner == group.owner)) moving.push_back(g.name);

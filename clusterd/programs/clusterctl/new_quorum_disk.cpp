@@ -118,7 +118,9 @@ NewQuorumDisk::NewQuorumDisk(Options const& options, Spec const& active, Spec co
     // The present disk may merely be unreadable with the new access settings.
     needs_initialising_ = wishes.initialise && wanted.quorum_disk != active.quorum_disk;
     if (needs_initialising_) return;
-    if (!swapped_directly) throw Stop{exit_refused, fmt::format("refused: {}. To initialise {} for this cluster, add the option --init-quorum", why, path)};
+    // `quorum replace` keeps the present access settings, so it cannot switch to a place that needs other ones.
+    bool const needs_other_access = wanted.quorum_disk != active.quorum_disk && wanted.witness != active.witness;
+    if (!swapped_directly || needs_other_access) throw Stop{exit_refused, fmt::format("refused: {}. To initialise this third vote for the cluster, add the option --init-quorum", why)};
     throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> the same as in the output of 'clusterctl show config'. To switch to that disk, run: clusterctl quorum replace {}", why, request_.path)};
 }
 

@@ -108,7 +108,8 @@ void host_died(int index, int status) {
     log_start_error(host.error_fd, "cluster-agent");
     // Its socket is often seen to be closed first, and it is killed for that: what it died of is told all the same.
     bool const by_us = host.dying && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
-    if (!by_us) log(Level::error, "cluster-agent process %s (pid %d) %s", host.name.s, host.pid, how_it_ended(status).s);
+    bool const dismissed = WIFEXITED(status) && WEXITSTATUS(status) == 0;  // The configuration no longer needs this host.
+    if (!by_us && !dismissed) log(Level::error, "cluster-agent process %s (pid %d) %s", host.name.s, host.pid, how_it_ended(status).s);
     if (!g.cgroup.empty()) {
         Path const path = cgroup_path(g.cgroup, "host", host.name.s);
         kill_cgroup(path.s);  // what it forked itself
