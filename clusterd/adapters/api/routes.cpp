@@ -246,7 +246,7 @@ std::optional<Answer> Routes::force(Call const& call) {
     if (*typed != self) return wrong(409, "refused: the name of this node, '" + self + "', must be typed exactly");
     auto const done = backend_.force();
     if (!done) return wrong(409, done.failure());
-    return Answer{200, message_json("message", "quorum is forced: this node now runs without the other node and without the quorum disk")};
+    return Answer{200, message_json("message", "quorum is forced: this node now runs without the other node and without the third vote")};
 }
 
 }  // namespace clusterd::api

@@ -92,8 +92,8 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
 void warn_of_votes(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     if (n.membership.forced()) {
-        s.warn(Cause::quorum_forced, "This node is running without the quorum disk and without the other node, because of 'clusterctl quorum force'.",
-               "Restore the quorum disk. Check the links before you power " + peer + " on.");
+        s.warn(Cause::quorum_forced, "This node is running without the third vote and without the other node, because of 'clusterctl quorum force'.",
+               std::string(n.spec().quorum_disk ? "Restore the quorum disk. " : "") + "Check the links before you power " + peer + " on.");
     }
     DecisionPtr const& acting = n.replication.acting();
     if (!acting || !has_one_vote(*acting)) return;

@@ -104,7 +104,7 @@ int force(Options const& options) {
     }
     std::string const answer = daemon.post("/v1/quorum/force", force_json(typed));
     std::printf("%s\n", options.json ? answer.c_str()
-                                     : fmt::format("Quorum is forced: {} now runs without the other node and without the quorum disk. Check with 'clusterctl status'.", self).c_str());
+                                     : fmt::format("Quorum is forced: {} now runs without the other node and without the third vote. Check with 'clusterctl status'.", self).c_str());
     return exit_done;
 }
 
@@ -152,7 +152,7 @@ void add_quorum(Syntax const& app, Options const& options, Chosen& chosen) {
         chosen = [&options, path, key, given, access] { return show(options, *path, *key, given, *access); };
     });
 
-    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the other node and without the quorum disk. This command causes split brain if the other node is running. You must type a confirmation");
+    auto const go_on = quorum.add_subcommand("force", "Run the groups on this node without the other node and without the third vote. This command causes split brain if the other node is running. You must type a confirmation");
     go_on.callback([&options, &chosen] { chosen = [&options] { return force(options); }; });
 }
 

@@ -9,7 +9,7 @@ namespace {
 char const* service_status_line(Role role) {
     if (role == Role::joined) return "joined with the other node";
     if (role == Role::alone) return "alone: running without the other node";
-    return "seeking: no quorum, trying to reach the other node and the quorum disk";
+    return "seeking: no quorum, trying to reach the other node or to get the third vote";
 }
 
 }  // namespace

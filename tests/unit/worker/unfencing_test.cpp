@@ -127,7 +127,7 @@ TEST_F(UnfencingTest, TheStandbyWaitsUntilTheOwnerIsRegistered) {
     start("one");
     peer_reports(ResourceState::offline);
     EXPECT_THAT(happened(), ElementsAre("status peer", "status peer", "refused one"));
-    EXPECT_THAT(unfencing.problem(), testing::HasSubstr("block the other node's access"));
+    EXPECT_THAT(unfencing.problem(), testing::HasSubstr("lock out the other node"));
     unfencing.retry();
     peer_reports(ResourceState::online);
     EXPECT_THAT(happened(), ElementsAre("status peer", "own"));

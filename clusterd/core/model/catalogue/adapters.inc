@@ -14,9 +14,9 @@ REASON(quorum_init_has_data, "path content command",
        "existing content.",
        "Check the path. Add --force only if you are sure that the content is no longer needed.")
 REASON(quorum_init_repeated, "path content",
-       "{path} contains {content}, so nothing was written. A quorum disk is initialised only once, not on each node. If you "
-       "overwrite the disk, a running cluster loses its third vote. Start clusterd on both nodes. If the disk must be "
-       "overwritten (--force), 'clusterctl status' shows the command",
+       "{path} contains {content}, so nothing was written. A quorum disk is initialised only once, not on each node. Your next "
+       "step is to start clusterd on both nodes. Use --force only if 'clusterctl status' advises it, because a running cluster "
+       "would lose its third vote",
        "The disk is already the quorum disk of a cluster with the same name, and that cluster may be using the disk.",
        "Start clusterd on both nodes, and follow the advice of 'clusterctl status'.")
 REASON(quorum_init_force_mismatch, "forced path",
@@ -141,8 +141,8 @@ REASON(sync_apply_unusable, "cause",
        "configuration.",
        "Install the same version of clusterd on both nodes, and apply the configuration again.")
 REASON(sync_config_missing, "term index hash",
-       "cluster state update {term}.{index} from the other node was not stored. The update needs configuration {hash}, which is "
-       "not available on this node",
+       "an update of the cluster state (version {term}/{index}) from the other node was not stored. The update needs "
+       "configuration {hash}, which is not available on this node",
        "Each cluster state update refers to a configuration. A node can store an update only if the node also has that "
        "configuration.",
        "Run 'clusterctl events'. The earlier events show why this node rejected the configuration.")

@@ -134,13 +134,14 @@ REASON(no_such_mirror_or_node, "mirror node",
        "Check that the attribute `drbd` and the node names match DRBD's configuration.")
 
 REASON(outdate_needs_ownership, "group node",
-       "{node} does not own group {group}, or is handing over the group. The replica on {node} therefore must not continue "
-       "without the other node",
+       "{node} does not own group {group}, or is handing over the group. {node} therefore may not write to its DRBD replica "
+       "while the other node is disconnected",
        "Only the node that owns the group may mark the other node's replica as outdated.",
        "Run `clusterctl status` to see which node owns the group. Then reconnect the mirror.")
 
 REASON(outdate_by_outdated_replica, "mirror node",
-       "the replica of {mirror} on {node} is itself outdated, so this replica must not continue without the other node",
+       "the replica of {mirror} on {node} is itself outdated, so {node} may not write to the replica while the other node is "
+       "disconnected",
        "A node whose own replica is outdated may not mark the other node's newer replica as outdated.",
        "Reconnect the mirror, and wait until DRBD has resynchronised the replicas.")
 
@@ -172,7 +173,8 @@ REASON(not_paused, "node",
        "No action is needed.")
 
 REASON(outdated_mark_not_current, "mirror",
-       "nothing was changed: no replica of {mirror} is marked as outdated, or the mark is from a later disconnection",
+       "the request to clear the 'outdated' mark of {mirror} was ignored. Either no replica is marked, or the mirror was "
+       "disconnected again after the request was made",
        "Each time the mirror is disconnected, the cluster marks one replica as outdated. A request to clear the mark is ignored "
        "if the request refers to an earlier disconnection.",
        "Run `clusterctl status` to see whether a replica is still outdated.")
@@ -203,7 +205,7 @@ REASON(command_target_removed, "name",
        "Run `clusterctl status` to see the current groups and resources.")
 
 REASON(command_interrupted_by_maintenance, "",
-       "the group was put into maintenance before the command finished, so the group's resources are not started or stopped",
+       "the group was put into maintenance before the command finished. clusterd leaves the group's resources as they are",
        "The cluster does not start or stop the resources of a group in maintenance.",
        "Run `clusterctl maintenance off GROUP`. Your earlier command then takes effect.")
 
@@ -252,12 +254,13 @@ REASON(offline_overridden, "",
        "Run `clusterctl events` to see who ran the later command.")
 
 REASON(offline_unconfirmed, "node",
-       "the offline command is stored, but this node has no quorum and cannot tell whether {node} has stopped the resources",
+       "the request to go offline is stored, but this node has no quorum and cannot tell whether {node} has stopped the "
+       "resources",
        "The node that owns the group is unreachable, and may still be running the group.",
        "Run `clusterctl status` on the node that owns the group.")
 
 REASON(offline_owner_unreachable, "node",
-       "the offline command is stored; the group's owner, {node}, is unreachable",
+       "the request to go offline is stored; the group's owner, {node}, is unreachable",
        "The node that owns the group is unreachable. The cluster has stored your command. When the unreachable node returns, the "
        "resources will stay offline.",
        "No action is needed.")

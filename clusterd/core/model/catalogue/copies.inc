@@ -86,7 +86,7 @@ REASON(mark_for_changed_replica, "",
        "No action is needed. The replica is resynchronised automatically.")
 
 REASON(mark_for_unknown_setting, "",
-       "clusterd could not confirm that commits wait for the replica",
+       "clusterd could not confirm that the primary replicates synchronously",
        "A change of the primary's replication settings was interrupted. clusterd repeats the change.",
        "No action is needed.")
 
@@ -101,13 +101,14 @@ REASON(copy_became_current, "resource node",
        "No action is needed.")
 
 REASON(first_copy_chosen, "resource node",
-       "the copy of {resource} on {node} becomes the first primary",
+       "{resource} has no primary yet: the copy on {node} becomes the primary",
        "At the first start, the cluster chooses the only copy that has data. If both copies are empty, the cluster chooses the "
        "copy on the group's owner.",
        "No action is needed.")
 
 REASON(loss_accepted_automatically, "resource node",
-       "no copy of {resource} is known to be current, so the saved data on {node} is promoted; recent writes may be lost",
+       "no copy of {resource} is known to be current, so {node} becomes the primary with the data on its own disk; recent writes "
+       "may be lost",
        "The resource has accept-loss=\"auto\". The cluster promotes the saved data of the last primary, and never prefers an "
        "empty copy to a copy with data.",
        "Check the application's data. To make the cluster wait for an operator instead, set accept-loss=\"no\".")
@@ -170,7 +171,8 @@ REASON(copy_is_not_usable, "resource node",
        "Bring the group online, wait until `clusterctl status` shows the replica, and run the command again.")
 
 REASON(copy_is_not_kept, "resource node",
-       "there is nothing to discard, because the copy of {resource} on {node} is not being preserved",
+       "there is nothing to discard: this command removes only data that was set aside after an accepted data loss, and {node} "
+       "has no such data of {resource}",
        "The cluster preserves a copy only if the other copy was chosen although this copy may have newer data.",
        "Run `clusterctl status` to see the state of both copies.")
 
@@ -186,6 +188,6 @@ REASON(discard_done, "resource node",
        "Run `clusterctl status` to follow the progress.")
 
 REASON(operator_accepted_loss, "user resource node comment",
-       "{user} chose the copy of {resource} on {node} although that copy is not known to be current{comment}",
+       "{user} chose the copy of {resource} on {node} as the new primary, although that copy may lack the latest writes{comment}",
        "Writes that only the other copy has are lost to clients. The other copy is preserved until an operator discards it.",
        "Save what you need from the other copy, then run `clusterctl copy discard RESOURCE` on the other node.")

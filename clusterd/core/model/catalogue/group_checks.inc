@@ -22,7 +22,7 @@ REASON(cause_checks_fail, "checks node",
        "Fix the service that the check tests on the named node.")
 
 REASON(penalties, "penalty node other_penalty other_node",
-       "the penalty is {penalty} on {node} and {other_penalty} on {other_node}",
+       "the weights of the failing checks add up to {penalty} on {node} and {other_penalty} on {other_node}",
        "A node's penalty is the sum of the weights of the group's checks that fail on that node.",
        "No action is needed.")
 
@@ -38,8 +38,8 @@ REASON(check_move_delayed, "group node seconds",
        "Fix the unstable service or check, then run `clusterctl reset GROUP`.")
 
 REASON(check_move_after_failure, "group node",
-       "Group {group} does not move to the healthier node {node}, because a resource failed on {node} recently. After you have "
-       "fixed the resource, run 'clusterctl reset {group}'.",
+       "Group {group} does not move to {node}, although its checks are better there, because one of its resources failed on "
+       "{node} recently. After you have fixed that resource, run 'clusterctl reset {group}'.",
        "Checks do not move a group to a node on which a resource of the group failed within the time in the attribute "
        "`failover-period`.",
        "Fix the resource, then run `clusterctl reset GROUP`.")
@@ -92,7 +92,7 @@ REASON(hook_ran, "event program milliseconds",
        "No action is needed.")
 
 REASON(hook_failed, "event error",
-       "a {event} hook failed: {error}",
+       "the {event} hook failed: {error}",
        "A `<hook>` of the group could not be run, exited with a status other than 0, or was killed at its timeout. The group is "
        "not affected, and the hook is not repeated.",
        "Run the hook's command manually on this node, and fix the command.")

@@ -1,11 +1,10 @@
 // The reasons for changes of the timing, the links and the third vote in a running cluster.
 REASON(live_change_needs_peer, "peer",
-       "the timing, the links and the third vote can change only while both nodes are joined, and {peer} is not joined",
+       "{peer} is not joined. Both nodes must be joined to change <timing>, the links or <quorum>",
        "Both nodes must store each step of such a change. Otherwise they could disagree about when a takeover is safe.",
        "Start clusterd on the other node, and try again when 'clusterctl status' shows that both nodes are joined.")
 REASON(live_change_needs_upgrade, "peer",
-       "{peer} runs an older clusterd, which cannot make this change of the timing, the links or the third vote. Upgrade {peer} "
-       "first",
+       "{peer} runs an older clusterd, which cannot make this change while the cluster is running. Upgrade {peer} first",
        "Version 0.1.0 keeps its timing and its links for as long as the cluster exists, and can only replace a quorum disk.",
        "Upgrade the other node, and apply the configuration again.")
 REASON(short_permit_needs_gate, "node",
@@ -21,7 +20,8 @@ REASON(no_new_link_works, "",
        "and accept a TCP connection.",
        "Add the new addresses to the nodes' interfaces first, and keep the old addresses until the change is complete.")
 REASON(heartbeats_too_slow_for_timing, "suspect",
-       "heartbeats take longer than the new 'suspect' time of {suspect} ms to be answered. Choose a longer timing",
+       "replies to heartbeats take longer than the new 'suspect' timeout ({suspect} ms). Increase 'suspect' in <timing>, or "
+       "choose a slower profile",
        "With this timing, each node would always consider the other node lost.",
        "Compare the timing with the latencies in 'clusterctl show timing', and choose longer values.")
 REASON(live_change_finished, "", "the change of the timing, the links or the third vote has ended",
@@ -30,13 +30,14 @@ REASON(live_change_finished, "", "the change of the timing, the links or the thi
 REASON(vote_change_unfinished, "", "A change of the third vote was interrupted, so the cluster may have no third vote.",
        "The old third vote is withdrawn before the new one is used. The nodes lost contact between these steps.",
        "Bring the other node back. If that node is permanently lost and this node has no quorum, use 'clusterctl quorum force'.")
-REASON(timing_change_unfinished, "wait", "A change of the timing was interrupted, so a takeover waits for {wait} ms.",
+REASON(timing_change_unfinished, "wait",
+       "A change of <timing> was interrupted. Until the change is finished, a takeover waits for {wait} ms.",
        "While the timing changes, both nodes wait for the longer of the old and the new permit.", "Bring the other node back.")
 REASON(live_change_continues_with_peer, "peer", "The cluster completes or cancels the change when {peer} has joined again.",
        "Each step of a change of the timing or the third vote needs both nodes.", "Bring the other node back.")
 REASON(renumbered_links_in_use, "path",
-       "this node also uses the links that 'clusterctl renumber' stored in {path}. When both nodes are joined, apply the "
-       "configuration that has these links",
+       "the link addresses from 'clusterctl renumber' (stored in {path}) are in use, but are not in the active configuration "
+       "yet. When both nodes are joined, run 'clusterctl apply' with the renumbered configuration",
        "The nodes were renumbered while they were stopped. The active configuration still names the previous links.",
        "Run 'clusterctl apply' with the file that you gave to 'clusterctl renumber'.")
 REASON(renumbered_links_unusable, "problem", "the links that 'clusterctl renumber' stored are ignored: {problem}",

@@ -3,8 +3,8 @@
 // Why a node has its role. These lines follow a colon in the event that reports the role, or stand in parentheses.
 REASON(daemon_started, "",
        "clusterd has started",
-       "A node has no quorum when clusterd starts. The node gets quorum by joining the other node or by winning the vote of the "
-       "quorum disk.",
+       "A node has no quorum when clusterd starts. The node gets quorum by joining the other node or by getting the third vote, "
+       "for example from the quorum disk.",
        "Wait a few seconds. If the node still has no quorum, run 'clusterctl status'.")
 REASON(worker_resumed, "",
        "the clusterd-worker process was restarted and has resumed",
@@ -59,7 +59,7 @@ REASON(accepted_peer_offer, "",
        "The nodes are joined. The other node is the leader, which is the node that decides where the groups run.",
        "No action is needed.")
 REASON(peer_claimed_quorum_disk, "",
-       "the other node claimed the quorum disk with a newer leadership term",
+       "the other node has taken the quorum disk's vote from this node",
        "This node had the vote of the quorum disk, but the other node has now won that vote. This node stops all its resources "
        "immediately to prevent split brain.",
        "Check the links and the latency of the quorum disk. Also check whether this machine was paused.")
@@ -69,8 +69,8 @@ REASON(force_being_stored, "",
        "If the node stays in this state, check that the state directory can be written.")
 REASON(forced_by_operator, "",
        "an operator forced quorum",
-       "An operator ran 'clusterctl quorum force', so this node runs without the other node and without the quorum disk.",
-       "Restore the quorum disk. Before you power on the other node, check that the heartbeat links work.")
+       "An operator ran 'clusterctl quorum force', so this node runs without the other node and without the third vote.",
+       "Restore the third vote. Before you power on the other node, check that the heartbeat links work.")
 REASON(force_cancelled, "",
        "'quorum force' was cancelled because the other node has quorum",
        "The heartbeats show that the other node may be running resources. Forcing quorum on this node would cause split brain.",
@@ -81,12 +81,12 @@ REASON(peer_has_quorum, "",
        "too, so this node stops all its resources immediately.",
        "Check any data that both nodes could have written.")
 REASON(holds_only_vote, "",
-       "the other node was stopped and gave up its vote",
+       "the other node was stopped cleanly, so this node has quorum by itself",
        "The cluster has no quorum disk with a vote. The other node gave up its vote during a clean stop. This node therefore has "
        "the only vote and can run alone.",
        "Start clusterd on the other node while this node is up.")
 REASON(peer_decided_during_pause, "",
-       "the other node updated the cluster state alone; this node may have been paused",
+       "the other node changed the cluster state without this node; this machine may have been suspended",
        "The other node has updated the cluster state without this node. This node's permit to run resources appears valid only "
        "because this machine's clock stopped. The node stops all its resources immediately to prevent split brain.",
        "Do not pause or snapshot a running node. Check any data that both nodes could have written.")

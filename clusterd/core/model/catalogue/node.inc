@@ -34,7 +34,7 @@ REASON(resource_unstoppable, "resource group",
        "failed disk.",
        "Stop the resource manually, or reboot the node.")
 REASON(emergency_stop_leftovers, "",
-       "a killed resource is still present on this node",
+       "a resource that clusterd killed has not stopped yet on this node",
        "An emergency stop tried to kill all resources on this node, but at least one resource is still present. No resource can "
        "start on this node until that resource is gone.",
        "'clusterctl events' shows which resource is still present. Stop that resource manually, or reboot the node.")
@@ -77,7 +77,7 @@ REASON(rejoins_after_resource_stopped, "resource group node",
        "stopped.",
        "No action is needed.")
 REASON(rejoins_after_leftovers, "node",
-       "the killed resources are gone: {node} can rejoin the cluster",
+       "the resources that clusterd had to kill have now stopped: {node} can rejoin the cluster",
        "The node had released its permit to run resources because an emergency stop could not remove some resources. Those "
        "resources are now gone.",
        "No action is needed.")
@@ -92,7 +92,8 @@ REASON(rejoins_with_sync_channel, "node",
        "The TCP connection between the nodes now works again.",
        "No action is needed.")
 REASON(rejoins_without_sync_channel, "node",
-       "the TCP connection between the nodes is still down, but {node} stops waiting and can rejoin the cluster",
+       "{node} no longer waits for the other node to take over, and can rejoin the cluster. The TCP connection between the nodes "
+       "is still down",
        "This node had released its permit to run resources so that the other node could take over. This node stops waiting "
        "because the other node did not take over, or because a minute has passed.",
        "In the firewalls, allow the TCP port of the links (7780 by default). Also check that the links carry full-size packets "
@@ -100,21 +101,21 @@ REASON(rejoins_without_sync_channel, "node",
 
 // Emergency stops.
 REASON(permit_is_expiring, "",
-       "the permit is expiring",
+       "this node's permit to run resources is expiring",
        "The node's permit to run resources (a lease) was not renewed in time. A node without a permit must stop all its "
        "resources.",
        "Run 'clusterctl status' to see why the node has no quorum.")
 REASON(permit_was_released, "",
-       "the permit was released",
+       "this node released its permit to run resources",
        "This node released its permit to run resources so that the other node can take over.",
        "Run 'clusterctl status' to see why the node released its permit to run resources.")
 REASON(quorum_disk_did_not_renew, "",
-       "the quorum disk did not renew the permit in time",
+       "this node could not renew its permit on the quorum disk in time",
        "A node that runs alone renews its permit to run resources by writing to the quorum disk. The disk failed or was too slow.",
        "Check the quorum disk and the kernel's log.")
 REASON(stopping_for_permit, "cause",
        "the permit to run resources is expiring ({cause}): stopping all resources on this node",
-       "Neither the other node nor the quorum disk renewed this node's permit to run resources. The node kills its resources "
+       "Neither the other node nor the third vote renewed this node's permit to run resources. The node kills its resources "
        "now, because the other node may start the same resources after the permit expires.",
        "Run 'clusterctl status' to see why the node has no quorum.")
 REASON(stopped_for_permit, "",
@@ -149,7 +150,7 @@ REASON(emergency_stop_incomplete, "details", "some resources on this node may st
 
 // The node and its peer. The event for a role carries the code of its cause.
 REASON(role_seeking, "node cause",
-       "{node} has no quorum and is trying to reach the other node or the quorum disk: {cause}",
+       "{node} has no quorum and is trying to reach the other node or to get the third vote: {cause}",
        "The node has no quorum (state 'seeking'), so its permit to run resources is not renewed. The node's resources keep "
        "running until the permit expires.",
        "If the node stays in this state, run 'clusterctl status'.")
@@ -187,18 +188,20 @@ REASON(operator_gave_command, "user command comment", "{user}: {command}{comment
 REASON(operator_moved_group, "user arguments comment", "{user}: move {arguments}{comment}",
        "The user named in the message ran 'clusterctl move', and the cluster has accepted the command.",
        "No action is needed.")
-REASON(operator_began_apply, "user resources comment", "{user}: apply: first stopping {resources}{comment}",
+REASON(operator_began_apply, "user resources comment",
+       "{user} is applying a new configuration, which first stops {resources}{comment}",
        "The new configuration removes or replaces the resources that the message names. The new configuration becomes active when "
        "these resources are offline.",
        "No action is needed.")
-REASON(operator_applied_config, "user comment", "{user}: apply: a new configuration{comment}",
+REASON(operator_applied_config, "user comment",
+       "{user} applied a new configuration{comment}",
        "A user applied a new configuration. The resources that had to stop for the change are offline, and the cluster has stored "
        "the new configuration.",
        "No action is needed.")
 REASON(operator_forced_quorum, "user node",
        "{user} forced quorum on {node}",
-       "A user ran 'clusterctl quorum force', so the node may run groups without the other node and without the quorum disk.",
-       "Restore the quorum disk. Before you power on the other node, check that the heartbeat links work.")
+       "A user ran 'clusterctl quorum force', so the node may run groups without the other node and without the third vote.",
+       "Restore the third vote. Before you power on the other node, check that the heartbeat links work.")
 REASON(operator_confirmed_fencing, "user peer",
        "{user} confirmed that {peer} is off",
        "A user ran 'clusterctl fence confirm'. Groups that were waiting for the other node to be fenced can now start on this "
@@ -208,7 +211,8 @@ REASON(replica_marked_outdated, "mirror node comment",
        "the replica of {mirror} on {node} is now outdated: DRBD continues without this replica{comment}",
        "The replica on the named node no longer receives writes, so the mirror's group cannot start on that node.",
        "Restore DRBD's connection. The replica is no longer marked as outdated once DRBD has resynchronised the replica.")
-REASON(replica_mark_cleared, "mirror user comment", "no replica of {mirror} is marked as outdated any more ({user}){comment}",
+REASON(replica_mark_cleared, "mirror user comment",
+       "no replica of {mirror} is marked as outdated any more: {user} cleared the mark{comment}",
        "Neither replica of the mirrored disk is marked as outdated, so the mirror's group can run on either node again.",
        "No action is needed.")
 
@@ -235,7 +239,7 @@ REASON(command_outcome_unknown, "",
 
 // Changing the configuration.
 REASON(config_is_active, "term index",
-       "the configuration of cluster state {term}/{index} is now active",
+       "the new configuration is now active (cluster state version {term}/{index})",
        "This node has switched to a new configuration.",
        "No action is needed.")
 REASON(config_not_confirmed, "revision",
@@ -292,13 +296,9 @@ REASON(quorum_change_needs_peer, "peer",
        "changing the quorum disk needs both nodes, and {peer} is not joined",
        "A new quorum disk gets its vote only after both nodes have accessed the disk.",
        "Start clusterd on the other node, and try again when that node has joined.")
-REASON(quorum_change_cannot_roll_back, "",
-       "a change of the quorum disk can't be rolled back, because the previous disk loses its vote. Apply the configuration "
-       "without --confirm",
-       "A quorum disk that has been replaced loses its vote. After a rollback, the cluster would use a disk that has no vote.",
-       "Apply the configuration without --confirm.")
 REASON(quorum_change_not_separate, "resources",
-       "change the quorum disk in a separate step: this configuration also takes {resources} offline",
+       "this configuration changes the quorum disk and also takes {resources} offline. Apply the changes to the resources first, "
+       "and change the quorum disk in a separate step",
        "One configuration change cannot both replace the quorum disk and remove or replace resources.",
        "Apply the two changes one after the other.")
 REASON(apply_needs_maintenance_off, "resource group",

@@ -172,8 +172,8 @@ REASON(failover_target_blocked, "group node obstacle",
        "stopped.")
 
 REASON(failover_delayed, "group wait",
-       "Group {group} has failed over repeatedly, so a resource failure does not move the group for another {wait}. 'clusterctl "
-       "reset {group}' ends the delay.",
+       "Group {group} has failed over repeatedly. For the next {wait}, the group stays on its node even if a resource fails. "
+       "'clusterctl reset {group}' ends the delay.",
        "If the attribute `failover-limit` is not set, the cluster delays repeated failovers. The delay doubles with each "
        "failover, up to 10 minutes.",
        "Fix the failing resource, then run `clusterctl reset GROUP`.")

@@ -33,7 +33,8 @@ REASON(resource_failed_in_maintenance, "cause",
        "Repair the resource, or run `clusterctl maintenance off GROUP` so that the cluster restarts the resource.")
 
 REASON(warm_start_failed, "cause",
-       "could not be started ahead of its group: {cause}; the resource will be started with the group",
+       "could not be started in advance on the target node: {cause}. The move continues, and the start is tried again with the "
+       "group",
        "A resource with `warm=\"yes\"` starts on the target node before its group moves to that node. This early start failed. "
        "The cluster does not count a failed early start as a failure of the resource.",
        "If the early start fails at every move, check that the resource can start without the group's IP addresses.")
@@ -74,7 +75,7 @@ REASON(resource_repaired, "cause",
 // Why a resource failed. These lines appear in its status and within the events above.
 
 REASON(resource_failed_by_operator, "",
-       "made to fail by an operator",
+       "an operator triggered a test failure with 'clusterctl fail'",
        "An operator ran `clusterctl fail`. The cluster handles the simulated failure like a real failure.",
        "Run `clusterctl reset RESOURCE` to clear the failure count.")
 

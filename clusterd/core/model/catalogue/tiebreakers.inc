@@ -22,17 +22,17 @@ REASON(own_permit_not_renewed, "",
        "so all resources were stopped. The resources start again.",
        "Check the journal for the reason why clusterd did not run.")
 REASON(both_nodes_were_alone, "",
-       "both nodes were running alone, and now rejoin",
+       "each node was running without the other, and the nodes are now joining again",
        "Both nodes reached the gateway but not each other. Heartbeats arrive again, so the nodes combine their cluster states. "
        "The groups keep running meanwhile.",
        "Find out why the links failed.")
 REASON(groups_ran_on_both_nodes, "",
-       "a group was running on both nodes, so this node gives way",
+       "a group was running on both nodes (split brain), so this node stops its resources",
        "Both nodes reached the gateway but not each other, and both ran the same group. The node with fewer groups online stops "
        "all its resources. With equal numbers, the second node stops.",
        "Find out why the links failed. A second link, or a witness instead of the gateway, prevents this situation.")
 REASON(peer_continued_without_fencing, "",
-       "the other node runs alone, although this node was not switched off",
+       "the other node has taken over as if this node had been fenced, but this node is still running",
        "An operator or a fence device wrongly confirmed that this node was off. Groups may have run on both nodes, so this node "
        "stops all its resources.",
        "Check any data that both nodes could have written. Check that each fence device switches off the right machine.")
@@ -44,12 +44,13 @@ REASON(fencing_is_due, "peer seconds",
        "and changes nothing. The node with fewer groups waits longer, so that the other node wins if both are running.",
        "Wait, or run 'clusterctl fence NODE' to fence the other node now.")
 REASON(fencing_gains_nothing, "peer",
-       "This node does not fence {peer}, because this node could not run any group",
+       "This node does not fence {peer}, because this node could not take over any group even if {peer} were fenced",
        "This node has no group that should be online, and cannot take one over. The node is paused, or its copies of the data are "
        "outdated, or all groups are offline. Fencing the other node could only stop a service.",
        "Restore the other node or the links, or run 'clusterctl fence NODE'.")
 REASON(fence_agent_may_not_cut_power, "",
-       "the agent has no action 'reboot', so its action 'off' may have left the node running",
+       "the fence agent does not support 'reboot', so the agent probably does not control the power. The node may still be "
+       "running",
        "Agents without the action 'reboot' usually disable a switch port or a reservation, and do not cut the power. If the fence "
        "devices are the third vote, only a power cut proves that the other node has stopped.",
        "Use a device that cuts the power. If the other node is certainly off, run 'clusterctl fence confirm NODE'.")
@@ -64,12 +65,13 @@ REASON(gateway_cannot_be_pinged, "why",
        "other node.",
        "Run clusterd as root.")
 REASON(gateway_waits_for_silence, "group peer",
-       "Group {group} stays with {peer} while a machine answers for the group's addresses, or this node cannot probe them",
+       "Group {group} stays with {peer}, because the group's IP addresses may still be in use: a machine answers for them, or "
+       "this node cannot probe them",
        "On the gateway vote, a node takes over a group only after nobody has answered for the group's addresses for the length "
        "of a permit. The other node is probably still running the group.",
        "Restore the links between the nodes.")
 REASON(gateway_cannot_take_group, "group peer why",
-       "Group {group} does not fail over from {peer} on the gateway vote, because {why}",
+       "Group {group} does not fail over from {peer}, because {why}. Such a group needs a stronger third vote than a gateway",
        "The gateway cannot prove that the other node has stopped. Only groups that have an address, and no shared or replicated "
        "data, fail over on this vote.",
        "If the other node is certainly powered off, run 'clusterctl quorum force'. For an automatic failover, use a witness.")
@@ -81,8 +83,8 @@ REASON(gateway_vote_refuses_command, "group peer",
        "On the gateway vote, each node may change only its own groups, because the other node may be running alone too.",
        "Restore the other node or the links. If the other node is certainly powered off, run 'clusterctl quorum force'.")
 REASON(gateway_vote_refuses_apply, "peer",
-       "the configuration cannot change while this node runs on the gateway vote, because {peer} may still be running. Wait "
-       "until the nodes have rejoined. If {peer} is certainly powered off, first run: clusterctl quorum force",
+       "the configuration cannot change now, because {peer} is unreachable but may still be running. Wait until the nodes have "
+       "rejoined. If {peer} is certainly powered off, first run: clusterctl quorum force",
        "Two nodes that both run alone must keep the same configuration.",
        "Restore the other node or the links. If the other node is certainly powered off, run 'clusterctl quorum force'.")
 REASON(taken_over_on_gateway_vote, "peer group",

@@ -44,7 +44,7 @@ REASON(interface_monitor_failed, "details", "{details}",
        "Check the limit on open files and any sandbox settings of clusterd.service, then restart clusterd.")
 
 REASON(connections_cannot_be_reset, "error",
-       "clients with open connections will not be told after a move or failover: {error}",
+       "clusterd cannot reset clients' open connections, so clients may hang after a move or failover: {error}",
        "clusterd needs the kernel's sock_diag interface and a raw socket to reset the connections to a virtual IP address.",
        "Check that the kernel module tcp_diag can be loaded, and that clusterd has the capability CAP_NET_RAW.")
 
@@ -60,8 +60,8 @@ REASON(gate_notice, "details",
        "changed these rules, or the rules had another problem.",
        "If the message repeats, find the program that changes the nftables rules, such as a firewall that flushes the ruleset.")
 REASON(gate_unavailable, "error",
-       "{error}. Without the address firewall (nftables), the kernel removes this node's floating IP addresses when the permit "
-       "to run resources expires (valid_lft)",
+       "{error}. This node therefore has no address firewall (nftables), which blocks the virtual IP addresses when the permit "
+       "to run resources expires. As a safe fallback, the kernel removes the addresses at that time (valid_lft)",
        "nftables cannot be used on this node. Instead, clusterd gives each virtual IP address a limited lifetime. This method is "
        "possible because the permit to run resources lasts at least 3 s.",
        "Install nftables, then restart clusterd on this node.")
@@ -138,15 +138,16 @@ REASON(unfencing_failed, "device error",
        "Unfencing failed, so disks and filesystems cannot start on this node.",
        "Check the fence device and the path from this node to the storage.")
 REASON(unfencing_needs_offline_storage, "cause",
-       "this node cannot be unfenced until its disks and filesystems are offline ({cause}). Move the groups with disks or "
-       "filesystems to the other node, or take these groups offline and bring the groups online again",
+       "this node cannot regain access to the shared storage (unfencing) until its disks and filesystems are offline ({cause}). "
+       "Move their groups to the other node, or take the groups offline briefly. The unfencing is then automatic",
        "This node may have been fenced while using the shared storage. If the node's access were restored now, old pending "
        "writes could reach the storage.",
        "Move the groups with disks or filesystems to the other node, or take these groups offline and bring the groups online "
        "again.")
 REASON(unfencing_would_lock_out_peer, "cause",
-       "this node is not unfenced, because unfencing could block the other node's access to storage that is in use ({cause}). "
-       "Move all groups with disks or filesystems to one node, and upgrade the other node if that node runs an older clusterd",
+       "this node's access to the shared storage is not restored (unfencing), because that could lock out the other node, which "
+       "is using the storage ({cause}). Move all groups with disks or filesystems to one node. If the other node runs an older "
+       "clusterd, upgrade that node",
        "Unfencing can reserve a disk so that only nodes registered with the disk can write. The other node is using shared "
        "storage and may not be registered yet. The other node could therefore lose access to the storage.",
        "Move all groups with disks or filesystems to one node. If the other node runs an older version of clusterd, upgrade that "
