@@ -9,7 +9,7 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .kind = AttributeKind::choice,
                    .description =
                        "sync: commits wait for the replica until the replica is marked as outdated; strict: commits always "
-                       "wait for the replica; async: commits never wait",
+                       "wait for the replica; async: commits never wait. Redis waits only in its command WAIT",
                    .default_value = "sync",
                    .choices = {"sync", "strict", "async"}});
     own.push_back({.name = "max-loss",
