@@ -207,7 +207,7 @@ TEST_F(ReplicaTest, ADecisionWhoseConfigurationCannotBeUsedIsNotDeliveredAndSaid
     EXPECT_TRUE(std::holds_alternative<sync::DecisionStored>(b->messages[0]));
     ASSERT_EQ(b->notes.size(), 2U);
     EXPECT_NE(b->notes[0].find("line 1: no such element"), std::string::npos);
-    EXPECT_NE(b->notes[1].find("cluster state update 3.1"), std::string::npos);
+    EXPECT_NE(b->notes[1].find("cluster state (version 3/1)"), std::string::npos);
 }
 
 TEST_F(ReplicaTest, ADecisionWithoutConfigurationIsDeliveredAsSuch) {
