@@ -61,7 +61,7 @@ def until(run, name, what, limit=30, **wanted):
     return wait_for(f"{name}: {what}", look, limit, every=0.1)
 
 
-@scenario(extra=DEVICES, fresh=True, **config.PATIENT)
+@scenario(extra=DEVICES, fresh=True, permit="1450ms", suspect="500ms")  # With this permit, the address has no lifetime.
 def device_hangs(run):
     """A device that never answers: under a disk resource, under a check's program that can't be killed then, and under a driver that waits in the
     kernel with the host that all drivers share. All else is driven and checked as before; once the device answers, the state of each is found out."""
@@ -100,6 +100,14 @@ def device_hangs(run):
         run.judge(probe, lost=0, only_by="alpha")
     for name in ("disk", "check", "driver"):
         run.step(f"{name}: {run.notes[name]}")
+
+
+@scenario(extra=DEVICES, fresh=True, **config.PATIENT)
+def device_hangs_beside_an_isolated_address(run):
+    """With a permit of 3 s, the address has a lifetime that its driver must renew. With `isolate="yes"`, the address stays while
+    the host of the other drivers cannot be killed."""
+    run.lab.write_config(run.lab.xml.replace('name="web-ip"', 'name="web-ip" isolate="yes"'))
+    device_hangs(run)
 
 
 AGENTS = f"""  <group name="odd" preferred="alpha">
