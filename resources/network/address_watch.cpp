@@ -277,24 +277,25 @@ Instant AddressWatch::renew_due() {
     Instant next = forever;
     for (auto& [id, e] : entries_) {
         if (e.lost || e.renewal == forever) continue;
-        if (e.renewal <= boot_now()) e.renewal = boot_now() + (renew(e) ? e.watched.lifetime.renew_every : renew_again);
+        if (e.renewal <= boot_now()) e.renewal = boot_now() + renew(e);
         next = std::min(next, e.renewal);
     }
     return next;
 }
 
-// The kernel counts from when it gets to it, which may be late: then it is told again, with what is left by now. False: the permit that
-// is known doesn't suffice.
-bool AddressWatch::renew(Entry& entry) {
+// The kernel counts from when it gets to it, which may be late: then it is told again, with what is left by now. Returns the time until
+// the next renewal. If little is left of the permit, the lifetime can be shorter than the usual interval.
+Duration AddressWatch::renew(Entry& entry) {
     Watched const& w = entry.watched;
+    std::uint32_t seconds = 0;
     for (int attempt = 0; attempt < 3; ++attempt) {
         Instant const before = boot_now();
-        std::uint32_t const seconds = lifetime_for(w.lifetime.permit_end() - before, w.lifetime.alone);
-        if (seconds == 0) return false;
-        if (!set_lifetime(w.address, w.prefix, w.link.index, seconds, w.deprecated, w.options)) return false;  // the interface is gone: an event tells
+        seconds = lifetime_for(w.lifetime.permit_end() - before, w.lifetime.alone);
+        if (seconds == 0) return renew_again;
+        if (!set_lifetime(w.address, w.prefix, w.link.index, seconds, w.deprecated, w.options)) return renew_again;  // the interface is gone: an event tells
         if (boot_now() - before < slow_renewal) break;
     }
-    return true;
+    return std::min(w.lifetime.renew_every, Duration{std::chrono::seconds(seconds)} / 3);
 }
 
 void AddressWatch::read_events() {

@@ -83,7 +83,7 @@ private:
     bool is_watched(IpAddress const& address) const;
     Instant announce_due();
     Instant renew_due();
-    bool renew(Entry& entry);
+    Duration renew(Entry& entry);
     void wake();
 
     NetlinkMonitor monitor_;

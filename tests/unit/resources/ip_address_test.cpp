@@ -432,6 +432,16 @@ TEST_F(IpAddress_, AnAddressOfBeforeGetsALifetimeOnlyWhereTheRouteCantBeHurt) {
     EXPECT_EQ(guard_.owned.size(), 2u) << "what is found online is known to the guard";
 }
 
+TEST_F(IpAddress_, AShortLifetimeIsRenewedBeforeItEnds) {
+    grant(4s);  // Little is left of the permit, as after a pause of the machine.
+    auto d = make("10.77.0.100/24", {{"permit", "60s"}});
+    ASSERT_EQ(d->start(in_time()).state, ResourceState::online);
+    for (Instant const until = boot_now() + 5s; boot_now() < until; usleep(20'000)) {
+        grant(4s);
+        ASSERT_EQ(stands("10.77.0.100"), 1u);
+    }
+}
+
 TEST(Lifetime, FitsIntoThePermitOrIsNone) {
     EXPECT_EQ(net::lifetime_for(15s, true), 13u);
     EXPECT_EQ(net::lifetime_for(3s, true), 1u);
