@@ -191,7 +191,11 @@ TEST_P(FilesystemDriver, ACopyOfTheMountInAnotherNamespaceIsDetached) {
     started.push_back(other);
     char text;
     ASSERT_EQ(read(ready[0], &text, 1), 1);
-    ASSERT_EQ(umount2(point.c_str(), 0), 0);
+    for (int i = 0; umount2(point.c_str(), 0) != 0; ++i) {  // The mount is busy while the driver's watch checks it.
+        ASSERT_EQ(errno, EBUSY);
+        ASSERT_LT(i, 2000);
+        std::this_thread::sleep_for(10ms);
+    }
     EXPECT_THAT(driver->probe(in(20s)).message, HasSubstr("mounted in another namespace"));
     DriverPtr owner = std::move(driver);
     make({});
