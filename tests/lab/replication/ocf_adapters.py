@@ -32,7 +32,7 @@ class OcfAdapter(Adapter):
                 "printf 'passwd: files\\ngroup: files\\nshadow: files\\nhosts: files\\n' > /run/nsswitch.conf",
                 "mount --bind /run/nsswitch.conf /etc/nsswitch.conf"]
 
-    def repair(self, node):
+    def rebuild(self, node):
         """What an administrator does after the refusal."""
 
     def after_demotion(self, node):
@@ -115,7 +115,7 @@ class PostgresAgent(OcfAdapter):
             return
         alpha = node.lab["alpha"]
         self.as_postgres(alpha, "pg_ctl", "-D", PGDATA, "-l", f"{DATA}/tmp/first.log", "-w", "-t", "170", "start")
-        self.repair(node)
+        self.rebuild(node)
         self.as_postgres(alpha, "pg_ctl", "-D", PGDATA, "-w", "-t", "170", "stop")
 
     def create_database(self, node):
@@ -127,7 +127,7 @@ class PostgresAgent(OcfAdapter):
         rules = f"host all all {config.SERVICE_NET}.0/24 trust\nhost replication all {config.HEARTBEAT_NET}.0/24 trust\n"
         write_file(node, f"{PGDATA}/pg_hba.conf", rules, append=True)
 
-    def repair(self, node):
+    def rebuild(self, node):
         node.run(["sh", "-ec", f"rm -rf {PGDATA}; install -d -o postgres -m 700 {PGDATA}.new"])
         self.as_postgres(node, "pg_basebackup", "-h", peer_of(node), "-D", f"{PGDATA}.new", "--checkpoint=fast")
         node.run(["mv", f"{PGDATA}.new", PGDATA])
@@ -173,8 +173,8 @@ class PgsqlAgent(PostgresAgent):
     def after_demotion(self, node):
         node.run(["rm", "-f", f"{DATA}/tmp/PGSQL.lock"])
 
-    def repair(self, node):
-        super().repair(node)
+    def rebuild(self, node):
+        super().rebuild(node)
         self.after_demotion(node)
 
 

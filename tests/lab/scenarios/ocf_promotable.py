@@ -62,7 +62,7 @@ def rejoin_crashed_primary(pair, node):
         await_refusal(pair, node, words)
         refused = pair.other(node).ctl("move", "data", node.name)
         pair.run.expect(refused.returncode != 0, "the group was moved to a server that does not run")
-        pair.adapter.repair(node)
+        pair.adapter.rebuild(node)
     settle(pair, pair.other(node))
 
 
