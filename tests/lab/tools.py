@@ -5,6 +5,7 @@ import re
 import signal
 import subprocess
 import time
+import traceback
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
@@ -38,8 +39,16 @@ def boot_ms():
     return time.clock_gettime(time.CLOCK_BOOTTIME) * 1000
 
 
+def is_absence(error):
+    """Whether the error comes from reading something that is not there: a member, an element, a file, a process, or a value that is null."""
+    if isinstance(error, (TypeError, AttributeError)):
+        return "NoneType" in str(error)
+    return isinstance(error, (LookupError, StopIteration, FileNotFoundError, ProcessLookupError))
+
+
 def wait_for(what, condition, limit=30.0, every=0.02):
-    """Until condition() is true; its value. A condition that raises LabError counts as false, and its text is told at the end."""
+    """Until condition() is true; its value. A condition that raises LabError counts as false, and its text is told at the end.
+    The same holds for a condition that reads something which is not there yet. Any other exception ends the wait at once."""
     end = time.monotonic() + limit
     last = ""
     while True:
@@ -49,6 +58,11 @@ def wait_for(what, condition, limit=30.0, every=0.02):
                 return value
         except LabError as error:
             last = f" ({error})"
+        except Exception as error:
+            if not is_absence(error):
+                raise
+            place = traceback.extract_tb(error.__traceback__)[-1]
+            last = f" ({error!r} at {place.filename}:{place.lineno})"
         if time.monotonic() > end:
             raise LabError(f"waited {limit:g} s for: {what}{last}")
         time.sleep(every)
