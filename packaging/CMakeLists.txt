@@ -5,7 +5,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/examples DESTINATION share/cluste
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
 install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/clusterd OPTIONAL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION share/doc/clusterd FILES_MATCHING PATTERN "*.md" PATTERN "*.json" PATTERN "*.svg" PATTERN "*.png")
-install(FILES clusterd-resources.target clusterd-login.socket DESTINATION lib/systemd/system)
+install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES clusterd.catalog DESTINATION lib/systemd/catalog)
 install(FILES clusterd.sysusers DESTINATION lib/sysusers.d RENAME clusterd.conf)
 install(FILES clusterd.tmpfiles DESTINATION lib/tmpfiles.d RENAME clusterd.conf)

@@ -474,11 +474,12 @@ def main():
         import services
         world, steps = services.ServiceWorld(options.bin), services.STEPS
     if options.units:
+        import busy_socket
         import cloned_units
         import shutdown
         import triggers
         import upgrades
-        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS + triggers.STEPS + cloned_units.STEPS
+        world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS + triggers.STEPS + busy_socket.STEPS + cloned_units.STEPS
     if options.fileserver:
         import fileserver
         world, steps = fileserver.FileWorld(options.bin), fileserver.STEPS

@@ -119,18 +119,36 @@ std::string timeout_line(SystemdQueries& systemd, std::string const& unit, std::
     return raise || raised_earlier ? fmt::format("Timeout{}Sec={}ms\n", action, to_ms(wanted)) : std::string();
 }
 
+// The services that the configuration's socket resources start, under all their names.
+std::set<std::string> socket_activated_services(SystemdQueries& systemd, Spec const& spec) {
+    std::set<std::string> services;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (resource.type != "service" || !resource.attributes.at("unit").ends_with(".socket")) continue;
+            for (std::string const& service : systemd.related_units(resource.attributes.at("unit"), "Triggers"))
+                for (std::string& name : systemd.related_units(service, "Names")) services.insert(std::move(name));
+        }
+    return services;
+}
+
+std::string activation_delay_lines(ResourceSpec const& resource) {
+    return fmt::format("[Unit]\nWants={0}\nAfter={0}\n", "clusterd-activation-delay@" + resource.name + ".service");
+}
+
 // The text of each drop-in, by the name of its directory.
 std::map<std::string, std::string> wanted_runtime_drop_ins(SystemdQueries& systemd, Spec const& spec) {
     std::map<std::string, std::string> texts;
     texts[std::string(unit_files::shutdown_target) + ".d"] = shutdown_order_text(systemd, spec);
+    std::set<std::string> const activated = socket_activated_services(systemd, spec);
     ResourceSpec const defaults;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             if (resource.type != "service") continue;
             std::string const& unit = resource.attributes.at("unit");
             if (!unit.ends_with(".service")) continue;
-            std::string const lines = timeout_line(systemd, unit, "Start", resource.online_timeout, defaults.online_timeout) +
-                                      timeout_line(systemd, unit, "Stop", resource.offline_timeout, defaults.offline_timeout);
+            std::string lines = timeout_line(systemd, unit, "Start", resource.online_timeout, defaults.online_timeout) +
+                                timeout_line(systemd, unit, "Stop", resource.offline_timeout, defaults.offline_timeout);
+            if (activated.contains(unit)) lines += activation_delay_lines(resource);
             if (!lines.empty()) texts[unit + ".d"] = std::string(runtime_drop_in_title) + "[Service]\n" + lines;
         }
     return texts;

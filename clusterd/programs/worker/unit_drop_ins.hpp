@@ -1,4 +1,5 @@
-// The drop-ins under /run that adapt systemd to the configuration: the order of a shutdown, and the timeouts of managed units.
+// The drop-ins under /run that adapt systemd to the configuration: the order of a shutdown, the timeouts of managed units, and the
+// delay of socket activation (see packaging/clusterd-activation-delay@.service).
 //
 // clusterd-resources.target is ordered after the managed units and after the servers and mounts that resources need. During a
 // shutdown their stop jobs therefore wait until clusterd has stopped, and the service driver releases each job when it is that
