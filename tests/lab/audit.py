@@ -133,9 +133,15 @@ def kind_of(process):
     return process.name if process.name != "cluster-agent" else " ".join([process.name, *process.arguments[1:2]])
 
 
+def without_counters(files):
+    """The worker opens the kernel's TCP counters once, when it first owns an address. A second such descriptor is a leak."""
+    counters = [each for each in files if each.endswith("/net/snmp")]
+    return [each for each in files if each not in counters] + counters[1:]
+
+
 def files_of(node):
     """Without the worker's ears for strangers: there is one while its interface has a carrier, so they come and go."""
-    return {kind_of(each): [file for file in open_files(each.pid) if file != "packet socket"] for each in node.ours()}
+    return {kind_of(each): [file for file in without_counters(open_files(each.pid)) if file != "packet socket"] for each in node.ours()}
 
 
 def take_baseline(run, owner):
