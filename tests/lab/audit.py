@@ -167,11 +167,13 @@ def no_new_files(run, node, owns):
     for kind, files in files_of(node).items():
         at = (node.name, owns, kind)
         known = run.lab.baseline.get(at)
-        before = known if known is not None else max((each for key, each in run.lab.baseline.items() if key[2] == kind), key=len, default=files)
+        before = known if known is not None else max((each for key, each in run.lab.baseline.items() if key[2] == kind), key=len, default=None)
+        if before is None:
+            continue  # A single look is no baseline: the process may have only just started.
         if len(files) > len(before):
             old = list(before)
             new = [each for each in files if each not in old or old.remove(each)]
             problems.append(f"{kind} has {len(files)} open, {len(before)} at its start; new are {', '.join(new)}")
         elif known is None:
-            run.lab.baseline[at] = files
+            run.lab.baseline[at] = before
     return complain(problems)
