@@ -1,6 +1,7 @@
 // The parts of diagnose(). Only the files diagnosis*.cpp include this.
 #pragma once
 
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/wire/causes.hpp"
 #include "clusterd/wire/diagnosis.hpp"
 
@@ -24,7 +25,7 @@ public:
     bool has(Cause cause) const { return counts_.contains(cause); }
     bool has_room_for(Cause cause) const { return !has(cause) || counts_.at(cause) < most_per_cause_; }
     bool peer_heard() const { return peer.state != NodeState::down && peer.state != NodeState::unknown; }
-    std::string third_vote() const { return is_witness(status.quorum.disk) ? "witness" : "quorum disk"; }
+    std::string third_vote() const { return disk_or_witness(status.quorum.disk); }
 
     Status const& status;
     StatusFacts const& facts;

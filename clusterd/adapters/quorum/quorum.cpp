@@ -288,7 +288,7 @@ QuorumHealth QuorumDisk::health() const {
     if (hung) health.fault = DiskFault::unreachable;
     if (hung || health.state == QuorumState::ok) {
         health.state = hung ? QuorumState::failed : QuorumState::slow;
-        health.message = "the quorum disk " + state_->options.path + " has not responded for " + std::to_string(to_ms(*health.in_flight)) + " ms";
+        health.message = "the " + disk_or_witness(state_->options.path) + " " + state_->options.path + " has not responded for " + std::to_string(to_ms(*health.in_flight)) + " ms";
     }
     return health;
 }

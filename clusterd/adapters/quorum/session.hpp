@@ -6,6 +6,7 @@
 #pragma once
 
 #include "clusterd/core/model/status.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/adapters/quorum/disk_file.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "clusterd/wire/decision.hpp"
@@ -106,7 +107,7 @@ private:
     Result<ConfigPtr> find_config(Hash const& hash, NodeIndex first);
     std::uint64_t offset_of(NodeIndex node, AreaKind kind, std::uint8_t area) const;
     std::uint64_t size_of(AreaKind kind) const;
-    Error about(std::string const& what) const { return Error{"the quorum disk " + settings_.path + ": " + what}; }
+    Error about(std::string const& what) const { return Error{"the " + disk_or_witness(settings_.path) + " " + settings_.path + ": " + what}; }
     Error about(Error const& why) const { return {about(why.message).message, why.code}; }
 
     Settings settings_;

@@ -50,6 +50,10 @@ std::string_view third_vote_name(ThirdVote vote) {
     return third_vote_texts.at(static_cast<std::size_t>(vote)).name;
 }
 
+std::string disk_or_witness(std::string_view quorum_disk) {
+    return std::string(third_vote_name(is_witness(quorum_disk) ? ThirdVote::witness : ThirdVote::disk));
+}
+
 std::string_view promise_of(ThirdVote vote) {
     return third_vote_texts.at(static_cast<std::size_t>(vote)).promise;
 }

@@ -14,6 +14,8 @@ ThirdVote third_vote_of(Spec const& spec);
 std::string_view third_vote_word(ThirdVote vote);
 // For people, such as "fence devices".
 std::string_view third_vote_name(ThirdVote vote);
+// "witness" if `quorum_disk` is the address of a witness or of etcd, and otherwise "quorum disk".
+std::string disk_or_witness(std::string_view quorum_disk);
 // Full sentences for people.
 std::string_view promise_of(ThirdVote vote);
 // A group can run on both nodes in some partition.

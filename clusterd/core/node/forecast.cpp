@@ -287,7 +287,7 @@ std::string why_no_loss(ForecastFrom const& from, NodeIndex lost) {
     if (!from.reports[at(lost)]) return name_of(from.spec, lost) + " is not up now";
     if (!from.reports[at(other(lost))]) return survivor + " is not up now: all groups would stop, and stay offline until " + name_of(from.spec, lost) + " is back";
     if (!from.disk_votes && from.spec.tiebreaker.kind == TiebreakerSpec::Kind::none)
-        return "without a usable quorum disk, " + survivor + " cannot distinguish a lost node from a broken link, and would therefore stop its own resources too. See 'clusterctl status'";
+        return "without a usable quorum disk or witness, " + survivor + " cannot distinguish a lost node from a broken link, and would therefore stop its own resources too. See 'clusterctl status'";
     return {};
 }
 

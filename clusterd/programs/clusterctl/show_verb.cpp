@@ -80,11 +80,11 @@ std::string timing_text(TimingInfo const& info, Paint const& paint) {
     std::string out = values.text(paint) + "\n";
     Table measured;
     measured.add({{"MEASURED", Tone::faint}, {"P99", Tone::faint}, {"WORST", Tone::faint}});
-    measured.add({{"quorum disk, one write and read (cycle)"}, {shown(info.cycle_p99)}, {shown(info.cycle_max)}});
+    measured.add({{"quorum disk or witness, one write and read (cycle)"}, {shown(info.cycle_p99)}, {shown(info.cycle_max)}});
     measured.add({{"local disk, one fsync (F)"}, {shown(info.fsync_p99)}, {shown(info.fsync_max)}});
     out += measured.text(paint) + "\n";
     Table nodes;
-    nodes.add({{"NODE", Tone::faint}, {"SCHEDULING DELAY", Tone::faint}, {"QUORUM DISK LATENCY", Tone::faint}});
+    nodes.add({{"NODE", Tone::faint}, {"SCHEDULING DELAY", Tone::faint}, {"QUORUM DISK OR WITNESS LATENCY", Tone::faint}});
     for (auto const& n : info.nodes)
         nodes.add({{n.name}, {shown(n.scheduling_delay), n.scheduling_delay >= t.suspect / 2 ? Tone::warn : Tone::plain}, {shown(n.disk_latency)}});
     if (!info.nodes.empty()) out += nodes.text(paint) + "\n";
@@ -95,7 +95,7 @@ std::string timing_text(TimingInfo const& info, Paint const& paint) {
             fmt::format("{:<9} {:<34} {:>9} < {:<7} {}\n", r.name, r.formula, shown(r.sum), shown(t.permit),
                         r.met ? paint(Tone::good, "met") : paint(r.name == "required" ? Tone::bad : Tone::warn, "NOT MET"));
     }
-    if (info.cycle_p99.count() < 0) out += "No quorum disk cycle has been measured yet, so the sums above use 0 as the time of a cycle (one write and read).\n";
+    if (info.cycle_p99.count() < 0) out += "No cycle has been measured yet, so the sums above use 0 as the time of a cycle (one write and read).\n";
     return out;
 }
 

@@ -33,7 +33,8 @@ std::string permit_text(Status const& s) {
     if (s.permit == PermitSource::none || s.permit_remaining_ms <= 0) return "no permit";
     if (s.permit == PermitSource::joined) return "permit from its peer";
     if (s.quorum.tiebreaker.kind != TiebreakerSpec::Kind::none) return "permit without its peer";
-    return s.quorum.state == QuorumState::none || s.quorum.state == QuorumState::failed ? "permit without the quorum disk" : "permit from the quorum disk";
+    bool const without = s.quorum.state == QuorumState::none || s.quorum.state == QuorumState::failed;
+    return (without ? "permit without the " : "permit from the ") + disk_or_witness(s.quorum.disk);
 }
 
 std::string nodes_text(Status const& s, Paint const& paint) {
@@ -78,8 +79,9 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
     bool const there = node == s.self || std::any_of(links.begin(), links.end(), [](LinkStatus const& l) { return l.up; });
     bool const current = there ? age < 1000 : s.facts.peer_writes_slot;
     std::string const& name = s.nodes[at(node)].name;
-    if (current) return fmt::format("the quorum disk shows {} as {} (written {} ago)", name, spell(slot.state), for_people(age));
-    return fmt::format("{} last wrote to the quorum disk {} ago (the node was {} then)", name, for_people(age), spell(slot.state));
+    std::string const vote = disk_or_witness(s.quorum.disk);
+    if (current) return fmt::format("the {} shows {} as {} (written {} ago)", vote, name, spell(slot.state), for_people(age));
+    return fmt::format("{} last wrote to the {} {} ago (the node was {} then)", name, vote, for_people(age), spell(slot.state));
 }
 
 std::string promise_text(Status const& s, Paint const& paint) {

@@ -1,6 +1,8 @@
 // See force.hpp.
 #include "clusterd/programs/worker/force.hpp"
 
+#include "clusterd/core/model/third_vote.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,9 +16,9 @@ std::string term_and_index(DecisionId id) { return id.exists() ? std::to_string(
 std::string sign_of_life(Status const& s) {
     NodeStatus const& peer = s.nodes[at(other(s.self))];
     if (std::any_of(peer.links.begin(), peer.links.end(), [](LinkStatus const& l) { return l.up; })) return "the other node's heartbeats arrive";
-    if (s.facts.peer_writes_slot) return "the other node writes to the quorum disk";
+    if (s.facts.peer_writes_slot) return "the other node writes to the " + disk_or_witness(s.quorum.disk);
     if (s.facts.peer_rejected) return "packets arrive from the other node's address, although this node rejects the packets";
-    return s.facts.peer_outlived_links ? "the other node still wrote to the quorum disk after the links failed" : "";
+    return s.facts.peer_outlived_links ? "the other node still wrote to the " + disk_or_witness(s.quorum.disk) + " after the links failed" : "";
 }
 }  // namespace
 
@@ -27,7 +29,7 @@ std::string describe_forced_quorum(Node const& node, Status const& s) {
     text += "Newest decision known to " + peer + ", at its last heartbeat: " + term_and_index(node.peer_newest()) + "\n";
     for (auto n : {NodeIndex::a, NodeIndex::b}) {
         auto const& slot = s.quorum.slots[at(n)];
-        if (slot) text += "Newest decision of " + spec.nodes[at(n)].name + " on the quorum disk, as last read: " + term_and_index(slot->newest) + "\n";
+        if (slot) text += "Newest decision of " + spec.nodes[at(n)].name + " on the " + disk_or_witness(s.quorum.disk) + ", as last read: " + term_and_index(slot->newest) + "\n";
     }
     text += "If you force quorum, every cluster state update that this node has not received is lost. Such updates include moves, pauses, other commands and configuration changes.\n";
     bool const mirrored = std::any_of(spec.groups.begin(), spec.groups.end(), [](GroupSpec const& g) { return std::any_of(g.resources.begin(), g.resources.end(), [](ResourceSpec const& r) { return r.traits.mirrored; }); });
@@ -52,7 +54,7 @@ Result<Done> check_forced_quorum(Node const& node, Status const& s) {
     bool const has_vote = known && known->stores[at(s.self)] != 0 && known->stores[2] != 0;  // else it can't take over by the disk
     bool const disk_says = has_vote && s.quorum.state == QuorumState::ok && slot && slot->state == Role::alone && node.stored_id().exists();
     if (disk_says)
-        return Error{fmt::format("there is no need to force quorum: the quorum disk works, and shows that {0} was running alone. If {0} is off, this node takes over automatically within seconds", peer.name)};
+        return Error{fmt::format("there is no need to force quorum: the {1} works, and shows that {0} was running alone. If {0} is off, this node takes over automatically within seconds", peer.name, disk_or_witness(s.quorum.disk))};
     return Done{};
 }
 

@@ -3,6 +3,7 @@
 
 #include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 
 #include <fmt/format.h>
 
@@ -133,7 +134,7 @@ void StatusReport::add_quorum(Now now, Status& status) const {
     }
     if (status.facts.disk_fault != DiskFault::no_vote) status.facts.disk_fault = health.fault;
     from_.observations.complete(now, from_.node.spec().timing, status);
-    if (!health.warning.empty()) status.warn(Cause::quorum_setup, "quorum disk: " + health.warning);
+    if (!health.warning.empty()) status.warn(Cause::quorum_setup, disk_or_witness(status.quorum.disk) + ": " + health.warning);
     auto const cycles = disk->latency();
     auto const latency = cycles.count > 0 ? cycles : disk->read_latency();
     if (latency.count > 0) status.quorum.latency_ms = to_ms(latency.p50);
@@ -224,10 +225,11 @@ std::vector<Lack> StatusReport::takeover_problems() const {
         if (!problem.empty()) lacks.push_back({problem, ""});
     };
     Status const status = from_.node.status(from_.loop.now());
+    std::string const vote = disk_or_witness(status.quorum.disk);
     if (status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
         lacks.push_back(
-            {"the quorum disk can't be used: " + status.quorum.message,
-             "restore access to the quorum disk; without the disk, this node cannot take over if the other node fails"});
+            {fmt::format("the {} can't be used: {}", vote, status.quorum.message),
+             fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote)});
     add_unless_empty(from_.enforcement.address_refusal());
     if (from_.enforcement.has_leftovers())
         lacks.push_back({"a resource that was killed is still present, so no resource can start",
