@@ -2,6 +2,8 @@
 
 #include "clusterd/wire/check_state.hpp"
 
+#include <fmt/format.h>
+
 namespace clusterd::tool {
 namespace {
 
@@ -35,6 +37,17 @@ std::string group_checks_text(Status const& status, std::vector<GroupStatus> con
         }
     }
     return any ? "\n" + table.text(paint) : "";
+}
+
+std::vector<std::string> failing_check_texts(Status const& status, GroupStatus const& group, NodeIndex node) {
+    std::vector<std::string> texts;
+    for (GroupCheckStatus const& check : group.checks) {
+        auto const& result = check.nodes[at(node)];
+        if (!result || result->settling || result->state != CheckState::failing) continue;
+        texts.push_back(fmt::format("check {} of group {} is failing on {}: {}", check.label, group.name,
+                                    status.nodes[at(node)].name, result->message));
+    }
+    return texts;
 }
 
 }  // namespace clusterd::tool

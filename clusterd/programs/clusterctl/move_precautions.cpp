@@ -1,6 +1,7 @@
 #include "clusterd/programs/clusterctl/move_precautions.hpp"
 
 #include "clusterd/programs/clusterctl/fresh_readiness.hpp"
+#include "clusterd/programs/clusterctl/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/readiness.hpp"
 #include "clusterd/wire/status.hpp"
@@ -74,6 +75,7 @@ bool print_move_warnings(Options const& options, std::vector<std::string> const&
         auto& inspection = inspections[at(standby)];
         if (!inspection) inspection = new_inspection(daemon, standby == status->self);
         if (inspection) add_standby_warnings(warnings, *inspection, group);
+        for (std::string& text : failing_check_texts(*status, group, standby)) warnings.push_back(std::move(text));
         if (standby != status->self && !options.socket.starts_with("https://"))
             add_working_directory_warning(warnings, daemon, group.name);
     }

@@ -1,6 +1,7 @@
 // `clusterctl check-standby`: could each node take over what the other one has, now? Both look again and say what they lack.
 #include "clusterd/programs/clusterctl/daemon.hpp"
 #include "clusterd/programs/clusterctl/fresh_readiness.hpp"
+#include "clusterd/programs/clusterctl/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/readiness.hpp"
@@ -46,6 +47,15 @@ void add_failed_clones(Readinesses& both, Status const& s) {
         }
 }
 
+// A failing check of a group does not prevent a takeover, so it is only a remark.
+void add_failing_group_checks(Readinesses& both, Status const& s) {
+    for (auto const& g : s.groups) {
+        auto& standby = g.owner == s.self ? both.peer : both.own;
+        if (!standby || !g.owner) continue;
+        for (auto& text : failing_check_texts(s, g, other(*g.owner))) standby->remarks.push_back({"", {std::move(text), ""}});
+    }
+}
+
 // The standby looks up the accounts that the owner has reported, so it can answer a new one only in the next round.
 bool accounts_are_unanswered(Readinesses const& both) {
     if (!both.own || !both.peer) return false;
@@ -88,6 +98,7 @@ int check(Options const& options) {
     if (accounts_are_unanswered(both)) both = fresh(daemon);
     Status const status = status_of(daemon);
     add_failed_clones(both, status);
+    add_failing_group_checks(both, status);
     NodeStatus const &own = status.nodes[at(status.self)], &peer = status.nodes[at(other(status.self))];
     bool ready = false;
     if (options.json) {

@@ -101,6 +101,7 @@ def pidof_haproxy_fails_over(run):
     pair.shows(beta, ["why", "front"], "check haproxy is failing on alpha")
     pair.shows(beta, ["status"], "front haproxy 100 failing passing")
     pair.shows(beta, ["plan", "move", "front"], "check haproxy of group front is failing on alpha")
+    pair.shows(beta, ["check-standby"], "Note: check haproxy of group front is failing on alpha")
     pair.shows(beta, ["metrics"], 'check="haproxy",node="alpha",state="failing"} 1')
 
     pair.kill_proxy(beta)
