@@ -37,6 +37,8 @@ public:
         }
         if (!is_amiss(group_) || explained || !holds_permit(found_.status) || found_.has(Cause::starting)) return;
         if (owner_lost) return report_not_taken_over();
+        auto const held = std::ranges::find_if(group_.resources, &ResourceStatus::held_offline);
+        if (held != group_.resources.end()) return report_held_offline(*held);
         report_offline();
     }
 
@@ -59,11 +61,23 @@ private:
                         found_.peer.name, group_.name));
     }
 
+    std::string how_to_start() const {
+        if (group_.maintenance_until != 0) return "clusterd starts nothing in this group until the maintenance ends.";
+        return "To start the whole group: clusterctl online " + group_.name;
+    }
+
+    void report_held_offline(ResourceStatus const& first) {
+        auto const others = static_cast<std::size_t>(std::ranges::count_if(group_.resources, &ResourceStatus::held_offline)) - 1;
+        add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
+            fmt::format(": an operator's command keeps {}{} offline.", first.name,
+                        others == 0 ? "" : " and " + counted(others, "other resource")),
+            "'clusterctl events' shows who gave the command. " + how_to_start());
+    }
+
     void report_offline() {
         add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
             fmt::format(", but it should be online{}.", group_.cause.empty() ? "" : " (last change: " + group_.cause + ")"),
-            fmt::format("See what happened with 'clusterctl why {0}'. To start the whole group: clusterctl online {0}",
-                        group_.name));
+            fmt::format("See what happened with 'clusterctl why {}'. {}", group_.name, how_to_start()));
     }
 
     void examine_policy() {
@@ -187,9 +201,13 @@ void examine_replicas(Findings& found) {
 void examine_groups(Findings& found) {
     Status const& status = found.status;
     if (status.confirm_until != 0) {
+        bool const maintained =
+            std::ranges::any_of(status.groups, [](GroupStatus const& group) { return group.maintenance_until != 0; });
         found.add(Cause::config_unconfirmed,
-                  fmt::format("The configuration (revision {}) will be rolled back at {} unless you confirm the configuration.",
-                              status.origin.revision, found.time(status.confirm_until)));
+                  fmt::format(
+                      "The configuration (revision {}) will be rolled back at {} unless you confirm the configuration.{}",
+                      status.origin.revision, found.time(status.confirm_until),
+                      maintained ? " A rollback that must stop a resource in maintenance waits until the maintenance ends." : ""));
     }
     examine_replicas(found);
     for (auto const& group : status.groups) GroupExaminer(found, group).examine();

@@ -50,6 +50,7 @@ struct ResourceStatus {
     std::int64_t stale_ms = 0;  // > 0: the owner hasn't been heard for so long
     std::optional<ResourceReport> on_standby;  // Of a resource that runs on both nodes, if the other node reports.
     std::vector<std::int64_t> restarts_until;  // wall clock, ms: until when each restart in the window counts, the oldest first
+    bool held_offline = false;                 // An operator has taken it offline, or a resource that it depends on.
 };
 struct GroupCheckStatus {
     std::string label, type;

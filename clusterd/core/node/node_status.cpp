@@ -5,6 +5,7 @@
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/node/copy_status.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 #include "clusterd/core/model/warm.hpp"
@@ -69,7 +70,7 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     char const* const remove = "Stop the resource manually, or reboot this node.";
     char const* const repair = "Free some space in the state directory, or repair the directory's filesystem.";
-    auto const warn = [&](std::string const& what, char const* next) { s.warn(Cause::permit_released, self + " " + what + ".", next); };
+    auto const warn = [&](std::string const& what, std::string const& next) { s.warn(Cause::permit_released, self + " " + what + ".", next); };
     StepDown::Trigger const trigger = n.step_down.trigger();
     std::string const problem = text_of(n.step_down.problem());
     if (n.step_down.state() == StepDown::State::stepped_down) {
@@ -78,8 +79,9 @@ void warn_of_departure(Node::Impl const& n, Status& s) {
     } else if (n.step_down.state() == StepDown::State::draining) {
         warn("will release its permit to run resources after moving its other groups to " + peer + ", because " + problem, remove);
     } else if (n.membership.handing_down()) {
-        warn("will step down in favour of " + peer + " after writing the latest cluster state to the quorum disk",
-             "If this warning stays, check that this node can write to the quorum disk.");
+        std::string const vote = disk_or_witness(n.spec().quorum_disk.value_or(""));
+        warn("will step down in favour of " + peer + " after writing the latest cluster state to the " + vote,
+             "If this warning stays, check that this node can write to the " + vote + ".");
     } else if (n.step_down.waits_for_peer_store()) {
         warn("cannot store the cluster state, and will step down when " + peer + " is ready to take over", repair);
     }
@@ -93,7 +95,7 @@ void warn_of_votes(Node::Impl const& n, Status& s) {
     std::string const& peer = name_of(n.spec(), n.peer());
     if (n.membership.forced()) {
         s.warn(Cause::quorum_forced, "This node is running without the third vote and without the other node, because of 'clusterctl quorum force'.",
-               std::string(n.spec().quorum_disk ? "Restore the quorum disk. " : "") + "Check the links before you power " + peer + " on.");
+               (n.spec().quorum_disk ? "Restore the " + disk_or_witness(*n.spec().quorum_disk) + ". " : "") + "Check the links before you power " + peer + " on.");
     }
     DecisionPtr const& acting = n.replication.acting();
     if (!acting || !has_one_vote(*acting)) return;
@@ -146,10 +148,11 @@ void warn_of_this_node(Node::Impl const& n, Status& s) {
     }
     Timing const& t = spec.timing;
     if (2 * t.suspect + 2 * m.cycle_p99() + m.fsync_p99() + t.kill < t.permit) return;
+    std::string const vote = disk_or_witness(spec.quorum_disk.value_or(""));
     s.warn(Cause::quorum_slow,
-           "The quorum disk or the state directory is too slow for these timings (a write and read of the disk takes " + std::to_string(to_ms(m.cycle_p99())) +
+           "The " + vote + " or the state directory is too slow for these timings (a write and read of the " + vote + " takes " + std::to_string(to_ms(m.cycle_p99())) +
                " ms, an fsync " + std::to_string(to_ms(m.fsync_p99())) + " ms).",
-           "See 'clusterctl show timing'. Use a faster disk, or increase the attribute 'permit' of <timing>.");
+           "See 'clusterctl show timing'. Use faster storage, or increase the attribute 'permit' of <timing>.");
 }
 
 // The facts that the core knows. The shell adds those that come from its own observations (programs/worker/observations.hpp).
@@ -282,6 +285,7 @@ void fill_groups(Node::Impl const& n, Now now, Status& s) {
             e.name = spec.name;
             e.type = spec.type;
             e.stale_ms = stale;
+            e.held_offline = d && d->held_offline.contains(spec.name);
             if (r) {
                 auto const it = r->resources.find(spec.name);
                 if (it != r->resources.end()) e.report = it->second;

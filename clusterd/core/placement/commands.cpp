@@ -57,6 +57,8 @@ private:
             any = true;
         }
         if (!found) return refuse(reasons::no_such_group_or_node(c_.target));
+        bool const idle_node = node && std::ranges::none_of(d_.groups, [&](auto const& group) { return group.second.owner == *node; });
+        if (c_.on && !any && idle_node) return nothing(reasons::node_has_no_group_to_maintain(c_.target));
         return any ? changed() : nothing(c_.on ? reasons::already_in_maintenance() : reasons::not_in_maintenance());
     }
 

@@ -75,6 +75,31 @@ bool copy_may_return(GroupSpec const& group, Report const* owner) {
     return state.role != CopyRole::replica && !state.cannot_start && !state.needs_rebuild;
 }
 
+CopyState const* copy_state_on(Operations::View const& v, ResourceSpec const& resource, NodeIndex node) {
+    Report const* const report = v.reports[at(node)];
+    return report && report->copies.contains(resource.name) ? &report->copies.at(resource.name).state : nullptr;
+}
+
+// With accept-loss="auto", the leader chooses a copy as soon as both servers have started.
+bool copy_will_be_chosen(Operations::View const& v, GroupSpec const& group) {
+    ResourceSpec const* const replicated = replicated_resource(group);
+    return replicated && replicated->replication.accepts_loss && std::ranges::all_of(std::array{NodeIndex::a, NodeIndex::b}, [&](NodeIndex node) {
+        CopyState const* const state = copy_state_on(v, *replicated, node);
+        auto const record = v.acting->copies.find(replicated->name);
+        if (!state || record == v.acting->copies.end() || record->second.is_current(node)) return false;
+        return !state->cannot_start || node != record->second.last_primary;
+    });
+}
+
+// If both nodes have data at the first start, only an operator can choose the copy.
+bool awaits_first_choice(Operations::View const& v, ResourceSpec const& replicated) {
+    if (replicated.traits.agent_replicates || v.acting->copies.contains(replicated.name)) return false;
+    return std::ranges::all_of(std::array{NodeIndex::a, NodeIndex::b}, [&](NodeIndex node) {
+        CopyState const* const state = copy_state_on(v, replicated, node);
+        return state && state->role == CopyRole::replica && state->has_data;
+    });
+}
+
 Looked look(Operations::View const& v, Found const& f) {
     Looked l{f.group, f.resource, nullptr, nullptr};
     if (!f.group) return l;
@@ -92,8 +117,11 @@ Looked look(Operations::View const& v, Found const& f) {
         bool const moves = r.affects_group && l.could_move && !is_blocked(v.spec, r, {there});
         if (waits && !moves) l.held_back = reasons::command_resource_waiting(r.name, name_of(v.spec, it->second.owner), e->second.message);
     }
-    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && !copy_may_return(*f.group, l.report))
+    if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && !copy_may_return(*f.group, l.report) && !copy_will_be_chosen(v, *f.group))
         l.held_back = reasons::command_replica_outdated(f.group->name, *mirror, name_of(v.spec, it->second.owner), name_of(v.spec, elsewhere));
+    if (ResourceSpec const* const replicated = replicated_resource(*f.group); replicated && awaits_first_choice(v, *replicated)) {
+        if (!f.resource || with_dependencies(*f.group, f.resource->name).contains(replicated->name)) l.held_back = reasons::command_first_copy_unchosen(replicated->name);
+    }
     return l;
 }
 
@@ -197,6 +225,7 @@ Operations::Verdict Operations::judge_move(View const& view, Open& o) const {
         if (std::string const failing = failing_checks(view.spec, *l.group, l.report); online && !failing.empty())
             return {Outcome::done, reasons::move_done_with_failing_checks(o.command.target, o.command.to, failing)};
         if (!l.decision->wanted_online) return {Outcome::done, reasons::move_done_offline(o.command.target, o.command.to)};
+        if (auto const& held = l.decision->held_offline; online && !held.empty()) return {Outcome::done, reasons::move_done_partly_offline(o.command.target, o.command.to, *held.begin())};
         if (online && !o.away) return {Outcome::done, reasons::move_done_without_downtime(o.command.target, o.command.to)};
         if (online) return {Outcome::done, reasons::move_done(o.command.target, o.command.to, to_ms(view.now.mono - *o.away))};
         if (l.report && l.report->under >= o.under && stuck) return {Outcome::failed, stuck};
@@ -236,7 +265,8 @@ Operations::Verdict Operations::judge_drained(View const& view, Open& o) const {
         GroupDecision const& d = it->second;
         if (d.draining_to) return true;
         if (pausing ? d.owner == node && possible_now(g, *view.acting, other(*node)) : d.drained_from == node && d.owner != node && possible_now(g, *view.acting, *node)) {
-            stays = {Outcome::failed, reasons::group_did_not_move(g.name, name_of(view.spec, d.owner), describe_cause(d.cause))};
+            std::string const& owner = name_of(view.spec, d.owner);
+            stays = {Outcome::failed, d.maintenance_until != 0 ? reasons::group_stays_in_maintenance(g.name, owner) : reasons::group_did_not_move(g.name, owner, describe_cause(d.cause))};
             return true;
         }
         Reason stuck;

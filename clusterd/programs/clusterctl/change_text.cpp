@@ -157,6 +157,23 @@ std::set<std::string> interrupted_by(ConfigChange const& change, Spec const& was
     return all;
 }
 
+// What the change means for the data of replicated resources.
+static std::vector<std::string> replication_notes(Spec const& was, Spec const& is) {
+    auto const place_of_data = [](ResourceSpec const& r) { return r.attributes.contains("data") ? r.attributes.at("data") : r.attributes.contains("cluster") ? r.attributes.at("cluster") : ""; };
+    std::vector<std::string> notes;
+    for (auto const& group : was.groups)
+        for (auto const& old : group.resources) {
+            if (!old.traits.replicated || old.traits.agent_replicates) continue;
+            ResourceSpec const* const next = find_by_name(is, old.name).resource;
+            if (!next)
+                notes.push_back(fmt::format("Warning: the data of {} stays on both nodes, but clusterd forgets which copy is current. Note which node is the primary now. "
+                                            "If you add the resource again or rename it, it stays offline until you run 'clusterctl copy accept-loss' on that node.", old.name));
+            else if (place_of_data(old) != place_of_data(*next))
+                notes.push_back(fmt::format("Warning: clusterd does not move the data of {}. If the new directory is empty, the database is empty.", old.name));
+        }
+    return notes;
+}
+
 std::string change_text(Configuration const& before, Configuration const& after, Paint const& paint) {
     Spec const &was = before.spec, &is = after.spec;
     ConfigChange const change = compare(was, is);
@@ -174,6 +191,7 @@ std::string change_text(Configuration const& before, Configuration const& after,
     }
     out += "\n";
     for (auto const& note : live_change_notes(was, is)) out += wrapped(printable(note), paint.width, 2) + "\n";
+    for (auto const& note : replication_notes(was, is)) out += wrapped(note, paint.width, 2) + "\n";
     auto const meanwhile = interrupted_by(change, was);
     if (!change.replaced.empty() || !meanwhile.empty()) {
         std::string line = "Will be stopped and started again: " + (change.replaced.empty() ? std::string() : listed(change.replaced));

@@ -192,6 +192,7 @@ int drill(Options const& options, std::string const& name, bool hard, bool yes) 
     if (group.maintenance_until != 0) throw Stop{exit_refused, fmt::format("group {} is in maintenance. End the maintenance first: clusterctl maintenance off {}", name, name)};
     std::string const from = s.nodes[at(*group.owner)].name, to = s.nodes[at(other(*group.owner))].name;
     if (s.nodes[at(other(*group.owner))].state != NodeState::up) throw Stop{exit_refused, fmt::format("{} is {}, so that node cannot take over the group", to, spell(s.nodes[at(other(*group.owner))].state))};
+    if (s.nodes[at(*group.owner)].paused) throw Stop{exit_refused, fmt::format("{0} is paused, so the group could not return after the drill. Run 'clusterctl resume {0}' first", from)};
     if (hard && *group.owner != s.self) throw Stop{exit_refused, fmt::format("--hard freezes clusterd on the node that owns the group, so run this command on {}", from)};
     std::string others;  // what else a hard one takes along
     for (auto const& g : s.groups)

@@ -6,12 +6,13 @@
 namespace clusterd::tool {
 namespace {
 
-// The status does not list the operators' orders. But a resource that is offline although nothing keeps it from starting must have
-// been taken offline, and its dependents with it.
+// The status of 0.1.0 does not list the operators' orders. But a resource that is offline although nothing keeps it from starting
+// must have been taken offline, and its dependents with it.
 std::set<std::string> taken_offline(GroupSpec const& group, GroupStatus const& status) {
     std::set<std::string> online, idle, held;
     for (ResourceStatus const& resource : status.resources) {
         ResourceReport const& report = resource.report;
+        if (resource.held_offline) held.insert(resource.name);
         if (report.state == ResourceState::online) online.insert(resource.name);
         if (report.state == ResourceState::offline && !report.blocked && report.retry_wall_ms == 0) idle.insert(resource.name);
     }
@@ -48,7 +49,7 @@ RestartPlan plan_restart(GroupSpec const& group, GroupStatus const& status, std:
         bool const idle = resource.report.state == ResourceState::offline || resource.report.state == ResourceState::failed;
         if (whole_group || resource.name == name) runs = runs || !idle;
     }
-    RestartPlan plan{runs, {name}, {}, {}};
+    RestartPlan plan{runs, {name}, {}, {}, whole_group};
     if (!runs || !status.wanted_online) return plan;
     std::set<std::string> const held = taken_offline(group, status);
     std::set<std::string> restarted;

@@ -13,6 +13,7 @@ struct RestartPlan {
     std::vector<std::string> start;      // each gets an `online` command, which includes its dependencies
     std::set<std::string> dependents;    // are restarted together with the named resource
     std::set<std::string> left_offline;  // had been taken offline before
+    bool whole_group = false;
 };
 
 // `name` is the group itself or one of its resources.

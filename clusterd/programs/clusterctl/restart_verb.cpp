@@ -45,6 +45,17 @@ RestartPlan current_restart_plan(Options const& options, std::string const& name
     return plan_restart(*group, *shown, name);
 }
 
+// The node that owns the named group or resource. It is empty if there is none.
+std::string current_owner_of(Daemon& daemon, std::string const& name) {
+    auto const status = parse_status(daemon.get("/v1/status"));
+    if (!status) return {};
+    for (GroupStatus const& group : status->groups) {
+        bool const named = group.name == name || std::ranges::count(group.resources, name, &ResourceStatus::name) > 0;
+        if (named && group.owner) return status->nodes[at(*group.owner)].name;
+    }
+    return {};
+}
+
 Command restart_step(Verb verb, std::string const& target) {
     Command command;
     command.verb = verb;
@@ -118,13 +129,19 @@ public:
     }
 
     int run() {
+        std::string const old_owner = current_owner_of(daemon_, name_);
         catch_interrupts({SIGHUP, SIGQUIT});
         std::signal(SIGPIPE, SIG_IGN);
         std::vector<std::string> const ids = plan_.stop_first ? stop_and_submit_starts() : submit_starts(daemon_, options_, plan_);
         if (options_.no_wait) return print_result(ids.back(), "running", name_ + " is being started");
         std::string last_message;
         for (std::string const& id : ids) last_message = await_start(id);
-        std::string const message = plan_.start == std::vector{name_} ? last_message : name_ + " is online";
+        std::string message = plan_.start == std::vector{name_} ? last_message : name_ + " is online";
+        if (plan_.whole_group && !plan_.left_offline.empty())
+            message = fmt::format("{} is online, except for {}", name_, fmt::join(plan_.left_offline, ", "));
+        if (std::string const owner = current_owner_of(daemon_, name_); owner != old_owner && !owner.empty() && !old_owner.empty())
+            message = fmt::format("{0} is online, but its group has moved from {1} to {2}. See 'clusterctl why {0}'", name_,
+                                  old_owner, owner);
         return print_result(ids.back(), "done",
                             (plan_.stop_first ? "restarted: " : "started, because it was not running: ") + message);
     }

@@ -62,6 +62,7 @@ std::string group_now(Status const& s, GroupStatus const& g, std::int64_t now_ms
     if (since > 0) text += " since " + local_time(since, now_ms);
     if (g.draining_to) text += fmt::format(", moving to {}", s.nodes[at(*g.draining_to)].name);
     if (!g.wanted_online) text += "; its requested state is offline";
+    else if (std::ranges::any_of(g.resources, &ResourceStatus::held_offline)) text += "; an operator's command keeps resources offline";
     else if (g.state == GroupState::offline) text += ", but it should be online";
     if (g.maintenance_until != 0) text += ", in maintenance";
     if (!g.cause.empty()) text += fmt::format(" ({})", g.cause);
@@ -80,6 +81,7 @@ std::string resource_now(Status const& s, GroupStatus const& g, ResourceStatus c
     if (r.report.since_wall_ms > 0) text += " since " + local_time(r.report.since_wall_ms, now_ms);
     if (r.report.health != Health::none) text += fmt::format(", health {}", spell(r.report.health));
     if (!r.report.message.empty()) text += ": " + r.report.message;
+    if (r.held_offline) text += "; its requested state is offline";
     if (std::string const both = both_nodes_text(s, g, r, now_ms); !both.empty()) text += "; " + both;
     return text;
 }

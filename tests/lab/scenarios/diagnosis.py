@@ -324,6 +324,22 @@ def status_of_a_lost_carrier(run):
     run.settled()
 
 
+@patient_scenario()
+def status_of_a_resource_taken_offline(run):
+    """A group is partly online because of an operator's command. Both nodes say so, also after a move."""
+    run.start_both()
+    run.alpha.ctl("offline", "web-server", check=True)
+    run.alpha.ctl("move", "web", check=True)
+    for node in both(run):
+        wait_for("the reason", lambda: "an operator's command keeps web-server offline" in node.ctl("status").stdout)
+        held = [each["name"] for each in run.view(node)["groups"][0]["resources"] if each.get("held_offline")]
+        run.expect(held == ["web-server"], f"{node.name} reports these resources as held offline: {held}")
+        why = " ".join(node.ctl("why", "web-server").stdout.split())
+        run.expect("its requested state is offline" in why, why)
+    run.alpha.ctl("online", "web", check=True)
+    wait_for("the reason to go", lambda: "an operator's command" not in run.alpha.ctl("status").stdout)
+
+
 def events_of(node):
     return [json.loads(line) for line in node.ctl("--json", "events", "-n", "1000", check=True).stdout.splitlines()]
 

@@ -6,6 +6,13 @@ from witness_faults import run_faults, wait_until_usable
 from witness_servers import OwnWitness
 
 
+def expect_no_quorum_disk(run, node):
+    """The screens must not send the administrator looking for a disk that the pair does not have."""
+    for command in (["status"], ["why", "web"], ["events"]):
+        text = " ".join(node.ctl(*command).stdout.split())
+        run.expect(text and "quorum disk" not in text.replace("quorum disk or witness", ""), f"{command} shows: {text}")
+
+
 @scenario(disk="none", fresh=True, **config.PATIENT)
 def own_witness_cuts_and_restart(run):
     """With the links cut, only the active node keeps running. When the witness is killed too, that node stops. The restarted
@@ -17,10 +24,12 @@ def own_witness_cuts_and_restart(run):
         run.lab.cut()
         wait_for("alpha to go on alone", lambda: run.permit(run.alpha) == "alone" and run.permit(run.beta) == "none")
         run.judge(probe, only_by="alpha")
+    expect_no_quorum_disk(run, run.alpha)
     with run.watching() as probe:
         before = witness.show(run.alpha)["slots"][0]
         witness.most_important().kill()
         wait_for("both nodes to run nothing", lambda: run.alpha.runs_nothing() and run.beta.runs_nothing())
+        expect_no_quorum_disk(run, run.alpha)
         when = boot_ms()
         witness.repair()
         probe.wait_served(since=when)

@@ -53,6 +53,14 @@ def move(pair, target):
     pair.check()
 
 
+def expect_warning(pair, old, new, phrase):
+    """The plan for this change of the configuration must warn about the data."""
+    node = pair.nodes[0]
+    node.run(["tee", "/run/lab/next.xml"], input=node.ctl("show", "config", check=True).stdout.replace(old, new))
+    plan = node.ctl("plan", "apply", "/run/lab/next.xml")
+    pair.run.expect(phrase in " ".join(plan.stdout.split()), f"the plan lacks '{phrase}': {plan.stdout}{plan.stderr}")
+
+
 @scenario(daemons=False, fresh=True)
 def postgres_with_debians_layout(run):
     """Two empty clusters of Debian become a pair that survives a move, kill -9 and a power cut, and rewinds the old primary."""
@@ -68,6 +76,9 @@ def postgres_with_debians_layout(run):
         pair.settle("alpha")
         run.expect("online,recovery" in beta.run(["pg_lsclusters"]).stdout, "pg_lsclusters does not show the replica")
         run.expect(sql(alpha, "SHOW max_slot_wal_keep_size") == "32MB", "the slot has no limit")
+
+        expect_warning(pair, '"db"', '"renamed"', "forgets which copy is current")
+        expect_warning(pair, '/main"', '/other"', "does not move the data")
 
         run.step("move")
         move(pair, beta)
@@ -215,6 +226,8 @@ def postgres_operator_chooses(run):
         for node in pair.nodes:
             await_copy(pair, node, "to start", lambda copy: copy["role"] == "replica" and copy["has_data"], seen_by=alpha)
         run.expect(not pair.replication(alpha)["primary"], "a copy was promoted although both have data")
+        refused = alpha.ctl("online", "data")
+        run.expect("until you choose a copy" in refused.stderr, f"online answered: {refused.stdout}{refused.stderr}")
         pair.accept_loss(alpha)
         pair.start_writer()
         pair.wait_for_write()

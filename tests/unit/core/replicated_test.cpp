@@ -122,6 +122,7 @@ TEST(Replicated, WithDataOnBothNodesTheOperatorChooses) {
     pair.start();
     pair.run(20 * second);
     EXPECT_FALSE(pair.is_primary(alpha) || pair.is_primary(beta));
+    EXPECT_EQ(pair.order(alpha, Verb::online, "db"), Outcome::failed);
     EXPECT_EQ(pair.order(alpha, Verb::accept_loss, "store", "beta"), Outcome::done);
     pair.run(20 * second);
     EXPECT_TRUE(pair.is_primary(beta));
@@ -168,6 +169,16 @@ TEST(Replicated, AutomaticLossPrefersTheLastPrimaryButNeverAnEmptyCopy) {
         EXPECT_TRUE(pair.becomes_primary(primary_is_empty ? beta : alpha));
         EXPECT_TRUE(pair.becomes_synced());
     }
+}
+
+TEST(Replicated, OnlineWaitsUntilACopyIsChosenAutomatically) {
+    SyncedPair pair({.accepts_loss = true}, true);
+    EXPECT_EQ(pair.order(alpha, Verb::offline, "db"), Outcome::done);
+    pair.run(5 * second);
+    for (NodeIndex const node : {alpha, beta}) pair.server(node).id = 0;
+    pair.run(5 * second);
+    EXPECT_EQ(pair.order(alpha, Verb::online, "db"), Outcome::done);
+    EXPECT_TRUE(pair.becomes_synced());
 }
 
 TEST(Replicated, AutomaticLossKeepsAnAbsentCopyOnlyIfThatCopyWasCurrent) {

@@ -220,6 +220,12 @@ REASON(command_resource_waiting, "resource node obstacle",
        "cannot move to the other node either.",
        "Fix the problem that the message names.")
 
+REASON(command_first_copy_unchosen, "resource",
+       "{resource} cannot start until you choose a copy, because both nodes have data. On the node with the right data, run: "
+       "clusterctl copy accept-loss {resource}",
+       "This is the first start of a replicated resource with this name, so clusterd cannot know which node's data is right.",
+       "Choose a copy. The other copy is preserved until you run `clusterctl copy discard RESOURCE`.")
+
 REASON(command_replica_outdated, "group mirror owner peer",
        "group {group} cannot start: the replica of {mirror} on {owner} is outdated, and {peer} cannot take the group now; see "
        "'clusterctl status'",
@@ -274,6 +280,22 @@ REASON(move_done_without_downtime, "group node",
        "{group} is online on {node}: the service was down for no measurable time",
        "The move has finished, and this node never saw the group offline during the move.",
        "No action is needed.")
+
+REASON(move_done_partly_offline, "group node resource",
+       "{group} has moved to {node}, and {resource} stays offline",
+       "An operator took a part of the group offline before the move, and a move does not start that part.",
+       "To start the whole group, run `clusterctl online GROUP`.")
+
+REASON(group_stays_in_maintenance, "group node",
+       "group {group} stays on {node}, because the group is in maintenance. Run 'clusterctl maintenance off {group}', and repeat "
+       "this command",
+       "clusterd does not move a group that is in maintenance. The rest of the command has taken effect.",
+       "End the maintenance, and repeat the command.")
+
+REASON(node_has_no_group_to_maintain, "node",
+       "{node} owns no group, so nothing was put into maintenance. To keep groups away from that node: clusterctl pause {node}",
+       "Maintenance of a node covers the groups that the node owns when the command is given.",
+       "To work on a standby node, pause that node.")
 
 REASON(move_done_offline, "group node",
        "{group} is owned by {node} now, and stays offline",

@@ -17,15 +17,15 @@ REASON(machine_was_paused, "",
        "taken over this node's groups during that time.",
        "Do not pause or snapshot a running node. Check any data that both nodes could have written.")
 REASON(won_quorum_disk, "",
-       "this node won the quorum disk",
+       "this node won the third vote",
        "A node needs two of the three votes to run resources. This node is not joined with the other node, but has its own vote "
-       "and the vote of the quorum disk.",
+       "and the vote of the quorum disk or witness.",
        "Run 'clusterctl status' to see why the other node is missing.")
 REASON(quorum_disk_timed_out, "",
-       "the permit to run resources expired because the quorum disk did not respond in time",
-       "A node that runs alone must renew its permit to run resources through the quorum disk. The disk did not respond in time, "
-       "so the node stops all its resources.",
-       "Check the quorum disk and this node's connection to the disk. 'clusterctl show timing' shows the disk's latency.")
+       "the permit to run resources expired because the quorum disk or witness did not respond in time",
+       "A node that runs alone must renew its permit to run resources through the quorum disk or witness. No response arrived "
+       "in time, so the node stops all its resources.",
+       "Check the quorum disk or witness, and this node's connection to it. 'clusterctl show timing' shows the latency.")
 REASON(peer_grants_missing, "",
        "the other node did not acknowledge heartbeats in time",
        "The other node did not acknowledge this node's heartbeats in time. The attribute 'suspect' of <timing> sets the time "
@@ -59,10 +59,10 @@ REASON(accepted_peer_offer, "",
        "The nodes are joined. The other node is the leader, which is the node that decides where the groups run.",
        "No action is needed.")
 REASON(peer_claimed_quorum_disk, "",
-       "the other node has taken the quorum disk's vote from this node",
-       "This node had the vote of the quorum disk, but the other node has now won that vote. This node stops all its resources "
+       "the other node has taken the third vote from this node",
+       "This node had the third vote, but the other node has now won that vote. This node stops all its resources "
        "immediately to prevent split brain.",
-       "Check the links and the latency of the quorum disk. Also check whether this machine was paused.")
+       "Check the links and the latency of the quorum disk or witness. Also check whether this machine was paused.")
 REASON(force_being_stored, "",
        "an operator forced quorum, and the change is still being written to the state directory",
        "'clusterctl quorum force' takes effect only after the node has recorded the change in its state directory.",
@@ -94,7 +94,7 @@ REASON(peer_decided_during_pause, "",
 // Why decisions cannot be stored or committed.
 REASON(quorum_disk_not_read, "", "not read yet",
        "This node has not yet finished reading the quorum disk for the first time.",
-       "If the read does not finish, check the quorum disk and this node's connection to the disk.")
+       "If the read does not finish, check the quorum disk or witness, and this node's connection to it.")
 REASON(state_directory_unwritable, "error",
        "the state directory can't be written: {error}. Until the directory is writable, this node cannot store the cluster state "
        "or join the other node",
@@ -102,17 +102,17 @@ REASON(state_directory_unwritable, "error",
        "Writing to the directory failed. Running resources are not affected.",
        "Free some space in the state directory, or repair the directory's filesystem. clusterd retries automatically.")
 REASON(decision_unreadable, "error",
-       "the newest cluster state can't be read from the quorum disk: {error}",
+       "the newest cluster state can't be read from the quorum disk or witness: {error}",
        "This node runs without the other node. Before this node can update the cluster state, this node must read the newest "
        "cluster state from the quorum disk.",
-       "Check the quorum disk and this node's connection to the disk. clusterd retries automatically.")
+       "Check the quorum disk or witness, and this node's connection to it. clusterd retries automatically.")
 REASON(decision_unwritable, "error",
-       "the cluster state can't be written to the quorum disk: {error}",
+       "the cluster state can't be written to the quorum disk or witness: {error}",
        "While only one node is running, a cluster state update takes effect only after the update is written to the quorum disk.",
-       "Check the quorum disk and this node's connection to the disk. clusterd retries automatically.")
+       "Check the quorum disk or witness, and this node's connection to it. clusterd retries automatically.")
 REASON(decision_superseded, "",
-       "this node cannot update the cluster state: the other node has written a newer cluster state to the quorum disk",
-       "This node had the vote of the quorum disk, but the other node has now won that vote and updated the cluster state. This "
+       "this node cannot update the cluster state: the other node has written a newer cluster state to the quorum disk or witness",
+       "This node had the third vote, but the other node has now won that vote and updated the cluster state. This "
        "node will lose its permit to run resources soon.",
        "Run 'clusterctl status' on the other node.")
 

@@ -110,9 +110,10 @@ REASON(permit_was_released, "",
        "This node released its permit to run resources so that the other node can take over.",
        "Run 'clusterctl status' to see why the node released its permit to run resources.")
 REASON(quorum_disk_did_not_renew, "",
-       "this node could not renew its permit on the quorum disk in time",
-       "A node that runs alone renews its permit to run resources by writing to the quorum disk. The disk failed or was too slow.",
-       "Check the quorum disk and the kernel's log.")
+       "this node could not renew its permit on the quorum disk or witness in time",
+       "A node that runs alone renews its permit to run resources by writing to the quorum disk or witness. That write failed or "
+       "was too slow.",
+       "Check the quorum disk or witness, and the kernel's log.")
 REASON(stopping_for_permit, "cause",
        "the permit to run resources is expiring ({cause}): stopping all resources on this node",
        "Neither the other node nor the third vote renewed this node's permit to run resources. The node kills its resources "
