@@ -10,6 +10,11 @@
 
 namespace clusterd {
 
+struct ForeignServer {
+    int pid = 0;          // It is 0 if there is no such server.
+    int stop_signal = 0;  // It causes a clean shutdown.
+};
+
 class Engine {
 public:
     virtual ~Engine() = default;
@@ -39,6 +44,10 @@ public:
     // is stopped, or is a replica that follows nobody. It is also called after a promotion that failed or was interrupted.
     virtual Result<LogPosition> demote(Instant deadline) = 0;
 
+    // A server that somebody else has started on the data. This is called only while the resource's own server is stopped.
+    virtual ForeignServer foreign_server() { return {}; }
+    // That server has been stopped, and may have changed the data. Returns sentences for the operator about those changes.
+    virtual Result<std::string> after_foreign_server() { return std::string(); }
     // Somebody else made the server writable, and the server has been killed. The copy must lose its id.
     virtual void distrust_copy() = 0;
     // All processes of the resource are about to be killed. The engine ends its own background work.

@@ -3,6 +3,7 @@
 #include "config/attributes.hpp"
 #include "config/values.hpp"
 #include "resources/common/status_watch.hpp"
+#include "resources/replication/foreign_server.hpp"
 #include "resources/replication/server_process.hpp"
 
 #include <atomic>
@@ -20,6 +21,10 @@ constexpr Duration stopped_look_pace = std::chrono::seconds(1);
 Instant engine_deadline(Instant deadline) {
     Instant const now = boot_now();
     return std::max(before_deadline(deadline) - copy_look_timeout, now + (deadline - now) / 2);
+}
+
+std::string foreign_server_text(ForeignServer const& server) {
+    return "a server that clusterd did not start (process " + std::to_string(server.pid) + ")";
 }
 
 class ReplicatedDriver final : public Driver {
@@ -120,14 +125,43 @@ private:
         if (armed_) return Error{"the server may be the primary"};
         if (kind == ActionKind::follow) return engine_->follow(deadline);
         if (kind == ActionKind::unfollow) return engine_->unfollow(deadline);
-        if (kind == ActionKind::rejoin) return engine_->rejoin(deadline);
+        if (kind == ActionKind::rejoin) return rejoin(deadline);
         if (kind == ActionKind::stop_copy) {
             state_.role = CopyRole::unknown;  // A start that is cancelled has not failed.
             return engine_->stop(deadline);
         }
+        return start_server(deadline);
+    }
+
+    Result<Done> start_server(Instant deadline) {
         if (state_.role != CopyRole::stopped) return Done{};
+        auto const reclaimed = reclaim_data(deadline);
         state_.role = CopyRole::starting;
-        return engine_->start(deadline);
+        return reclaimed ? engine_->start(deadline) : reclaimed;
+    }
+
+    Result<Done> rejoin(Instant deadline) {
+        auto const reclaimed = reclaim_data(deadline);
+        return reclaimed ? engine_->rejoin(deadline) : reclaimed;
+    }
+
+    // A server that was there before the resource's own one may be in production. The engine refuses to start beside that server.
+    Result<Done> reclaim_data(Instant deadline) {
+        ForeignServer const server = managed_ && state_.role == CopyRole::stopped ? engine_->foreign_server() : ForeignServer{};
+        if (server.pid == 0) return Done{};
+        auto const stopped = stop_foreign_server(server, deadline);
+        if (!stopped) return Error{foreign_server_text(server) + " " + stopped.error()};
+        auto const advice = engine_->after_foreign_server();
+        if (!advice) return advice.failure();
+        context_.report_stray(foreign_server_text(server) + " was running on the data, and has been stopped. " + *advice);
+        return Done{};
+    }
+
+    void explain_stop(CopyState& state) {
+        if (!start_failure_.empty())
+            state.message = start_failure_;
+        else if (ForeignServer const server = engine_->foreign_server(); server.pid != 0)
+            state.message = foreign_server_text(server) + " is running on the data, and its writes are not replicated";
     }
 
     DriverOutcome kill_server() {
@@ -175,7 +209,8 @@ private:
         Result<CopyState> found = engine_->look(sampled + copy_look_timeout);
         if (!found) return found.failure();
         if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
-        if (found->role == CopyRole::stopped && !start_failure_.empty()) found->message = start_failure_;
+        if (found->role == CopyRole::stopped) explain_stop(*found);
+        managed_ = managed_ || found->role == CopyRole::primary || found->role == CopyRole::replica;
         found->cannot_start = cannot_start_ && found->role == CopyRole::stopped;
         found->final_position = final_position_;
         if (always_report) quick_until_ = sampled + std::chrono::seconds(1);
@@ -226,6 +261,7 @@ private:
     CopyState state_;
     std::optional<LogPosition> final_position_;
     bool adopted_ = false;
+    bool managed_ = false;  // This driver has seen the resource's own server run.
     bool armed_ = false;
     bool serving_ = false;  // The core was told that the resource is online.
     bool cannot_start_ = false;

@@ -62,7 +62,7 @@ set_tests_properties(lab/links lab/hostile lab/isolation lab/reservations lab/ad
 # Database servers need much processor time, so these files run apart from the scenarios that count lost requests.
 set_tests_properties(lab/copies lab/mariadb lab/ocf_promotable lab/postgres lab/postgres_faults lab/redis_faults lab/redis_pair
                      lab/redis_recipes lab/sentinel PROPERTIES LABELS servers TIMEOUT 1500)
-set_tests_properties(lab/live_votes lab/witness_etcd PROPERTIES LABELS servers)
+set_tests_properties(lab/live_votes lab/manual_servers lab/witness_etcd PROPERTIES LABELS servers)
 set_tests_properties(lab/mariadb lab/postgres PROPERTIES COST 100)
 set_tests_properties(lab/group_checks lab/api_address PROPERTIES LABELS servers)
 set_tests_properties(lab/load PROPERTIES RUN_SERIAL TRUE)   # takes all of both cores

@@ -6,8 +6,9 @@ import socket
 
 from containers import HERE, NET
 from exampleclients import Question
+from probe import expect
 from small_examples import Example
-from tools import run
+from tools import run, wait_for
 
 PASSWORD = "only-for-this-test"
 
@@ -25,6 +26,24 @@ class Redis(Example):
         run(["systemctl", "--root", node.root, "disable", "-q", "redis-server.service"])
         node.write("/etc/clusterd/secrets/redis", PASSWORD + "\n", 0o600)
         run(["install", "-d", "-o", "redis", "-g", "redis", *(f"{node.root}/var/lib/redis/shard{n}" for n in range(1, 5))])
+
+
+class SingleRedis(Redis):
+    def fault(self, world, node):
+        """Debian's own unit, which has Restart=always, is started while the group is offline. `online` stops that unit."""
+        def copies():
+            return next(each for each in node.status()["groups"][0]["resources"] if "replication" in each)["replication"]["copies"]
+
+        def wait_for_current_copies():
+            wait_for("two current copies", lambda: all(each["current"] and each["role"] != "stopped" for each in copies()), 90, 0.2)
+        wait_for_current_copies()
+        node.run(["clusterctl", "offline", self.group])
+        wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies()), 90, 0.2)
+        node.systemctl("start", "redis-server")
+        node.run(["clusterctl", "online", self.group])
+        wait_for_current_copies()
+        state = node.systemctl("is-active", "redis-server", check=False).stdout.strip()
+        expect(state == "inactive", "a stopped unit", state)
 
 
 class Presharded(Redis):
@@ -59,4 +78,4 @@ class Cluster(Redis):
         return text.replace(' link="2"', "")
 
 
-EXAMPLES = {"redis": Redis, "redis-presharded": Presharded, "redis-twemproxy": Twemproxy, "redis-cluster": Cluster}
+EXAMPLES = {"redis": SingleRedis, "redis-presharded": Presharded, "redis-twemproxy": Twemproxy, "redis-cluster": Cluster}

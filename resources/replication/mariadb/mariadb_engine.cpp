@@ -159,6 +159,13 @@ public:
         return log_position(status->logged);
     }
 
+    ForeignServer foreign_server() override { return {server_on_data(settings_), SIGTERM}; }
+
+    Result<std::string> after_foreign_server() override {
+        return std::string(
+            "If that server has changed data, the two copies now differ, and you must force a rebuild of the replica");
+    }
+
     void distrust_copy() override {
         distrusted_ = true;
         (void)store({});

@@ -1,5 +1,6 @@
 #include "resources/replication/mariadb/preconditions.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "resources/replication/mariadb/client_library.hpp"
 #include "resources/replication/mariadb/data_directory.hpp"
@@ -8,7 +9,9 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <algorithm>
 #include <cstring>
+#include <optional>
 
 namespace clusterd::mariadb {
 namespace {
@@ -37,11 +40,12 @@ Result<Done> check_options(ServerOptions const& options) {
 }
 
 // A running server holds a lock on this file.
-bool data_is_locked(std::string const& data) {
+std::optional<int> holder_of_data_lock(std::string const& data) {
     UniqueFd const file(open((data + "/aria_log_control").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK));
     struct flock lock{};
     lock.l_type = F_WRLCK;
-    return file && fcntl(file.get(), F_OFD_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+    if (!file || fcntl(file.get(), F_OFD_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) return std::nullopt;
+    return std::max(lock.l_pid, 0);
 }
 
 bool port_is_taken(int port) {
@@ -81,9 +85,16 @@ Result<ServerOptions> check_installation(Settings const& settings) {
     return options;
 }
 
+// Repair tools take the same lock.
+int server_on_data(Settings const& settings) {
+    int const pid = holder_of_data_lock(settings.data).value_or(0);
+    auto const name = os::read_file("/proc/" + std::to_string(pid) + "/comm", 64);
+    return name && (*name == "mariadbd\n" || *name == "mysqld\n") ? pid : 0;
+}
+
 Result<Done> claim_endpoints(Settings const& settings) {
     std::string const remedy = "; if it is the packaged service, run: systemctl disable --now mariadb";
-    if (data_is_locked(settings.data)) return Error{"another server is running on the data in " + settings.data + remedy};
+    if (holder_of_data_lock(settings.data)) return Error{"another server is running on the data in " + settings.data + remedy};
     Session other;
     if (other.open(settings.local_login()) || !other.nobody_listens())
         return Error{"another server is listening on " + settings.socket + remedy};

@@ -137,6 +137,16 @@ public:
         return LogPosition{end.history(), end.lsn};
     }
 
+    // A server in single-user mode has no clients, and may be in the middle of a repair.
+    ForeignServer foreign_server() override {
+        if (!locate() || installation_.data.lock_file().single_user) return {};
+        return {installation_.data.running_server(), SIGINT};
+    }
+
+    Result<std::string> after_foreign_server() override {
+        return std::string("If it accepted commits, they are kept only if this node is still the last primary");
+    }
+
     void distrust_copy() override {
         if (locate()) (void)installation_.data.drop_id();
     }

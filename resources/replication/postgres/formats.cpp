@@ -111,10 +111,12 @@ bool has_first_segment(std::string_view backup_label, std::vector<std::string> c
 LockFile parse_lock_file(std::string_view text) {
     std::vector<std::string_view> lines = lines_in(text);
     lines.resize(8);
-    if (lines[0].starts_with('-')) lines[0].remove_prefix(1);  // A server in single-user mode writes a negative number.
+    bool const single_user = lines[0].starts_with('-');  // A server in single-user mode writes a negative number.
+    if (single_user) lines[0].remove_prefix(1);
     return {.pid = static_cast<int>(number_in(lines[0]) & 0x7fffffffU),
             .socket_directory = std::string(lines[4]),
-            .ready = trimmed(lines[7]) == "ready"};
+            .ready = trimmed(lines[7]) == "ready",
+            .single_user = single_user};
 }
 
 ControlData parse_control_data(std::string_view text) {
@@ -188,7 +190,14 @@ std::string marked_error_in(std::string_view output) {
     for (std::string_view const marker : {"PANIC: ", "FATAL: ", "error: "}) {
         auto const has_marker = [marker](std::string_view line) { return line.find(marker) != std::string_view::npos; };
         auto const found = std::find_if(lines.rbegin(), lines.rend(), has_marker);
-        if (found != lines.rend()) return printable_line(found->substr(found->find(marker) + marker.size()));
+        if (found == lines.rend()) continue;
+        // The line before this summary names the setting and its place.
+        constexpr std::string_view log_marker = "LOG: ";
+        std::string_view const before = std::next(found) == lines.rend() ? "" : *std::next(found);
+        if (std::size_t const detail = before.find(log_marker);
+            found->ends_with("contains errors") && detail != std::string_view::npos)
+            return printable_line(before.substr(detail + log_marker.size()));
+        return printable_line(found->substr(found->find(marker) + marker.size()));
     }
     return {};
 }

@@ -28,6 +28,7 @@ struct LockFile {
     int pid = 0;
     std::string socket_directory;
     bool ready = false;
+    bool single_user = false;
 };
 LockFile parse_lock_file(std::string_view text);
 

@@ -82,8 +82,9 @@ UniqueFd open_log(Installation const& found, int flags) {
 }  // namespace
 
 Result<Done> check_no_other_server(Installation const& found) {
-    std::string const how =
-        found.cluster.empty() ? "pg_ctl stop -D " + found.data.path() : "pg_ctlcluster " + found.cluster + " stop";
+    std::string const how = found.cluster.empty() ? fmt::format("runuser -u {} -- {} stop -D {}", found.data.owner().name,
+                                                                found.program("pg_ctl"), found.data.path())
+                                                  : "pg_ctlcluster " + found.cluster + " stop";
     if (int const pid = found.data.running_server(); pid != 0)
         return Error{fmt::format("a server that clusterd did not start (process {}) uses {}. Stop that server: {}", pid,
                                  found.data.path(), how)};

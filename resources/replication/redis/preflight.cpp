@@ -10,8 +10,10 @@
 
 #include <pwd.h>
 #include <sys/stat.h>
+#include <algorithm>
 #include <array>
 #include <cstring>
+#include <vector>
 
 namespace clusterd::redis {
 namespace {
@@ -32,14 +34,16 @@ std::optional<Obstacle> directory_obstacle(Settings const& settings, Account con
 }
 
 // Redis makes its data directory its working directory.
-std::string server_working_in(std::string const& directory) {
+std::vector<int> servers_working_in(std::string const& directory) {
+    std::vector<int> servers;
     for (std::filesystem::path const& process : unit_files::entries_of_directory("/proc")) {
-        std::error_code error;
-        if (!std::filesystem::equivalent(process / "cwd", directory, error)) continue;
+        // The name is checked first, because another process may be working on a mount that hangs.
         auto const name = os::read_file(process / "comm", 64);
-        if (name && (name->starts_with("redis-server") || name->starts_with("valkey-server"))) return process.filename();
+        if (!name || !(name->starts_with("redis-server") || name->starts_with("valkey-server"))) continue;
+        std::error_code error;
+        if (std::filesystem::equivalent(process / "cwd", directory, error)) servers.push_back(std::stoi(process.filename()));
     }
-    return {};
+    return servers;
 }
 
 }  // namespace
@@ -66,9 +70,22 @@ std::optional<Obstacle> installation_obstacle(Settings const& settings) {
     return directory_obstacle(settings, *account);
 }
 
+// Debian's further instances share a directory. The process title, such as "redis-server *:6379", tells them apart.
+int server_in_place_of(Settings const& settings) {
+    for (int const pid : servers_working_in(settings.data)) {
+        auto title = os::read_file(fmt::format("/proc/{}/cmdline", pid), 65536);
+        // A child that saves the data has a title such as "redis-rdb-bgsave *:6379", and may have outlived the resource's own
+        // server.
+        if (!title || title->find("-rdb-") != std::string::npos || title->find("-aof-") != std::string::npos) continue;
+        std::ranges::replace(*title, '\0', ' ');
+        if ((*title + " ").find(fmt::format(":{} ", settings.port)) != std::string::npos) return pid;
+    }
+    return 0;
+}
+
 std::optional<Obstacle> rival_obstacle(Settings const& settings) {
-    if (std::string const pid = server_working_in(settings.data); !pid.empty())
-        return Obstacle{fmt::format("another Redis server (process {}) uses the data directory {}", pid, settings.data),
+    if (std::vector<int> const servers = servers_working_in(settings.data); !servers.empty())
+        return Obstacle{fmt::format("another Redis server (process {}) uses the data directory {}", servers.front(), settings.data),
                         fmt::format("stop that server; {}", disable_unit)};
     Endpoint const own_port = endpoint("127.0.0.1", settings.port);
     if (Connection(own_port).open(boot_now() + std::chrono::seconds(1)).result == Health::ok)

@@ -4,6 +4,7 @@
 #include "resources/replication/redis/replica_link.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
+#include <csignal>
 #include <cstdio>
 #include <ctime>
 
@@ -72,6 +73,21 @@ public:
             if (auto const stopped = server_.stop_cleanly(deadline); !stopped) return stopped.failure();
         }
         return info->position();
+    }
+
+    ForeignServer foreign_server() override { return {server_in_place_of(instance_.settings), SIGTERM}; }
+
+    // The copy will probably be rebuilt from the other one, and that server's writes exist nowhere else.
+    Result<std::string> after_foreign_server() override {
+        distrust_copy();
+        Settings const& settings = instance_.settings;
+        if (instance_.directory.has_old_data()) return std::string("The copy was being rebuilt, so that server's writes are lost");
+        auto const kept = instance_.directory.keep_old_data(settings.configured("dbfilename", "dump.rdb"),
+                                                            settings.configured("appenddirname", "appendonlydir"));
+        if (!kept) return kept.failure();
+        instance_.directory.archive_old_data();
+        return "Its writes are not replicated. The files that it saved are kept in " +
+               instance_.directory.path(old_data_directory) + "-TIME";
     }
 
     void distrust_copy() override {
