@@ -18,6 +18,11 @@ def accepts_write(address, port):
     return Question(address, port, request.encode(), lambda said: said.startswith(b"+OK\r\n+OK"))
 
 
+def copies(node):
+    resources = [each for group in node.status()["groups"] for each in group["resources"] if "replication" in each]
+    return [copy for each in resources for copy in each["replication"]["copies"]]
+
+
 class Redis(Example):
     group = "cache"
     question = accepts_write(f"{NET}.100", 6379)
@@ -27,21 +32,21 @@ class Redis(Example):
         node.write("/etc/clusterd/secrets/redis", PASSWORD + "\n", 0o600)
         run(["install", "-d", "-o", "redis", "-g", "redis", *(f"{node.root}/var/lib/redis/shard{n}" for n in range(1, 5))])
 
+    def ready_for_failover(self, world):
+        def is_ready(copy):
+            return copy["current"] and copy["role"] in ("primary", "replica")
+        wait_for("current replicas", lambda: all(is_ready(each) for node in world.nodes.values() for each in copies(node)), 90, 0.2)
+
 
 class SingleRedis(Redis):
     def fault(self, world, node):
         """Debian's own unit, which has Restart=always, is started while the group is offline. `online` stops that unit."""
-        def copies():
-            return next(each for each in node.status()["groups"][0]["resources"] if "replication" in each)["replication"]["copies"]
-
-        def wait_for_current_copies():
-            wait_for("two current copies", lambda: all(each["current"] and each["role"] != "stopped" for each in copies()), 90, 0.2)
-        wait_for_current_copies()
+        self.ready_for_failover(world)
         node.run(["clusterctl", "offline", self.group])
-        wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies()), 90, 0.2)
+        wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies(node)), 90, 0.2)
         node.systemctl("start", "redis-server")
         node.run(["clusterctl", "online", self.group])
-        wait_for_current_copies()
+        self.ready_for_failover(world)
         state = node.systemctl("is-active", "redis-server", check=False).stdout.strip()
         expect(state == "inactive", "a stopped unit", state)
 
