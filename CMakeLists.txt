@@ -63,6 +63,7 @@ room(core clusterd/core)                                 # PURE: standard librar
 room(simulation clusterd/simulation core)                # PURE: two cores and the world around them, in virtual time
 room(config config core PkgConfig::TINYXML2 fmt::fmt)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
+room(diagnosis clusterd/diagnosis wire)                  # PURE: the status document, and what it means
 
 if(NOT CLUSTERD_CORE_ONLY)
   # The platform layer.
@@ -84,8 +85,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(gate clusterd/adapters/gate net PkgConfig::MNL)
   room(connections clusterd/adapters/connections net PkgConfig::MNL)
   room(hosts clusterd/adapters/hosts wire guardclient)
-  room(metrics clusterd/adapters/metrics wire os Boost::headers PkgConfig::PROMETHEUS)
-  room(api clusterd/adapters/api wire os Boost::headers)
+  room(metrics clusterd/adapters/metrics diagnosis os Boost::headers PkgConfig::PROMETHEUS)
+  room(api clusterd/adapters/api diagnosis os Boost::headers)
   room(resources resources guardclient net databases ${SGUTILS})
   room(agents agents wire guardclient net databases)
 
@@ -94,7 +95,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   target_include_directories(resources SYSTEM PRIVATE ${MARIADB_INCLUDE_DIRS})
 
   # Programs.
-  room(agenthost clusterd/programs/agent resources agents wire)
+  room(agenthost clusterd/programs/agent resources agents diagnosis)
   room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
   target_link_libraries(worker PUBLIC connections)
   target_compile_definitions(worker PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
@@ -113,7 +114,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(clusterd-worker clusterd/programs/worker libexec/clusterd worker)   # only the guard starts it
   program(clusterd-disk clusterd/programs/disk libexec/clusterd quorum)   # only the worker starts it
   program(cluster-agent clusterd/programs/agent libexec/clusterd agenthost)
-  room(console clusterd/programs/console os Boost::headers PkgConfig::SSL Threads::Threads)
+  room(console clusterd/programs/console os diagnosis Boost::headers PkgConfig::SSL Threads::Threads)
   target_compile_definitions(console PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterd-console clusterd/programs/console libexec/clusterd console)   # only `clusterctl console` starts it
   program(clusterd-login clusterd/programs/login libexec/clusterd ${PAM})   # only its socket unit starts it
@@ -127,9 +128,9 @@ if(NOT CLUSTERD_CORE_ONLY)
   endif()
   room(witness clusterd/programs/witness console config)
   program(clusterd-witness clusterd/programs/witness libexec/clusterd witness PkgConfig::SYSTEMD)   # only `clusterctl witness` starts it
-  room(sentinel clusterd/programs/sentinel wire Boost::headers Threads::Threads)
+  room(sentinel clusterd/programs/sentinel diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
-  room(clusterctlverbs clusterd/programs/clusterctl wire config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
+  room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
   if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)

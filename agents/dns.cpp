@@ -2,7 +2,7 @@
 #include "agents/dns.hpp"
 
 #include "clusterd/platform/net/dns_client.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>

@@ -3,7 +3,7 @@
 
 #include "agents/plugin.hpp"
 #include "agents/program.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "agents/agent.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <string>
 #include <string_view>

@@ -3,7 +3,7 @@
 
 #include "agents/plain_http_response.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 

@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/net/connection.hpp"
 #include "agents/text.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>

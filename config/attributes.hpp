@@ -1,7 +1,7 @@
 // Reads a resource's or agent's attributes as what they are. config/ has checked them; what is missing is the fallback.
 #pragma once
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <climits>
 #include <map>

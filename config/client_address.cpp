@@ -1,6 +1,6 @@
 #include "config/client_address.hpp"
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <cstdlib>
 #include <map>

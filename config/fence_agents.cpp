@@ -3,7 +3,7 @@
 
 #include "clusterd/core/model/fence_kind.hpp"
 #include "clusterd/core/model/protection.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 

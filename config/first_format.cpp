@@ -1,10 +1,10 @@
 // See first_format.hpp.
 #include "config/first_format.hpp"
 
-#include "config/interfaces.hpp"
-#include "config/problems.hpp"
+#include "config/builder/problems.hpp"
+#include "config/text/interfaces.hpp"
+#include "config/text/values.hpp"
 #include "config/types.hpp"
-#include "config/values.hpp"
 
 #include <tinyxml2.h>
 #include <algorithm>

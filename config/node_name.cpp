@@ -1,7 +1,7 @@
 // See node_name.hpp.
 #include "config/node_name.hpp"
 
-#include "config/characters.hpp"
+#include "config/text/characters.hpp"
 
 namespace clusterd {
 

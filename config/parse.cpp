@@ -1,10 +1,10 @@
 // See parse.hpp: scan, tinyxml2, then the builder.
 #include "config/parse.hpp"
 
-#include "config/builder.hpp"
-#include "config/encoding.hpp"
-#include "config/scan.hpp"
-#include "config/standard_text.hpp"
+#include "config/builder/builder.hpp"
+#include "config/text/encoding.hpp"
+#include "config/text/scan.hpp"
+#include "config/text/standard_text.hpp"
 
 namespace clusterd {
 namespace {

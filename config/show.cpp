@@ -1,8 +1,8 @@
 // See show.hpp.
 #include "config/show.hpp"
 
-#include "config/nearest.hpp"
-#include "config/values.hpp"
+#include "config/advice/nearest.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/core.h>
 #include <algorithm>

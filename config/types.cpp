@@ -1,7 +1,7 @@
 // The table's rows for elements, and what the kinds of attributes are called (types.hpp).
 #include "config/types.hpp"
 
-#include "config/virtual_servers.hpp"
+#include "config/resource_types/virtual_servers.hpp"
 
 #include <cassert>
 

@@ -2,7 +2,7 @@
 // been checked already. An attribute with an invalid value has been reported, and counts as not given.
 #pragma once
 
-#include "config/reader.hpp"
+#include "config/builder/reader.hpp"
 
 #include <map>
 #include <string>

@@ -2,8 +2,8 @@
 #include "config/with_defaults.hpp"
 
 #include "config/parse.hpp"
+#include "config/text/values.hpp"
 #include "config/types.hpp"
-#include "config/values.hpp"
 
 #include <tinyxml2.h>
 

@@ -49,7 +49,7 @@ unit_tests(simulation config)
 unit_tests(config)
 add_library(import ALIAS config)   # config/import is a part of config, and has a test program of its own
 unit_tests(import)
-unit_tests(wire)
+unit_tests(wire diagnosis)
 if(NOT CLUSTERD_CORE_ONLY)
   unit_tests(os net)
   unit_tests(link loop)
@@ -86,7 +86,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   unit_tests(sentinel)
   add_test(NAME import-command COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/migration/command_test.py $<TARGET_FILE:clusterctl>)
   set_tests_properties(import-command PROPERTIES LABELS unit TIMEOUT 120)
-  add_library(editing ALIAS clusterctlverbs)   # tests/unit/editing tests a part of clusterctl
+  add_library(editing ALIAS config)   # tests/unit/editing tests config/edit
   unit_tests(editing)
   unit_tests(metrics loop)
 endif()
@@ -100,7 +100,7 @@ if(benchmark_FOUND AND NOT CLUSTERD_CORE_ONLY)
 endif()
 if(NOT CLUSTERD_CORE_ONLY)
   add_executable(scale_core EXCLUDE_FROM_ALL bench/scale_core.cpp)   # of tests/bench/scale
-  target_link_libraries(scale_core PRIVATE core wire config)
+  target_link_libraries(scale_core PRIVATE core diagnosis config)
   add_executable(packets-only EXCLUDE_FROM_ALL bench/packets_only.cpp)   # of tests/bench/failover
   set_target_properties(scale_core packets-only PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 endif()

@@ -60,7 +60,7 @@ bool Cluster::answers_for(NodeIndex node, GroupSpec const& group) const {
     });
 }
 
-// As programs/worker/gateway_watch.cpp does it, except that every group with an address is probed.
+// As programs/worker/votes/gateway_watch.cpp does it, except that every group with an address is probed.
 void Cluster::gateway_round(Machine& prober, std::uint64_t instance, GatewayRound last) {
     if (!prober.node || prober.instance != instance) return;
     if (!prober.frozen && last.probed) deliver_to(prober, instance, *std::exchange(last.probed, std::nullopt));

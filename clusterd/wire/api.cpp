@@ -4,7 +4,7 @@
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/disk.hpp"
 #include "clusterd/wire/json_struct.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/wire/rfc3339.hpp"
 
 #include <fmt/format.h>
 

@@ -17,7 +17,7 @@ struct Key {
     bool operator==(Key const&) const = default;
 };
 
-// The keys of a node. Only while the cluster's key is being changed (programs/worker/key_change.hpp) there are two: `key` seals, and both open.
+// The keys of a node. Only while the cluster's key is being changed (programs/worker/peer/key_change.hpp) there are two: `key` seals, and both open.
 enum class KeyStage : std::uint8_t {
     one,       // `other` means nothing
     prepared,  // `other` is the next key

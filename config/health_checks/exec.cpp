@@ -1,7 +1,7 @@
 // The descriptor of <health type="exec">.
 #include "config/common_attributes.hpp"
+#include "config/text/words.hpp"
 #include "config/types.hpp"
-#include "config/words.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // The descriptor of <health type="smb">.
 #include "config/common_attributes.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

@@ -1,7 +1,7 @@
 #include "config/import/draft.hpp"
 
-#include "config/secret_spans.hpp"
-#include "config/words.hpp"
+#include "config/secrets/secret_spans.hpp"
+#include "config/text/words.hpp"
 
 #include <algorithm>
 #include <cctype>

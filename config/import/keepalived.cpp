@@ -1,6 +1,6 @@
 // Imports keepalived: finds out which file belongs to which node, and combines the two nodes' groups.
 #include "config/import/keepalived_node.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
 #include <cstdlib>

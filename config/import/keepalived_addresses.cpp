@@ -1,6 +1,6 @@
 // Turns the entries of virtual_ipaddress and virtual_routes into resources. Their syntax resembles that of ip(8).
 #include "config/import/keepalived_node.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 

@@ -1,6 +1,6 @@
 // Turns virtual_server and real_server into <virtual-server> and <real-server>.
-#include "config/characters.hpp"
 #include "config/import/keepalived_node.hpp"
+#include "config/text/characters.hpp"
 
 namespace clusterd::importing {
 namespace {

@@ -1,6 +1,6 @@
 // Turns vrrp_instance and vrrp_sync_group into groups.
 #include "config/import/keepalived_node.hpp"
-#include "config/spelling.hpp"
+#include "config/text/spelling.hpp"
 
 #include <algorithm>
 

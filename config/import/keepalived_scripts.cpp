@@ -1,8 +1,8 @@
 // Turns keepalived's track_... blocks into health checks of the group, and its notify scripts into hooks.
 #include "config/import/keepalived_node.hpp"
 #include "config/import/keepalived_stops.hpp"
-#include "config/secret_spans.hpp"
-#include "config/words.hpp"
+#include "config/secrets/secret_spans.hpp"
+#include "config/text/words.hpp"
 
 #include <fmt/format.h>
 #include <algorithm>

@@ -1,8 +1,8 @@
 // The last step of an import: adds the nodes and the third vote, writes the XML, and validates the XML as `clusterctl check` does.
 #include "config/import/draft.hpp"
 #include "config/parse.hpp"
-#include "config/redact.hpp"
-#include "config/secret_spans.hpp"
+#include "config/secrets/redact.hpp"
+#include "config/secrets/secret_spans.hpp"
 
 #include <algorithm>
 #include <utility>

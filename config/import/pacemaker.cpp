@@ -1,10 +1,10 @@
 // Imports Pacemaker: reads the properties, the nodes and the resources, and calls the other steps in their order.
 #include "clusterd/core/model/text.hpp"
-#include "config/characters.hpp"
 #include "config/import/pacemaker_cluster.hpp"
 #include "config/import/pacemaker_syntax.hpp"
-#include "config/spelling.hpp"
-#include "config/values.hpp"
+#include "config/text/characters.hpp"
+#include "config/text/spelling.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
 

@@ -1,11 +1,11 @@
 // Chooses the element for each primitive. An OCF agent becomes a native type only if that type can express all the agent's
 // parameters. Otherwise, the agent stays in use as an <ocf> resource.
-#include "config/advice.hpp"
+#include "config/advice/advice.hpp"
 #include "config/import/pacemaker_cluster.hpp"
-#include "config/secret_spans.hpp"
-#include "config/secrets.hpp"
-#include "config/spelling.hpp"
-#include "config/words.hpp"
+#include "config/secrets/secret_spans.hpp"
+#include "config/secrets/secrets.hpp"
+#include "config/text/spelling.hpp"
+#include "config/text/words.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // Reads the CIB's XML. See pacemaker_syntax.hpp.
 #include "config/import/pacemaker_syntax.hpp"
-#include "config/scan.hpp"
+#include "config/text/scan.hpp"
 
 #include <tinyxml2.h>
 

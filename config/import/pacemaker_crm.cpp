@@ -1,8 +1,8 @@
 // Reads the text of `crm configure show`, as described in crm(8). See pacemaker_syntax.hpp.
 #include "clusterd/core/model/text.hpp"
-#include "config/characters.hpp"
 #include "config/import/pacemaker_syntax.hpp"
-#include "config/words.hpp"
+#include "config/text/characters.hpp"
+#include "config/text/words.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 // Translates stonith resources and fencing levels into <fence> elements. One <fence> serves one node.
-#include "config/characters.hpp"
 #include "config/fence_agents.hpp"
 #include "config/import/pacemaker_cluster.hpp"
+#include "config/text/characters.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // Forms clusterd's groups from Pacemaker's groups and from its colocation and order constraints.
-#include "config/characters.hpp"
 #include "config/import/pacemaker_cluster.hpp"
+#include "config/text/characters.hpp"
 
 #include <algorithm>
 

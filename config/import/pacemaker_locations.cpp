@@ -1,7 +1,7 @@
 // Translates location constraints into `preferred`, `failback` and `possible`, and rules about connectivity into health checks.
-#include "config/characters.hpp"
 #include "config/import/pacemaker_cluster.hpp"
-#include "config/values.hpp"
+#include "config/text/characters.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 // Translates a primitive's operations and meta attributes into timeouts, monitor intervals and the restart policy.
-#include "config/characters.hpp"
 #include "config/import/pacemaker_cluster.hpp"
+#include "config/text/characters.hpp"
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "config/import/statement.hpp"
 
-#include "config/characters.hpp"
+#include "config/text/characters.hpp"
 
 #include <algorithm>
 #include <charconv>

@@ -1,8 +1,8 @@
 // The descriptor of the resource type <api-address>.
 #include "config/common_attributes.hpp"
+#include "config/text/values.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
-#include "config/values.hpp"
 
 namespace clusterd {
 namespace {

@@ -1,6 +1,6 @@
 // The descriptor of the resource type <container>.
-#include "config/storage_rules.hpp"
-#include "config/words.hpp"
+#include "config/resource_types/storage_rules.hpp"
+#include "config/text/words.hpp"
 
 #include <array>
 #include <utility>

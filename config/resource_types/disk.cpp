@@ -1,6 +1,6 @@
 // The descriptor of the resource type <disk>.
 #include "clusterd/core/model/names.hpp"
-#include "config/shared_storage.hpp"
+#include "config/resource_types/shared_storage.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

@@ -1,6 +1,6 @@
 // The descriptor of the resource type <file-share>.
 #include "clusterd/core/model/names.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

@@ -1,8 +1,8 @@
 // The descriptor of the resource type <ip-address>.
-#include "config/address_lists.hpp"
 #include "config/attributes.hpp"
-#include "config/interfaces.hpp"
 #include "config/parse.hpp"
+#include "config/resource_types/address_lists.hpp"
+#include "config/text/interfaces.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

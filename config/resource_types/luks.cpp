@@ -1,6 +1,6 @@
 // The descriptor of the resource type <luks>.
-#include "config/shared_storage.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/shared_storage.hpp"
+#include "config/resource_types/storage_rules.hpp"
 
 namespace clusterd {
 namespace {

@@ -1,6 +1,6 @@
 // The descriptor of the resource type <lvm>.
 #include "config/attributes.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 
 #include <map>
 

@@ -1,5 +1,5 @@
 // The descriptor of the resource type <mariadb>.
-#include "config/replication.hpp"
+#include "config/resource_types/replication.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

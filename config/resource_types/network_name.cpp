@@ -1,9 +1,9 @@
 // The descriptor of the resource type <network-name>.
 #include "clusterd/core/model/names.hpp"
-#include "config/address_lists.hpp"
+#include "config/resource_types/address_lists.hpp"
+#include "config/text/values.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
-#include "config/values.hpp"
 
 #include <boost/algorithm/string/case_conv.hpp>
 #include <locale>

@@ -1,7 +1,7 @@
 // The descriptor of the resource type <ocf>.
-#include "config/advice.hpp"
+#include "config/advice/advice.hpp"
 #include "config/common_attributes.hpp"
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

@@ -1,6 +1,6 @@
 // The descriptor of the resource type <postgres>.
 #include "config/common_attributes.hpp"
-#include "config/replication.hpp"
+#include "config/resource_types/replication.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

@@ -1,5 +1,5 @@
 // The descriptor of the resource type <print-queue>.
-#include "config/printing.hpp"
+#include "config/resource_types/printing.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

@@ -1,8 +1,8 @@
 // The descriptor of the resource type <redis>.
 #include "config/attributes.hpp"
 #include "config/common_attributes.hpp"
-#include "config/redis_slots.hpp"
-#include "config/replication.hpp"
+#include "config/resource_types/redis_slots.hpp"
+#include "config/resource_types/replication.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 

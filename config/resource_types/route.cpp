@@ -1,8 +1,8 @@
 // The descriptor of the resource type <route>.
-#include "config/interfaces.hpp"
+#include "config/text/interfaces.hpp"
+#include "config/text/values.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
-#include "config/values.hpp"
 
 #include <algorithm>
 #include <set>

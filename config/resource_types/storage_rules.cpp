@@ -1,10 +1,10 @@
-// See config/storage_rules.hpp.
-#include "config/storage_rules.hpp"
+// See config/resource_types/storage_rules.hpp.
+#include "config/resource_types/storage_rules.hpp"
 
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
 #include "config/attributes.hpp"
-#include "config/shared_storage.hpp"
+#include "config/resource_types/shared_storage.hpp"
 
 #include <algorithm>
 

@@ -1,9 +1,9 @@
 // The descriptor of the resource type <virtual-server>.
-#include "config/address_lists.hpp"
 #include "config/attributes.hpp"
+#include "config/resource_types/address_lists.hpp"
+#include "config/resource_types/virtual_servers.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
-#include "config/virtual_servers.hpp"
 
 #include <algorithm>
 

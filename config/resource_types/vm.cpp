@@ -1,5 +1,5 @@
 // The descriptor of the resource type <vm>.
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 
 namespace clusterd {
 namespace {

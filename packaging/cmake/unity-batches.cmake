@@ -3,27 +3,33 @@
 # Most are here because they define a file-local name that another file of the folder defines too. If a new file causes a
 # "redefinition" or "ambiguous" error, prefer a more specific name in that file to a new entry here.
 
+unity_subfolders(clusterd/programs/worker api configuration history peer permit standby votes)
+unity_subfolders(clusterd/programs/clusterctl cli client commands text)
+unity_subfolders(config advice builder secrets text)
+
 unity_batch(clusterd/core/reconciler reconciler_report)
 unity_batch(clusterd/platform/net neighbours routes)
-unity_batch(clusterd/programs/clusterctl check_verb concerns fence_verb new_quorum_disk rehearse_verb remote_request
-            show_verb status_text)
-unity_batch(clusterd/programs/clusterctl drill_verb client_gap)
-unity_batch(clusterd/programs/clusterctl mirror_verb)
-unity_batch(clusterd/programs/clusterctl child_program failure habits input_file name_advice node_report output
-            report_verb restart_plan restart_verb status_of_one tar_archive usage)
+unity_batch(clusterd/programs/clusterctl commands/check_verb text/concerns commands/fence_verb commands/new_quorum_disk
+            commands/rehearse_verb client/remote_request commands/show_verb text/status_text)
+unity_batch(clusterd/programs/clusterctl commands/drill_verb commands/client_gap)
+unity_batch(clusterd/programs/clusterctl commands/mirror_verb)
+unity_batch(clusterd/programs/clusterctl commands/child_program cli/failure cli/habits commands/input_file cli/name_advice
+            commands/node_report text/output commands/report_verb commands/restart_plan commands/restart_verb text/status_of_one
+            commands/tar_archive cli/usage)
 unity_batch(clusterd/adapters/gate netlink)
 unity_batch(clusterd/programs/guard mount_stop requests)
 unity_batch(clusterd/adapters/quorum disk_process disk_file)
 unity_batch(clusterd/adapters/quorum init session reseal)
 unity_batch(clusterd/adapters/quorum witness)
-unity_batch(clusterd/programs/worker key_change log next_disk revisions)
-unity_batch(clusterd/programs/worker standby)
+unity_batch(clusterd/programs/worker peer/key_change history/log votes/next_disk configuration/revisions)
+unity_batch(clusterd/programs/worker standby/standby)
 unity_batch(clusterd/wire api key_news readiness)
-unity_batch(clusterd/wire decision event_kinds host_message)
+unity_batch(clusterd/wire decision host_message)
+unity_batch(clusterd/diagnosis event_kinds)
 unity_batch(clusterd/wire report)
 unity_batch(clusterd/wire sync)
 unity_batch(clusterd/wire slot)
-unity_batch(config scan secrets shares types)
+unity_batch(config text/scan secrets/secrets resource_types/shares types)
 unity_batch(resources/shares kernel_export print_queue samba_words)
 unity_batch(resources/storage reservation scsi_reservation)
 unity_batch(resources/shares samba_share)
@@ -38,7 +44,7 @@ unity_batch(clusterd/wire heartbeat)
 unity_batch(clusterd/adapters/link session)
 
 # The diagnosis needs no Boost.JSON, so a change to its texts recompiles little.
-unity_batch(clusterd/wire causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
+unity_batch(clusterd/diagnosis causes diagnosis diagnosis_groups diagnosis_pair diagnosis_quorum)
 
 # These keep libraries out of the programs that do not need them: libsystemd, libmount, libsodium, libnl and libresolv.
 unity_batch(clusterd/platform/os unit_journal)
@@ -50,7 +56,7 @@ unity_batch(clusterd/platform/net netlink subnets)
 unity_batch(clusterd/platform/net dns_answer dns_client)
 
 # All users of CLI11 form one batch, so that CLI11 is compiled once.
-unity_batch(clusterd/programs/clusterctl command_line complete syntax)
+unity_batch(clusterd/programs/clusterctl cli/command_line cli/complete cli/syntax)
 
 # Tests in namespace `policy` cannot share a batch with tests in namespace `sim`.
 unity_batch(tests/unit/core change_test commands_test fencing_test forecast_test group_order_test mirrors_test

@@ -3,9 +3,9 @@
 //
 //   man-pages DIRECTORY CLUSTERD EXAMPLE     where to; the program; a configuration to show
 #include "clusterd/platform/os/run_child.hpp"
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "config/types.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "packaging/man/roff.hpp"
 
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // One service in the kernel's IPVS table, read and changed over generic netlink. Any thread may call.
 #pragma once
 
-#include "config/virtual_servers.hpp"
+#include "config/resource_types/virtual_servers.hpp"
 
 #include <map>
 #include <optional>

@@ -2,7 +2,7 @@
 //
 // The guard does not remove the service. IPVS takes its packets from the input hook, after the address firewall, so a node without
 // a permit forwards nothing. If only the real servers change, the agent host makes a new driver, whose probe adopts the service.
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "resources/balancer/pool_watch.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"

@@ -3,7 +3,7 @@
 // The provider gives the address to one node at a time, so the resource is online only if this driver has assigned the address. A
 // new driver, as after an emergency stop, reports offline and therefore never releases an address that the peer may have by then.
 #include "config/attributes.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/driver.hpp"

@@ -1,6 +1,6 @@
 // A device that takes a node's power away, by Debian's fence agents (package fence-agents) as they are: `start` switches the node off and ends online once
 // the agent has confirmed it; `probe` asks whether the device answers and ends offline (it is ready) or failed. Nobody owns such a "resource": the worker
-// asks for both (clusterd/programs/worker/fences.hpp). Attributes: agent, action, param:NAME and param-file:NAME of <fence>.
+// asks for both (clusterd/programs/worker/votes/fences.hpp). Attributes: agent, action, param:NAME and param-file:NAME of <fence>.
 //
 // `start` ends offline instead if the agent has succeeded but may have left the node running, although <fence> doesn't say cuts="storage".
 // With cuts="storage", `probe` ends online if the node has access to the storage (or the agent has no `status`), and offline if not.

@@ -1,7 +1,7 @@
 // See ocf.hpp.
 #include "resources/commands/ocf.hpp"
 
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 #include "config/attributes.hpp"
 #include "resources/commands/ocf_program.hpp"
 #include "resources/common/one_shot.hpp"

@@ -1,7 +1,7 @@
 // An OCF agent as a program: its path, the environment of its actions, and its exit codes (Resource Agent API 1.1).
 #pragma once
 
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 #include "resources/common/one_shot.hpp"
 
 #include <string>

@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/net/connection.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "config/attributes.hpp"
 #include "resources/commands/daemon_watch.hpp"
 #include "resources/common/one_shot.hpp"

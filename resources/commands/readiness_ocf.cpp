@@ -1,7 +1,7 @@
 // Probes an OCF agent on the standby. Most agents validate their parameters and programs before they look for the service.
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 

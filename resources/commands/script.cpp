@@ -1,7 +1,7 @@
 // Start, stop and status commands. See script.hpp.
 #include "resources/commands/script.hpp"
 
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/one_shot.hpp"

@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_child.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 
 #include <fcntl.h>
 #include <grp.h>

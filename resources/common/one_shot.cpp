@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/guard/start_errors.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/login_sessions.hpp"
 #include "clusterd/platform/os/secret_file.hpp"

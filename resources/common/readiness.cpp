@@ -1,7 +1,7 @@
 #include "resources/common/readiness.hpp"
 
 #include "config/types.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/readiness_parts.hpp"

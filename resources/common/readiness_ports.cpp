@@ -2,8 +2,8 @@
 // health checks that are aimed at the resource itself.
 #include "clusterd/core/model/warm.hpp"
 #include "config/attributes.hpp"
+#include "config/text/values.hpp"
 #include "config/types.hpp"
-#include "config/values.hpp"
 #include "resources/common/readiness_parts.hpp"
 
 #include <fmt/format.h>

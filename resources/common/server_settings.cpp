@@ -2,7 +2,7 @@
 #include "resources/common/server_settings.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // The driver and the readiness check of <container>. podman and Docker take the same commands. See docs/types/container.md.
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_records.hpp"
 #include "resources/guests/guest_driver.hpp"

@@ -5,7 +5,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/net/neighbours.hpp"
 #include "clusterd/platform/net/subnets.hpp"
-#include "config/interfaces.hpp"
+#include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
 

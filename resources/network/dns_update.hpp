@@ -5,7 +5,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <string>
 #include <string_view>

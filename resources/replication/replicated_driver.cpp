@@ -1,7 +1,7 @@
 #include "resources/replication/replicated_driver.hpp"
 
 #include "config/attributes.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/server_process.hpp"

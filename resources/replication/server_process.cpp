@@ -1,7 +1,7 @@
 #include "resources/replication/server_process.hpp"
 
 #include "config/attributes.hpp"
-#include "config/replication.hpp"
+#include "config/resource_types/replication.hpp"
 #include "resources/common/one_shot.hpp"
 
 #include <random>

@@ -1,7 +1,7 @@
 // An export of the nfs-ganesha that runs on this node. See share_server.hpp.
 #include "resources/shares/share_server.hpp"
 
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "resources/shares/ganesha_bus.hpp"

@@ -1,7 +1,7 @@
 // An export of the kernel's NFS server. See share_server.hpp.
 #include "resources/shares/share_server.hpp"
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "resources/storage/fstab.hpp"
 #include "resources/shares/nfs_words.hpp"

@@ -2,8 +2,8 @@
 #include "resources/shares/nfs_words.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "config/shares.hpp"
-#include "config/values.hpp"
+#include "config/resource_types/shares.hpp"
+#include "config/text/values.hpp"
 #include "config/attributes.hpp"
 
 #include <fmt/format.h>

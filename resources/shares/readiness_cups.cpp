@@ -1,6 +1,6 @@
 // Whether this node's CUPS could serve a queue to the clients of the group.
 #include "config/attributes.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/common/server_settings.hpp"

@@ -1,7 +1,7 @@
 // Whether this node's NFS server could serve an export as the owner's does.
 #include "clusterd/platform/os/clock.hpp"
 #include "config/attributes.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/common/server_settings.hpp"

@@ -1,6 +1,6 @@
 // Whether this node's Samba could serve a share as the owner's does.
 #include "clusterd/platform/os/clock.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/common/server_settings.hpp"

@@ -7,7 +7,7 @@
 #include "resources/shares/share_server.hpp"
 
 #include "clusterd/platform/guard/client.hpp"
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/shares/samba_words.hpp"

@@ -1,7 +1,7 @@
 // See disk.hpp.
 #include "resources/storage/disk.hpp"
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "resources/storage/block_reader.hpp"
 #include "clusterd/platform/os/clock.hpp"

@@ -5,7 +5,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/mounts.hpp"
 #include "config/attributes.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 #include "resources/storage/missing_device.hpp"
 #include "resources/storage/mount_watch.hpp"
 #include "resources/storage/namespace_mounts.hpp"

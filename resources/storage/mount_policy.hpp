@@ -1,6 +1,6 @@
 // How the worker tells the filesystem driver what to do with a mount that the cluster did not make. The right action depends on
-// the decision, which drivers do not know. The worker (clusterd/programs/worker/managed_mounts.hpp) keeps one small file for each
-// filesystem in the run directory, and the driver (stray_mount.hpp) reads it when it finds such a mount.
+// the decision, which drivers do not know. The worker (clusterd/programs/worker/standby/managed_mounts.hpp) keeps one small file
+// for each filesystem in the run directory, and the driver (stray_mount.hpp) reads it when it finds such a mount.
 //
 // Header-only, because the worker does not link the drivers.
 #pragma once

@@ -1,6 +1,6 @@
 // On the standby: everything that could keep a filesystem from being mounted. On the owner: its UUID, and who owns its files.
 #include "config/attributes.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/storage/block_reader.hpp"

@@ -1,6 +1,6 @@
 // The readiness checks of <disk>, <filesystem> and <mirror>.
 #include "clusterd/platform/os/unique_fd.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/readiness_parts.hpp"

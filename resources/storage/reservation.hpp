@@ -10,7 +10,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
-#include "config/reservation_key.hpp"
+#include "config/resource_types/reservation_key.hpp"
 #include "resources/storage/multipath.hpp"
 
 #include <functional>

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
-#include "config/reservation_key.hpp"
+#include "config/resource_types/reservation_key.hpp"
 
 #include <string>
 #include <vector>

@@ -1,6 +1,6 @@
 // The driver and the readiness check of <lvm>. See docs/types/lvm.md.
 #include "clusterd/platform/os/mount_table.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/common/tool_driver.hpp"
 #include "resources/common/tool_records.hpp"

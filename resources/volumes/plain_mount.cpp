@@ -3,7 +3,7 @@
 
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
-#include "config/storage_rules.hpp"
+#include "config/resource_types/storage_rules.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/tool_driver.hpp"
 #include "resources/storage/fstab.hpp"

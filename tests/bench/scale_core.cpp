@@ -4,7 +4,7 @@
 #include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/decision.hpp"
 #include "clusterd/wire/report.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/wire/sync.hpp"
 #include "config/parse.hpp"
 

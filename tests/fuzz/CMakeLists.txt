@@ -18,7 +18,6 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/platform/net/echo clusterd/platform/net/neighbours clusterd/platform/net/netlink clusterd/adapters/api/request clusterd/adapters/link/address clusterd/adapters/link/session
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
       clusterd/adapters/quorum/s3_error clusterd/adapters/quorum/etcd/messages clusterd/adapters/store/record clusterd/platform/net/dns_answer
-      clusterd/programs/clusterctl/editing/addition clusterd/programs/clusterctl/editing/removal clusterd/programs/clusterctl/editing/xml_text
       resources/replication/redis/info resources/replication/redis/records
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
@@ -26,7 +25,7 @@ if(CLUSTERD_CORE_ONLY)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
   unity_sources(sources parsers ${sources})
   add_library(parsers STATIC ${sources})
-  target_link_libraries(parsers PUBLIC config wire PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
+  target_link_libraries(parsers PUBLIC config diagnosis PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
   target_link_libraries(parsers INTERFACE connections)
@@ -36,7 +35,7 @@ endif()
 if(CLUSTERD_FUZZ)
   add_custom_target(fuzz)
   # The core gets no coverage counters: it parses nothing, and they would slow the simulator down.
-  foreach(target config wire parsers)
+  foreach(target config wire diagnosis parsers)
     target_compile_options(${target} PRIVATE -fsanitize=fuzzer-no-link)
   endforeach()
 endif()
@@ -47,9 +46,6 @@ foreach(name IN LISTS targets)
   add_library(${name}_fuzz OBJECT ${name}_fuzz.cpp)
   target_link_libraries(${name}_fuzz PUBLIC parsers)
   if(name STREQUAL "setup_line" AND NOT CLUSTERD_CORE_ONLY)
-    target_link_libraries(${name}_fuzz PUBLIC clusterctlverbs)
-  endif()
-  if(name STREQUAL "config_edit" AND NOT CLUSTERD_CORE_ONLY)
     target_link_libraries(${name}_fuzz PUBLIC clusterctlverbs)
   endif()
   target_compile_options(${name}_fuzz PRIVATE -O0)

@@ -5,7 +5,7 @@
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <cstddef>
 #include <cstdint>

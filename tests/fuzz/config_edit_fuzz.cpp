@@ -1,8 +1,8 @@
 // Any valid configuration as the text that `clusterctl add` and `clusterctl remove` edit. The result is well-formed XML, and an
 // addition adds exactly one resource.
-#include "clusterd/programs/clusterctl/editing/edits.hpp"
+#include "config/edit/edits.hpp"
 #include "config/parse.hpp"
-#include "config/scan.hpp"
+#include "config/text/scan.hpp"
 
 #include <cstdlib>
 

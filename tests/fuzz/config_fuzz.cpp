@@ -1,7 +1,7 @@
 // libFuzzer's entry to the configuration: any bytes give a valid spec or problems, and nothing crashes, hangs or leaks.
-#include "config/advice.hpp"
+#include "config/advice/advice.hpp"
 #include "config/parse.hpp"
-#include "config/standard_text.hpp"
+#include "config/text/standard_text.hpp"
 
 #include <cstdio>
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // Any bytes as what an OCF agent prints as its meta-data: read or refused, never a crash.
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 
 #include <cstdlib>
 

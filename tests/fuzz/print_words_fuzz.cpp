@@ -1,6 +1,6 @@
 // Any bytes as what lpstat says, and as a queue's name and a device: read or refused, never a crash; what is accepted as a name or a device is
 // one word of a command.
-#include "config/printing.hpp"
+#include "config/resource_types/printing.hpp"
 #include "resources/shares/print_words.hpp"
 
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // Any bytes as a configuration, a message and a JSON document: redaction does not crash, and text without secrets is unchanged.
-#include "config/redact.hpp"
+#include "config/secrets/redact.hpp"
 
 #include <cstdint>
 #include <cstdlib>

@@ -1,5 +1,5 @@
 // Any bytes as a password, header or environment file: nothing crashes, and no line can carry a second header or variable.
-#include "config/secret_text.hpp"
+#include "config/secrets/secret_text.hpp"
 
 #include <cstdint>
 #include <cstdlib>

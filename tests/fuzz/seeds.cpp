@@ -9,7 +9,7 @@
 #include "clusterd/wire/host_message.hpp"
 #include "clusterd/wire/report.hpp"
 #include "clusterd/wire/seal.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/wire/sync.hpp"
 #include "tests/unit/wire/samples.hpp"
 

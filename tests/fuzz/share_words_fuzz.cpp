@@ -1,6 +1,6 @@
 // Any bytes as what testparm, smbstatus, smbcontrol and etab say, and as a share's attributes: read or refused, never a crash; and nothing that is
 // accepted as an option can end its line.
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "resources/shares/nfs_words.hpp"
 #include "resources/shares/samba_words.hpp"
 

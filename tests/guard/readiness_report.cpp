@@ -1,7 +1,7 @@
 // Prints what check-standby would report on this machine for each resource of a configuration. The tests with real volumes and
 // guests use it, because they run a single node, which is never the standby.
 #include "clusterd/platform/os/files.hpp"
-#include "config/depends.hpp"
+#include "config/builder/depends.hpp"
 #include "config/parse.hpp"
 #include "resources/common/readiness.hpp"
 

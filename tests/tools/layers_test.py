@@ -14,6 +14,7 @@ LAYERS = [
     ["clusterd/core/placement", "clusterd/core/copies"],
     ["clusterd/core/node"],
     ["clusterd/wire", "clusterd/simulation", "config"],
+    ["clusterd/diagnosis"],
     ["clusterd/platform/os"],
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard"],
     ["clusterd/platform/databases"],

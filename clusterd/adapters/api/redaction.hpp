@@ -3,7 +3,7 @@
 
 #include "clusterd/adapters/api/api.hpp"
 #include "clusterd/platform/loop/breather.hpp"
-#include "config/redact.hpp"
+#include "config/secrets/redact.hpp"
 
 namespace clusterd::api {
 

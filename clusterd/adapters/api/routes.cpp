@@ -1,7 +1,7 @@
 // Routes a request to the backend, the command log or an error that says what was expected.
 #include "clusterd/adapters/api/routes.hpp"
 
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <array>
 #include <cstdio>

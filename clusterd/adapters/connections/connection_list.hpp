@@ -1,7 +1,7 @@
 // The TCP connections that end on one virtual IP address, and the text in which a node tells its peer about them.
 #pragma once
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <cstdint>
 #include <optional>

@@ -4,12 +4,12 @@
 #include "clusterd/core/model/change.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
-#include "config/address_lists.hpp"
+#include "config/resource_types/address_lists.hpp"
 #include "config/attributes.hpp"
-#include "config/interfaces.hpp"
-#include "config/reservation_key.hpp"
+#include "config/text/interfaces.hpp"
+#include "config/resource_types/reservation_key.hpp"
 #include "config/types.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 

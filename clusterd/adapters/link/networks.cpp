@@ -6,7 +6,7 @@
 #include "clusterd/adapters/link/interfaces.hpp"
 #include "clusterd/adapters/link/neighbour_probe.hpp"
 #include "clusterd/adapters/link/pinger.hpp"
-#include "config/interfaces.hpp"
+#include "config/text/interfaces.hpp"
 
 #include <algorithm>
 

@@ -1,12 +1,12 @@
 // See text.hpp. The only file that knows prometheus-cpp: of it the values and the serializer (docs/internals/decisions/0016-prometheus-cpp.md).
 #include "clusterd/adapters/metrics/text.hpp"
 
-#include "clusterd/wire/causes.hpp"
-#include "clusterd/wire/diagnosis.hpp"
-#include "clusterd/wire/event_kinds.hpp"
-#include "clusterd/wire/replication_status.hpp"
+#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/diagnosis/diagnosis.hpp"
+#include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/wire/check_state.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>

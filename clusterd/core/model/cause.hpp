@@ -1,5 +1,5 @@
 // The causes that status can name. The order is the order of a diagnosis: a cause comes before everything that it can lead to.
-// wire/causes.cpp gives each one its code in the JSON. Only those codes are an interface; the numbers are not.
+// diagnosis/causes.cpp gives each one its code in the JSON. Only those codes are an interface; the numbers are not.
 #pragma once
 
 #include <cstdint>

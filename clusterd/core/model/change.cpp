@@ -19,7 +19,7 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
     }
 }
 
-// The driver of a virtual server applies changes of the real servers while it stays online (config/virtual_servers.hpp).
+// The driver of a virtual server applies changes of the real servers while it stays online (config/resource_types/virtual_servers.hpp).
 bool differ_only_in_real_servers(AttributeMap const& was, AttributeMap const& is) {
     auto const without_real_servers = [](AttributeMap::Map attributes) {
         std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server "); });

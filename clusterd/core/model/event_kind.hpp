@@ -1,5 +1,5 @@
 // What sort of thing an event tells of. A kind keeps its number and its name for ever: scripts, the journal (MESSAGE_ID) and docs/events.md
-// know it by them. What each means, and what to do: wire/event_kinds.cpp.
+// know it by them. What each means, and what to do: diagnosis/event_kinds.cpp.
 #pragma once
 
 #include <cstdint>

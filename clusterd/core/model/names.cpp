@@ -67,7 +67,7 @@ void collect_names(Dependency const& d, std::set<std::string>& into) {
     for (auto const& c : d.children) collect_names(c, into);
 }
 
-// "eth0", or "alpha=eth0 beta=ens18" (config/interfaces.hpp), as pairs of node and name. An empty node stands for both.
+// "eth0", or "alpha=eth0 beta=ens18" (config/text/interfaces.hpp), as pairs of node and name. An empty node stands for both.
 std::vector<std::pair<std::string_view, std::string_view>> interfaces_by_node(std::string_view text) {
     constexpr char const* blanks = " \t\r\n";
     if (text.find_first_of(blanks) == std::string_view::npos) return {{{}, text}};

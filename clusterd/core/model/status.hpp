@@ -97,7 +97,7 @@ struct FenceStatus {
     bool operator==(FenceStatus const&) const = default;
 };
 enum class Cause : std::uint8_t;  // See cause.hpp. It is opaque here so that a new cause recompiles little.
-// A warning with its cause. The diagnosis (wire/diagnosis.hpp) looks only at `cause`, never at the text.
+// A warning with its cause. The diagnosis (diagnosis/diagnosis.hpp) looks only at `cause`, never at the text.
 struct Warning {
     Cause cause{};
     std::string message;

@@ -155,7 +155,7 @@ void warn_of_this_node(Node::Impl const& n, Status& s) {
            "See 'clusterctl show timing'. Use faster storage, or increase the attribute 'permit' of <timing>.");
 }
 
-// The facts that the core knows. The shell adds those that come from its own observations (programs/worker/observations.hpp).
+// The facts that the core knows. The shell adds those that come from its own observations (programs/worker/api/observations.hpp).
 StatusFacts core_facts(Node::Impl const& n, Now now) {
     Membership const& m = n.membership;
     DecisionPtr const& stored = n.replication.stored();

@@ -1,7 +1,7 @@
 // See connection.hpp.
 #include "clusterd/platform/net/connection.hpp"
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
 #include <fmt/format.h>

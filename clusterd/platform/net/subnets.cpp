@@ -1,7 +1,7 @@
 // See subnets.hpp.
 #include "clusterd/platform/net/subnets.hpp"
 
-#include "config/interfaces.hpp"
+#include "config/text/interfaces.hpp"
 
 #include <algorithm>
 #include <tuple>

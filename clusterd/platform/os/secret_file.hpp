@@ -5,7 +5,7 @@
 
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
-#include "config/secret_text.hpp"
+#include "config/secrets/secret_text.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>

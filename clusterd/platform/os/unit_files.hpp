@@ -2,8 +2,8 @@
 //
 // A persistent drop-in gives the unit the condition that its resource's marker directory, under the run directory, is not empty.
 // The directory is empty after a boot. The service driver (unit_condition.hpp) writes the drop-in, and keeps the marker `started`
-// from the resource's start to its stop. The worker (clusterd/programs/worker/managed_units.hpp) keeps the marker `maintenance`
-// while an administrator may start the unit by hand, and removes the drop-ins of resources that are not configured.
+// from the resource's start to its stop. The worker (clusterd/programs/worker/standby/managed_units.hpp) keeps the marker
+// `maintenance` while an administrator may start the unit by hand, and removes the drop-ins of resources that are not configured.
 //
 // Header-only, because the worker does not link the drivers.
 #pragma once
@@ -21,7 +21,8 @@ namespace clusterd::unit_files {
 inline constexpr char const* started_marker = "started";
 inline constexpr char const* maintenance_marker = "maintenance";
 inline constexpr char const* drop_in_prefix = "zzz-clusterd-owner-";
-inline constexpr char const* shutdown_target = "clusterd-resources.target";  // see clusterd/programs/worker/unit_drop_ins.hpp
+inline constexpr char const* shutdown_target =
+    "clusterd-resources.target";  // see clusterd/programs/worker/standby/unit_drop_ins.hpp
 
 // systemd's directories for units: the persistent one, and the one that is used if that is read-only. Tests bring their own.
 inline std::array<std::filesystem::path, 2> unit_directories() {

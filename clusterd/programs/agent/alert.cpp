@@ -4,8 +4,8 @@
 #include "agents/curl.hpp"
 #include "agents/text.hpp"
 #include "clusterd/wire/api.hpp"
-#include "config/values.hpp"
-#include "config/words.hpp"
+#include "config/text/values.hpp"
+#include "config/text/words.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 

@@ -1,7 +1,7 @@
 // The agent host's checks: when each runs, and what is said where one doesn't come back. See host.hpp.
 #include "clusterd/programs/agent/host.hpp"
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "clusterd/platform/os/clock.hpp"
 

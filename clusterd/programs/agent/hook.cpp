@@ -1,7 +1,7 @@
 #include "clusterd/programs/agent/hook.hpp"
 
 #include "clusterd/platform/os/child_process.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 

@@ -4,7 +4,7 @@
 #include "agents/agent.hpp"
 #include "agents/text.hpp"
 #include "clusterd/platform/os/child_process.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "config/parse.hpp"
 #include "config/types.hpp"
 #include "clusterd/platform/os/clock.hpp"

@@ -1,6 +1,6 @@
 // clusterctl: reads the command line, runs the one verb that was asked for and answers with the contract's exit code.
-#include "clusterd/programs/clusterctl/output.hpp"
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 #include <cstdio>
 #include <cstring>

@@ -1,6 +1,6 @@
 #include "clusterd/programs/sentinel/directory.hpp"
 
-#include "clusterd/wire/diagnosis.hpp"
+#include "clusterd/diagnosis/diagnosis.hpp"
 
 #include <algorithm>
 

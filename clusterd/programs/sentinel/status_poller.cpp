@@ -1,8 +1,8 @@
 #include "clusterd/programs/sentinel/status_poller.hpp"
 
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/wire/api.hpp"
-#include "clusterd/wire/status.hpp"
 
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>

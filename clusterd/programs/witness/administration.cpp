@@ -4,8 +4,8 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/witness/certificates.hpp"
 #include "clusterd/programs/witness/directory.hpp"
-#include "clusterd/wire/status.hpp"
-#include "config/values.hpp"
+#include "clusterd/wire/rfc3339.hpp"
+#include "config/text/values.hpp"
 
 #include <boost/json.hpp>
 

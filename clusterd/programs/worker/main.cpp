@@ -5,13 +5,13 @@
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/worker/farewell/run.hpp"
-#include "clusterd/programs/worker/log.hpp"
-#include "clusterd/programs/worker/memory.hpp"
+#include "clusterd/programs/worker/history/log.hpp"
+#include "clusterd/programs/worker/permit/memory.hpp"
 #include "clusterd/programs/worker/worker.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/node_name.hpp"
 #include "config/parse.hpp"
-#include "config/standard_text.hpp"
+#include "config/text/standard_text.hpp"
 #include "config/types.hpp"
 
 #include <cstdio>

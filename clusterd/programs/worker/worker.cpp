@@ -4,7 +4,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "clusterd/programs/worker/memory.hpp"
+#include "clusterd/programs/worker/permit/memory.hpp"
 
 #include <cstdlib>
 

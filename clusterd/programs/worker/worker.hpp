@@ -5,13 +5,13 @@
 // resume from is in shared memory before an event's effects are performed, and they are performed in the order the core gave them.
 #pragma once
 
-#include "clusterd/programs/worker/client_connections.hpp"
+#include "clusterd/programs/worker/peer/client_connections.hpp"
 #include "clusterd/programs/worker/effect_runner.hpp"
-#include "clusterd/programs/worker/live_links.hpp"
-#include "clusterd/programs/worker/live_timing.hpp"
-#include "clusterd/programs/worker/managed_mounts.hpp"
-#include "clusterd/programs/worker/managed_units.hpp"
-#include "clusterd/programs/worker/worker_api.hpp"
+#include "clusterd/programs/worker/peer/live_links.hpp"
+#include "clusterd/programs/worker/configuration/live_timing.hpp"
+#include "clusterd/programs/worker/standby/managed_mounts.hpp"
+#include "clusterd/programs/worker/standby/managed_units.hpp"
+#include "clusterd/programs/worker/api/worker_api.hpp"
 
 #include <memory>
 #include <utility>

@@ -1,7 +1,7 @@
 // The attributes of a <redis> resource, and the configuration file that clusterd starts its server with.
 #pragma once
 
-#include "config/redis_slots.hpp"
+#include "config/resource_types/redis_slots.hpp"
 #include "resources/replication/redis/config_text.hpp"
 #include "resources/replication/server_process.hpp"
 

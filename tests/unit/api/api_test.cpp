@@ -1,7 +1,7 @@
 // The API as a client meets it: real requests over the real socket (libcurl), and what no client should send (raw bytes).
 #include "fake_daemon.hpp"
 
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <curl/curl.h>
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // clusterctl as a process against a fake daemon: exit codes, what goes to stdout and stderr, and the contract's JSON.
 #include "tool_process.hpp"
 
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // What clusterctl shows of replicated resources and clones, and what `clusterctl copy` asks before it gives a command.
-#include "clusterd/programs/clusterctl/why_text.hpp"
-#include "clusterd/wire/causes.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/diagnosis/status.hpp"
+#include "clusterd/programs/clusterctl/text/why_text.hpp"
 #include "tests/unit/api/fake_daemon.hpp"
 #include "tests/unit/api/tool_process.hpp"
 

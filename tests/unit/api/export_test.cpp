@@ -1,5 +1,5 @@
 // `clusterctl export pacemaker`. tests/system/exported_pacemaker runs an export under the real Pacemaker.
-#include "clusterd/programs/clusterctl/exporting/pacemaker_export.hpp"
+#include "config/export/pacemaker_export.hpp"
 #include "config/parse.hpp"
 
 #include <gmock/gmock.h>

@@ -1,5 +1,5 @@
 // The manual pages as man(1) shows them: no complaint, and every verb, option, element and attribute is there.
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "config/types.hpp"
 #include "tool_process.hpp"
 #include "tests/paths.hpp"

@@ -1,5 +1,5 @@
 // `plan` as the daemon answers it and as a person reads it.
-#include "clusterd/programs/clusterctl/plan_text.hpp"
+#include "clusterd/programs/clusterctl/text/plan_text.hpp"
 #include "tool_process.hpp"
 
 #include <gmock/gmock.h>

@@ -1,8 +1,8 @@
 // clusterctl acts on reason codes, passes them on as JSON and explains them. Only events of release 794f5ee are read by wording.
 #include "clusterd/core/model/catalogue.hpp"
-#include "clusterd/programs/clusterctl/event_meaning.hpp"
-#include "clusterd/programs/clusterctl/legacy_wording.hpp"
-#include "clusterd/programs/clusterctl/why_text.hpp"
+#include "clusterd/programs/clusterctl/client/event_meaning.hpp"
+#include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
+#include "clusterd/programs/clusterctl/text/why_text.hpp"
 #include "tests/unit/api/fake_daemon.hpp"
 #include "tests/unit/api/tool_process.hpp"
 

@@ -1,5 +1,5 @@
 // `clusterctl restart`: which commands it gives, and that the start follows the stop however the command ends.
-#include "clusterd/programs/clusterctl/restart_plan.hpp"
+#include "clusterd/programs/clusterctl/commands/restart_plan.hpp"
 #include "config/parse.hpp"
 #include "shop_daemon.hpp"
 

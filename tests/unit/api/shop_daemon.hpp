@@ -1,7 +1,7 @@
 // A fake daemon whose configuration matches its status, and a clusterctl that can reach nothing else.
 #pragma once
 
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "tool_process.hpp"
 
 #include <gmock/gmock.h>

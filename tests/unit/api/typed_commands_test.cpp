@@ -1,5 +1,5 @@
 // clusterctl as people type it: mistakes, habits from other tools, standard input, JSON errors and output that cannot be written.
-#include "clusterd/programs/clusterctl/output.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "shop_daemon.hpp"
 
 #include <boost/json.hpp>

@@ -1,6 +1,6 @@
 // The keys of `status --watch`: nothing is done without a yes, and what is done is about the line that is chosen.
-#include "clusterd/programs/clusterctl/watch.hpp"
-#include "clusterd/programs/clusterctl/status_text.hpp"
+#include "clusterd/programs/clusterctl/text/watch.hpp"
+#include "clusterd/programs/clusterctl/text/status_text.hpp"
 #include "fake_daemon.hpp"
 
 #include <gmock/gmock.h>

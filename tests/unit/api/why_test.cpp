@@ -1,5 +1,5 @@
 // `why` from a history as two nodes write it: which events are told, which one is called the decision, and what isn't.
-#include "clusterd/programs/clusterctl/why_text.hpp"
+#include "clusterd/programs/clusterctl/text/why_text.hpp"
 #include "fake_daemon.hpp"
 #include "tool_process.hpp"
 

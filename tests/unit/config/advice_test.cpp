@@ -1,6 +1,6 @@
 // Warnings about configurations that are valid, and <group order="listed">.
 #include "clusterd/core/model/protection.hpp"
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {

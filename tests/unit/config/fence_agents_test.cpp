@@ -1,6 +1,6 @@
 // Defaults and warnings that depend on a fence device's agent.
 #include "clusterd/core/model/fence_kind.hpp"
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {

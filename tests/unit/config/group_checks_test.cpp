@@ -1,5 +1,5 @@
 // The <health> and <hook> elements of a group, the attribute `with`, <api-address>, and GSS-TSIG.
-#include "config/advice.hpp"
+#include "config/advice/advice.hpp"
 #include "config/first_format.hpp"
 #include "config/with_defaults.hpp"
 #include "typed_files.hpp"

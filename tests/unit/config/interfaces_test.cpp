@@ -1,5 +1,5 @@
 // Interfaces that are left out or given per node, link-local addresses, and an address for each site.
-#include "config/interfaces.hpp"
+#include "config/text/interfaces.hpp"
 
 #include "clusterd/core/model/names.hpp"
 #include "config/first_format.hpp"

@@ -1,5 +1,5 @@
 // An OCF agent's meta-data, and what it says of a resource's parameters.
-#include "config/ocf_metadata.hpp"
+#include "config/resource_types/ocf_metadata.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

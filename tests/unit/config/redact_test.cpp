@@ -1,5 +1,5 @@
 // Secrets are removed from configurations and messages, and everything else stays as it is.
-#include "config/redact.hpp"
+#include "config/secrets/redact.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {

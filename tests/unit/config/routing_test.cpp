@@ -1,10 +1,10 @@
 // Lists of addresses, virtual MAC addresses, route types and virtual servers in a configuration.
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
-#include "config/address_lists.hpp"
-#include "config/depends.hpp"
+#include "config/builder/depends.hpp"
 #include "config/first_format.hpp"
-#include "config/virtual_servers.hpp"
+#include "config/resource_types/address_lists.hpp"
+#include "config/resource_types/virtual_servers.hpp"
 #include "tests/unit/config/files.hpp"
 
 #include <gmock/gmock.h>

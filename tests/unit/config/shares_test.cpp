@@ -1,5 +1,5 @@
 // <file-share>: names, options, export ids, and what `check` warns of.
-#include "config/shares.hpp"
+#include "config/resource_types/shares.hpp"
 #include "files.hpp"
 
 #include <gtest/gtest.h>

@@ -1,6 +1,6 @@
 // Other spellings of values, and the reasons given for those that cannot be accepted.
 #include "config/node_name.hpp"
-#include "config/words.hpp"
+#include "config/text/words.hpp"
 #include "typed_files.hpp"
 
 namespace clusterd::test {

@@ -1,7 +1,7 @@
 // cluster.xsd, the table of types.hpp and the defaults of Spec say the same.
 #include "config/show.hpp"
 #include "config/types.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 #include "files.hpp"
 #include "tests/paths.hpp"
 

@@ -1,8 +1,8 @@
 // Assertions for the tests of files as people save and type them.
 #pragma once
 
-#include "config/advice.hpp"
-#include "config/standard_text.hpp"
+#include "config/advice/advice.hpp"
+#include "config/text/standard_text.hpp"
 #include "files.hpp"
 
 #include <gmock/gmock.h>

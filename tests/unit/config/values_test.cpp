@@ -1,9 +1,9 @@
 // Values, words, dependencies and near names, each by itself.
-#include "config/values.hpp"
-#include "config/depends.hpp"
-#include "config/nearest.hpp"
-#include "config/secrets.hpp"
-#include "config/words.hpp"
+#include "config/text/values.hpp"
+#include "config/builder/depends.hpp"
+#include "config/advice/nearest.hpp"
+#include "config/secrets/secrets.hpp"
+#include "config/text/words.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

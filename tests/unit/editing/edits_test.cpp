@@ -1,5 +1,5 @@
 // What `clusterctl add` and `clusterctl remove` do to a configuration's text.
-#include "clusterd/programs/clusterctl/editing/edits.hpp"
+#include "config/edit/edits.hpp"
 
 #include "config/parse.hpp"
 

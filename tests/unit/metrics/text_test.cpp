@@ -1,7 +1,7 @@
 // What a node tells Prometheus: valid, complete, and what page, alert rules and dashboard say there is.
 #include "clusterd/adapters/metrics/text.hpp"
 
-#include "clusterd/wire/event_kinds.hpp"
+#include "clusterd/diagnosis/event_kinds.hpp"
 #include "tests/paths.hpp"
 
 #include <gtest/gtest.h>

@@ -1,8 +1,8 @@
 // The diagnosis of a status: which cause comes first, and when the dangerous commands are mentioned.
-#include "clusterd/wire/diagnosis.hpp"
+#include "clusterd/diagnosis/diagnosis.hpp"
 
-#include "clusterd/wire/causes.hpp"
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/causes.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "tests/paths.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // The glossary is complete, and docs/messages.md and the table in docs/diagnosis.md are generated from it.
-#include "clusterd/wire/glossary.hpp"
+#include "clusterd/diagnosis/glossary.hpp"
 
-#include "clusterd/wire/causes.hpp"
+#include "clusterd/diagnosis/causes.hpp"
 #include "tests/unit/wire/generated_page.hpp"
 
 #include <gmock/gmock.h>

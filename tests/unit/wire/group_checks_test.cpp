@@ -1,7 +1,7 @@
 // The results of a group's checks in reports and in the status document, and the frame that runs a hook.
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/wire/host_message.hpp"
 #include "clusterd/wire/report.hpp"
-#include "clusterd/wire/status.hpp"
 
 #include <gtest/gtest.h>
 

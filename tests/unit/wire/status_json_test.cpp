@@ -1,5 +1,5 @@
 // The status document is a contract: the whole of one is held against its text, read back, and every field of it made wrong.
-#include "clusterd/wire/status.hpp"
+#include "clusterd/diagnosis/status.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

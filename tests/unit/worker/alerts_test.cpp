@@ -1,5 +1,5 @@
 // Who is told of what, when it is tried again, and that failing alerts breed none.
-#include "clusterd/programs/worker/alerts.hpp"
+#include "clusterd/programs/worker/history/alerts.hpp"
 
 #include <gtest/gtest.h>
 #include <map>

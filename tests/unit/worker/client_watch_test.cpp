@@ -1,5 +1,5 @@
 // Who asks after a move or failover, and from when to when clients count as without an answer. Against real sockets on the loopback.
-#include "clusterd/programs/worker/client_watch.hpp"
+#include "clusterd/programs/worker/history/client_watch.hpp"
 
 #include "clusterd/adapters/link/address.hpp"
 #include "clusterd/platform/loop/loop_asio.hpp"

@@ -1,4 +1,4 @@
-#include "clusterd/programs/worker/clock_rate.hpp"
+#include "clusterd/programs/worker/peer/clock_rate.hpp"
 
 #include <gtest/gtest.h>
 

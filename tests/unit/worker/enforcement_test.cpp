@@ -1,6 +1,6 @@
 // The order in which a permit and an emergency stop take effect, and the states of the gate and the watchdog. The guard is a test
 // double. The gate has an invalid table name, so it fails before it reaches the kernel; tests/lab covers a real one.
-#include "clusterd/programs/worker/enforcement.hpp"
+#include "clusterd/programs/worker/permit/enforcement.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "tests/unit/quorum/queue_loop.hpp"

@@ -1,6 +1,6 @@
 // Every order of steps of a change of the key: two nodes with their key files and their parts of the quorum disk, messages that are lost,
 // crashes at any step, both operators at once. Explored to the end with the functions that the daemon runs.
-#include "clusterd/programs/worker/key_change.hpp"
+#include "clusterd/programs/worker/peer/key_change.hpp"
 
 #include <gtest/gtest.h>
 

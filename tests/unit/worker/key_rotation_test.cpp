@@ -2,7 +2,7 @@
 #include "clusterd/adapters/link/link.hpp"
 #include "clusterd/adapters/link/replica.hpp"
 #include "clusterd/platform/os/key_file.hpp"
-#include "clusterd/programs/worker/key_change.hpp"
+#include "clusterd/programs/worker/peer/key_change.hpp"
 #include "tests/unit/link/pair.hpp"
 #include "tests/unit/link/test_loop.hpp"
 #include "tests/unit/quorum/support.hpp"

@@ -1,5 +1,5 @@
 // The worker's log where nobody takes it: the loop goes on.
-#include "clusterd/programs/worker/log.hpp"
+#include "clusterd/programs/worker/history/log.hpp"
 #include "clusterd/platform/loop/loop_asio.hpp"
 
 #include <gmock/gmock.h>

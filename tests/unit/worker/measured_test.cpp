@@ -1,5 +1,5 @@
 // What a pair's own time lines say about how long things take.
-#include "clusterd/programs/worker/measured.hpp"
+#include "clusterd/programs/worker/history/measured.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Two nodes look at the quorum disk that is to come, each with a real file.
-#include "clusterd/programs/worker/next_disk.hpp"
+#include "clusterd/programs/worker/votes/next_disk.hpp"
 #include "tests/unit/link/test_loop.hpp"
 #include "tests/unit/quorum/support.hpp"
 

@@ -1,7 +1,7 @@
 // The workers' text messages. Their bytes are those of release 0.1.0, because the peer may run it.
-#include "clusterd/programs/worker/peer_messages.hpp"
+#include "clusterd/programs/worker/peer/peer_messages.hpp"
 
-#include "clusterd/programs/worker/mixed_versions.hpp"
+#include "clusterd/programs/worker/peer/mixed_versions.hpp"
 #include "clusterd/wire/key_news.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // What the worker keeps for people: configurations that counted, failovers with what clients had of them. On two nodes, over restarts.
 #include "clusterd/core/model/catalogue.hpp"
-#include "clusterd/programs/worker/history.hpp"
-#include "clusterd/programs/worker/revisions.hpp"
+#include "clusterd/programs/worker/history/history.hpp"
+#include "clusterd/programs/worker/configuration/revisions.hpp"
 #include "tests/unit/quorum/queue_loop.hpp"
 #include "tests/unit/quorum/support.hpp"
 

@@ -1,6 +1,6 @@
 // What check-standby concludes from both nodes' reports and from the decision, and what the worker allows for stray mounts.
-#include "clusterd/programs/worker/takeover_rules.hpp"
-#include "clusterd/programs/worker/managed_mounts.hpp"
+#include "clusterd/programs/worker/standby/takeover_rules.hpp"
+#include "clusterd/programs/worker/standby/managed_mounts.hpp"
 #include "tests/hand_built_types.hpp"
 #include "tests/unit/link/test_loop.hpp"
 #include "tests/unit/quorum/support.hpp"

@@ -1,5 +1,5 @@
 // When a node restores its own access to shared storage.
-#include "clusterd/programs/worker/unfencing.hpp"
+#include "clusterd/programs/worker/votes/unfencing.hpp"
 #include "tests/hand_built_types.hpp"
 
 #include <gmock/gmock.h>

@@ -1,7 +1,7 @@
 // Which units a shutdown keeps running, and for how long the guard waits. tests/system/shutdown.py reboots a real systemd.
-#include "clusterd/programs/worker/unit_drop_ins.hpp"
+#include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
 
-#include "clusterd/programs/worker/pending_stops.hpp"
+#include "clusterd/programs/worker/permit/pending_stops.hpp"
 
 #include <gtest/gtest.h>
 

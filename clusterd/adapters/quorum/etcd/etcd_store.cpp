@@ -4,7 +4,7 @@
 #include "clusterd/adapters/quorum/http_store.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
 #include <atomic>

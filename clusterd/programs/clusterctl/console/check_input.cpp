@@ -1,14 +1,14 @@
-#include "clusterd/programs/clusterctl/change_text.hpp"
+#include "clusterd/diagnosis/status.hpp"
+#include "clusterd/programs/clusterctl/cli/failure.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
-#include "clusterd/programs/clusterctl/daemon.hpp"
-#include "clusterd/programs/clusterctl/failure.hpp"
-#include "clusterd/programs/clusterctl/input_file.hpp"
-#include "clusterd/programs/clusterctl/output.hpp"
-#include "clusterd/wire/status.hpp"
-#include "config/advice.hpp"
+#include "clusterd/programs/clusterctl/text/change_text.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
+#include "config/advice/advice.hpp"
 #include "config/parse.hpp"
-#include "config/redact.hpp"
-#include "config/standard_text.hpp"
+#include "config/secrets/redact.hpp"
+#include "config/text/standard_text.hpp"
 
 #include <fmt/format.h>
 

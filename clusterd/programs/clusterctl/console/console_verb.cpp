@@ -1,7 +1,7 @@
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
 
 #include <arpa/inet.h>
 #include <unistd.h>

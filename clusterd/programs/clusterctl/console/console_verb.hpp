@@ -1,7 +1,7 @@
 // `clusterctl console`: the web console, with the caller's rights.
 #pragma once
 
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool {
 

@@ -2,12 +2,12 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/commands/input_file.hpp"
 #include "clusterd/programs/clusterctl/importing/running_pacemaker.hpp"
-#include "clusterd/programs/clusterctl/input_file.hpp"
-#include "clusterd/programs/clusterctl/output.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/import/statement.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -1,7 +1,7 @@
 // `clusterctl import`: translates a keepalived or Pacemaker configuration (config/import), and writes its secret files.
 #pragma once
 
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool {
 

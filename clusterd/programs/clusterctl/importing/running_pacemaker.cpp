@@ -1,9 +1,9 @@
 #include "clusterd/programs/clusterctl/importing/running_pacemaker.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/programs/clusterctl/child_program.hpp"
-#include "clusterd/programs/clusterctl/tool.hpp"
-#include "config/values.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "config/text/values.hpp"
 
 #include <map>
 

@@ -2,7 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "config/spelling.hpp"
+#include "config/text/spelling.hpp"
 #include "config/types.hpp"
 
 #include <fmt/format.h>

@@ -3,7 +3,7 @@
 
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/spec.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <optional>
 #include <string>

@@ -2,8 +2,8 @@
 #include "clusterd/programs/clusterctl/setup/dialog.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/programs/clusterctl/daemon.hpp"
-#include "clusterd/programs/clusterctl/output.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/text/output.hpp"
 
 #include <poll.h>
 #include <termios.h>

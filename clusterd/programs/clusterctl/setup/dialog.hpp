@@ -2,7 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
-#include "clusterd/programs/clusterctl/terminal.hpp"
+#include "clusterd/programs/clusterctl/text/terminal.hpp"
 
 #include <cstdio>
 #include <functional>

@@ -3,7 +3,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"

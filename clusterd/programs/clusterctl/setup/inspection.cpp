@@ -8,12 +8,12 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
-#include "clusterd/programs/clusterctl/child_program.hpp"
+#include "clusterd/programs/clusterctl/commands/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/programs/clusterctl/setup/unit_inspection.hpp"
 #include "clusterd/revision.hpp"
 #include "clusterd/wire/disk.hpp"
-#include "config/secret_text.hpp"
+#include "config/secrets/secret_text.hpp"
 
 #include <fmt/format.h>
 #include <sodium.h>

@@ -1,5 +1,7 @@
 // Carries out the plan, tests the new pair, and undoes everything if a step fails. See session.hpp.
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/diagnosis/diagnosis.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
@@ -7,9 +9,7 @@
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
-#include "clusterd/wire/diagnosis.hpp"
 #include "clusterd/wire/key.hpp"
-#include "clusterd/wire/status.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/machine.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 // The proposals of plan.hpp for names and timing, the fence devices, and the comparison with an existing cluster.
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 
-#include "config/spelling.hpp"
+#include "config/text/spelling.hpp"
 
 #include <fmt/format.h>
 

@@ -1,8 +1,8 @@
 // The network part of plan.hpp: the virtual address's interfaces, the links and the service's port.
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 
-#include "config/interfaces.hpp"
 #include "config/parse.hpp"
+#include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -3,7 +3,7 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
-#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"

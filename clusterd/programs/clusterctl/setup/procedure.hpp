@@ -1,8 +1,8 @@
 // The order of setup's phases, and what setup prints before and after the changes.
 #pragma once
 
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
-#include "clusterd/programs/clusterctl/tool.hpp"
 
 namespace clusterd::tool::setup {
 

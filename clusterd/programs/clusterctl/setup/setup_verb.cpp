@@ -1,7 +1,7 @@
 // The options of `clusterctl setup` and `clusterctl join`, and the command `join`. See setup_verb.hpp.
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 
-#include "clusterd/programs/clusterctl/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/setup/helper.hpp"
 #include "clusterd/programs/clusterctl/setup/procedure.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"

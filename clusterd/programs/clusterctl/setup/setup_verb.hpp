@@ -1,7 +1,7 @@
 // `clusterctl setup` and `clusterctl join`: from two bare machines to a tested pair. docs/setup.md describes both commands.
 #pragma once
 
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool::setup {
 

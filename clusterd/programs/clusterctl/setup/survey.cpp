@@ -3,7 +3,7 @@
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
-#include "config/advice.hpp"
+#include "config/advice/advice.hpp"
 
 #include <fmt/format.h>
 

@@ -2,7 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 
 #include "clusterd/core/model/text.hpp"
-#include "clusterd/programs/clusterctl/child_program.hpp"
+#include "clusterd/programs/clusterctl/commands/child_program.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 #include <map>
 

@@ -5,7 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
-#include "config/values.hpp"
+#include "config/text/values.hpp"
 
 #include <pwd.h>
 #include <sys/stat.h>

@@ -2,9 +2,9 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/clusterctl/child_program.hpp"
-#include "clusterd/programs/clusterctl/input_file.hpp"
-#include "clusterd/programs/clusterctl/terminal.hpp"
+#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/programs/clusterctl/commands/input_file.hpp"
+#include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/console/api/json.hpp"
 
 #include <fmt/format.h>

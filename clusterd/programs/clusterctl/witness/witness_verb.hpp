@@ -1,7 +1,7 @@
 // `clusterctl witness`: sets up and runs clusterd's own witness. The program clusterd-witness does the work.
 #pragma once
 
-#include "clusterd/programs/clusterctl/tool.hpp"
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool {
 

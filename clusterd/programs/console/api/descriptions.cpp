@@ -1,7 +1,7 @@
 #include "clusterd/programs/console/api/descriptions.hpp"
 
+#include "clusterd/diagnosis/glossary.hpp"
 #include "clusterd/programs/console/api/json.hpp"
-#include "clusterd/wire/glossary.hpp"
 #include "config/types.hpp"
 
 namespace clusterd::console {

@@ -4,7 +4,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
-#include "clusterd/programs/worker/local_network.hpp"
+#include "clusterd/programs/worker/configuration/local_network.hpp"
 
 #include <linux/netfilter.h>
 #include <algorithm>

@@ -8,9 +8,9 @@
 #include "clusterd/core/membership/farewell.hpp"
 #include "clusterd/platform/loop/loop_asio.hpp"
 #include "clusterd/platform/os/key_file.hpp"
-#include "clusterd/programs/worker/config_reader.hpp"
+#include "clusterd/programs/worker/configuration/config_reader.hpp"
 #include "clusterd/programs/worker/farewell/remains.hpp"
-#include "clusterd/programs/worker/log.hpp"
+#include "clusterd/programs/worker/history/log.hpp"
 #include "config/node_name.hpp"
 
 #include <fcntl.h>

@@ -1,0 +1,216 @@
+// Diagnoses groups and resources.
+#include "clusterd/diagnosis/diagnosis_parts.hpp"
+#include "clusterd/diagnosis/status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::diagnosing {
+namespace {
+
+// The end of a sentence that tells until when earlier failures count against a limit.
+std::string counting_until(Findings const& found, std::vector<std::int64_t> const& times) {
+    if (times.empty()) return {};
+    if (times.size() == 1) return "; this failure counts against the limit until " + found.time(times.front());
+    return fmt::format("; the first failure counts against the limit until {}, and the last failure until {}",
+                       found.time(times.front()), found.time(times.back()));
+}
+
+class GroupExaminer {
+public:
+    GroupExaminer(Findings& found, GroupStatus const& group) : found_(found), group_(group) {}
+
+    void examine() {
+        examine_policy();
+        for (auto const& check : group_.checks) examine_check(check);
+        // Without a permit or without the owner, nothing is known of the resources, and another finding explains why.
+        bool const owner_lost = group_.owner == other(found_.status.self) && found_.status.role != Role::joined;
+        bool const unknowable = owner_lost || !holds_permit(found_.status) || found_.has(Cause::starting);
+        bool explained = false;
+        for (auto const& resource : group_.resources) {
+            bool const stuck = resource.report.state == ResourceState::failed || (resource.report.blocked && group_.wanted_online);
+            bool const not_promoted = examine_copies(found_, resource.name);
+            if (stuck || (!unknowable && !not_promoted)) examine_resource(resource);
+            examine_clone(resource);
+            explained = explained || stuck || not_promoted;
+        }
+        if (!is_amiss(group_) || explained || !holds_permit(found_.status) || found_.has(Cause::starting)) return;
+        if (owner_lost) return report_not_taken_over();
+        auto const held = std::ranges::find_if(group_.resources, &ResourceStatus::held_offline);
+        if (held != group_.resources.end()) return report_held_offline(*held);
+        report_offline();
+    }
+
+private:
+    // `what` is the summary, and it begins the message.
+    void add(Cause cause, std::string const& what, std::string const& rest, std::string next = {},
+             ResourceStatus const* resource = nullptr) {
+        if (!found_.has_room_for(cause)) return;
+        StatusFinding& finding = found_.add(cause, what + rest, std::move(next));
+        finding.summary = what;
+        finding.group = group_.name;
+        if (resource != nullptr) finding.resource = resource->name;
+    }
+
+    void report_not_taken_over() {
+        add(Cause::group_offline, group_.name + " has not been taken over",
+            fmt::format(" from {}, so its state is unknown.", found_.peer.name),
+            fmt::format("A takeover follows automatically if {} has stopped and the group is allowed to run on this node. If no "
+                        "takeover follows: clusterctl why {}",
+                        found_.peer.name, group_.name));
+    }
+
+    std::string how_to_start() const {
+        if (group_.maintenance_until != 0) return "clusterd starts nothing in this group until the maintenance ends.";
+        return "To start the whole group: clusterctl online " + group_.name;
+    }
+
+    void report_held_offline(ResourceStatus const& first) {
+        auto const others = static_cast<std::size_t>(std::ranges::count_if(group_.resources, &ResourceStatus::held_offline)) - 1;
+        add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
+            fmt::format(": an operator's command keeps {}{} offline.", first.name,
+                        others == 0 ? "" : " and " + counted(others, "other resource")),
+            "'clusterctl events' shows who gave the command. " + how_to_start());
+    }
+
+    void report_offline() {
+        add(Cause::group_offline, fmt::format("{} is {}", group_.name, spell(group_.state)),
+            fmt::format(", but it should be online{}.", group_.cause.empty() ? "" : " (last change: " + group_.cause + ")"),
+            fmt::format("See what happened with 'clusterctl why {}'. {}", group_.name, how_to_start()));
+    }
+
+    void examine_policy() {
+        std::string const& name = group_.name;
+        if (group_.maintenance_until != 0) {
+            bool const endless = group_.maintenance_until == maintenance_without_end;
+            add(Cause::maintenance, name + " is in maintenance",
+                (endless ? "" : " until " + found_.time(group_.maintenance_until)) + ": failed resources are not restarted.",
+                "When your maintenance work is done: clusterctl maintenance off " + name);
+        }
+        if (!group_.note.empty() && found_.has_room_for(Cause::group_held)) {
+            StatusFinding& finding = found_.add(Cause::group_held, group_.note);
+            finding.summary = name + " stays on its node for now";
+            finding.group = name;
+        }
+        if (group_.failover_limit <= 0 || group_.failovers_in_window <= 0) return;
+        std::string const until = counting_until(found_, group_.failovers_until);
+        if (group_.failover_backoff) {
+            add(Cause::recent_failovers, name + " failed over",
+                fmt::format(" {} recently{}.", counted(static_cast<std::size_t>(group_.failovers_in_window), "time"), until));
+        } else if (group_.failovers_in_window >= group_.failover_limit) {
+            add(Cause::failover_limit,
+                fmt::format("{} has reached its limit of {}", name,
+                            counted(static_cast<std::size_t>(group_.failover_limit), "failover")),
+                " and will not move after another failure" + until + ".", "To allow failovers again: clusterctl reset " + name);
+        } else {
+            add(Cause::recent_failovers, name + " failed over",
+                fmt::format(" {} recently (the limit is {}){}.",
+                            counted(static_cast<std::size_t>(group_.failovers_in_window), "time"), group_.failover_limit, until));
+        }
+    }
+
+    void examine_check(GroupCheckStatus const& check) {
+        for (auto const node : {NodeIndex::a, NodeIndex::b}) {
+            auto const& result = check.nodes[at(node)];
+            if (!result || !group_.wanted_online || result->settling) continue;
+            if (result->state != CheckState::failing && result->state != CheckState::unknown) continue;
+            add(group_.owner == node ? Cause::group_check_failing : Cause::standby_check_failing,
+                fmt::format("check {} of {} {} on {}", check.label, group_.name,
+                            result->state == CheckState::failing ? "is failing" : "has no result",
+                            found_.status.nodes[at(node)].name),
+                fmt::format(" since {}: {}", found_.time(result->since_wall_ms), result->message));
+        }
+    }
+
+    std::string advice_for_failure(ResourceStatus const& resource) const {
+        if (group_.maintenance_until != 0)
+            return "The resource is started again when you run: clusterctl maintenance off " + group_.name;
+        std::int64_t const retry = resource.report.retry_wall_ms;
+        return (retry > 0 ? "The next attempt to start the resource is at " + found_.time(retry) + ". " : "") +
+               "After fixing the cause, start the resource: clusterctl reset " + resource.name;
+    }
+
+    void examine_state(ResourceStatus const& resource) {
+        ResourceReport const& report = resource.report;
+        std::string const& name = resource.name;
+        std::string const why = report.message.empty() ? "" : ": " + report.message;
+        if (report.blocked && group_.wanted_online) {
+            add(Cause::resource_waiting, name + " is waiting" + why, "", {}, &resource);
+        } else if (report.state == ResourceState::failed) {
+            add(Cause::resource_failed, name + " failed", why, advice_for_failure(resource), &resource);
+        } else if (report.state == ResourceState::unknown && group_.wanted_online) {
+            add(Cause::resource_unknown, name + " is in an unknown state", why, {}, &resource);
+        } else if (report.health != Health::ok && report.health != Health::none) {
+            add(Cause::resource_unhealthy, fmt::format("{}'s health is {}", name, spell(report.health)), why, {}, &resource);
+        } else if (!report.message.empty()) {
+            add(Cause::resource_message, name, why, {}, &resource);
+        }
+    }
+
+    void examine_resource(ResourceStatus const& resource) {
+        examine_state(resource);
+        if (resource.report.restarts_in_window > 0 && found_.has_room_for(Cause::resource_restarted)) {
+            auto const restarts = static_cast<std::size_t>(resource.report.restarts_in_window);
+            std::string const until =
+                resource.restarts_until.size() == restarts ? counting_until(found_, resource.restarts_until) : "";
+            add(Cause::resource_restarted, fmt::format("{} was restarted {} recently", resource.name, counted(restarts, "time")),
+                until + ".",
+                fmt::format("See the service's own log. To clear the restart count: clusterctl reset {}", resource.name),
+                &resource);
+        }
+        if (resource.stale_ms > 0) {
+            add(Cause::resource_stale, resource.name + " was last reported " + age_text(resource.stale_ms) + " ago", ".", {},
+                &resource);
+        }
+    }
+
+    void examine_clone(ResourceStatus const& resource) {
+        if (!resource.on_standby || !group_.owner || resource.on_standby->state != ResourceState::failed) return;
+        std::string const& node = found_.status.nodes[at(other(*group_.owner))].name;
+        std::string const& message = resource.on_standby->message;
+        add(Cause::standby_not_ready, fmt::format("{} failed on the standby node {}", resource.name, node),
+            message.empty() ? "." : ": " + message,
+            "After fixing the cause, you can start the resource at once: clusterctl reset " + resource.name, &resource);
+    }
+
+    Findings& found_;
+    GroupStatus const& group_;
+};
+
+void examine_replicas(Findings& found) {
+    for (auto const& [mirror, old] : found.status.old_copies) {
+        std::string const& node = found.status.nodes[at(old.node)].name;
+        NodeStatus const& newer = found.status.nodes[at(other(old.node))];
+        bool const gone = newer.state == NodeState::down || newer.state == NodeState::unknown;
+        StatusFinding& finding = found.add(
+            Cause::outdated_replica,
+            fmt::format("The replica of {} on {} has been outdated since {}. The later writes of {} are missing, so the group that "
+                        "uses the replica cannot run on {}.",
+                        mirror, node, found.time(old.since_wall_ms), newer.name, node),
+            gone ? fmt::format("Start {} again. If that node's data is permanently lost: clusterctl mirror accept-loss {}",
+                               newer.name, mirror)
+                 : "This warning ends when DRBD has resynchronised the replica. To check: clusterctl check-standby");
+        finding.node = node;
+        if (gone) finding.severity = Severity::error;
+    }
+}
+
+}  // namespace
+
+void examine_groups(Findings& found) {
+    Status const& status = found.status;
+    if (status.confirm_until != 0) {
+        bool const maintained =
+            std::ranges::any_of(status.groups, [](GroupStatus const& group) { return group.maintenance_until != 0; });
+        found.add(Cause::config_unconfirmed,
+                  fmt::format(
+                      "The configuration (revision {}) will be rolled back at {} unless you confirm the configuration.{}",
+                      status.origin.revision, found.time(status.confirm_until),
+                      maintained ? " A rollback that must stop a resource in maintenance waits until the maintenance ends." : ""));
+    }
+    examine_replicas(found);
+    for (auto const& group : status.groups) GroupExaminer(found, group).examine();
+}
+
+}  // namespace clusterd::diagnosing

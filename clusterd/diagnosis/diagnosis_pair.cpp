@@ -1,0 +1,218 @@
+// Diagnoses the two nodes and their links, and explains why this node has no permit.
+//
+// `quorum force` causes split brain if the peer is running. It is therefore mentioned only if there is no sign of the peer, on the
+// links or on the quorum disk, and if this node has the cluster's state but no other way to a permit.
+#include "clusterd/diagnosis/diagnosis_parts.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::diagnosing {
+namespace {
+
+std::string heartbeat_text(std::int64_t ms) {
+    return ms < 0 ? "no heartbeat yet" : "last heartbeat " + age_text(ms) + " ago";
+}
+
+std::string link_advice(Findings const& found) {
+    return fmt::format("the cables, switches and firewalls between the nodes (UDP and TCP port {})", found.facts.port);
+}
+
+bool force_is_an_option(Findings const& found) {
+    StatusFacts const& facts = found.facts;
+    if (found.peer_heard() || facts.peer_rejected || facts.peer_writes_slot || facts.peer_outlived_links) return false;
+    if (!facts.has_state || facts.starting || std::ranges::any_of(found.peer.links, &LinkStatus::up)) return false;
+    // The other faults of a disk mean a wrong key or a wrong disk, or they pass after a wait.
+    bool const disk_is_lost = facts.disk_fault == DiskFault::unreachable || facts.disk_fault == DiskFault::no_vote;
+    return facts.vote_returned || found.status.quorum.state != QuorumState::failed || disk_is_lost;
+}
+
+std::string force_advice(Findings const& found) {
+    std::string const& peer = found.peer.name;
+    if (found.facts.peer_outlived_links)
+        return fmt::format(" {} was still running after the links failed, so check that node first.", peer);
+    if (!force_is_an_option(found)) return {};
+    return fmt::format(
+        " {0} may still be running the groups. Run the following command only if you have made sure that {0} is powered off: "
+        "clusterctl quorum force",
+        peer);
+}
+
+void report_split(Findings& found) {
+    std::string const& peer = found.peer.name;
+    auto const& slot = found.status.quorum.slots[at(other(found.status.self))];
+    std::string effect = "No group can fail over to the other node.";
+    if (!holds_permit(found.status)) {
+        bool const peer_won = slot && slot->state == Role::alone;
+        effect = peer_won ? fmt::format("{} holds the {} and runs the groups, so this node runs nothing.", peer, found.third_vote())
+                          : fmt::format("Neither node holds the {} yet.", found.third_vote());
+    }
+    found.add(Cause::split,
+              fmt::format("{} is running and writes to the {}, but that node's heartbeats do not arrive on any link ({}). {}", peer,
+                          found.third_vote(), heartbeat_text(last_heartbeat_ms(found.peer)), effect),
+              fmt::format("Check {}. The nodes rejoin automatically.", link_advice(found)));
+}
+
+void report_silent_peer(Findings& found) {
+    std::string const& peer = found.peer.name;
+    StatusFacts const& facts = found.facts;
+    if (facts.peer_rejected) {
+        found
+            .add(Cause::peer_rejected,
+                 fmt::format("Packets arrive from the address of {}, but this node rejects the packets.", peer),
+                 "Check that both nodes have the same key file, cluster name and links. Also check that the node names differ.")
+            .summary = fmt::format("the heartbeats of {} are rejected", peer);
+    } else if (facts.peer_writes_slot) {
+        report_split(found);
+    } else if (facts.peer_stopped_wall_ms != 0) {
+        std::string const what = fmt::format("{} was stopped by an operator at {}", peer, found.time(facts.peer_stopped_wall_ms));
+        found
+            .add(Cause::peer_stopped,
+                 what + " (systemctl stop, a reboot or a shutdown). Until that node is back, nothing can fail over to that node.",
+                 fmt::format("When your maintenance work is done, run on {}: systemctl start clusterd", peer))
+            .summary = what;
+    } else {
+        std::string const what = peer + (found.peer.state == NodeState::down ? " is down" : " does not respond");
+        found
+            .add(Cause::peer_down,
+                 fmt::format("{} ({}): nothing can fail over to that node.", what, heartbeat_text(last_heartbeat_ms(found.peer))),
+                 fmt::format(
+                     "Check that {} has power, and run 'systemctl status clusterd' on that node. If clusterd is running, check {}.",
+                     peer, link_advice(found)))
+            .summary = what;
+    }
+    found.all.back().node = peer;
+}
+
+void report_no_quorum(Findings& found) {
+    std::string const& peer = found.peer.name;
+    std::string const what =
+        found.self.name + " has no permit to run resources and runs nothing: this node needs the other node " + peer;
+    if (found.status.quorum.tiebreaker.kind != TiebreakerSpec::Kind::none) {
+        if (found.has(Cause::fencing)) return;
+        found
+            .add(Cause::no_quorum, what + ". " + why_tiebreaker_gives_no_permit(found),
+                 fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found)))
+            .summary = fmt::format("{} does not respond, and this node may not run without that node", peer);
+        return;
+    }
+    if (found.status.quorum.state == QuorumState::none) {
+        found
+            .add(Cause::no_quorum, what + ", because the cluster has no quorum disk.",
+                 fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found)))
+            .summary = fmt::format("{} does not respond, and there is no quorum disk", peer);
+        return;
+    }
+    std::string const vote = found.third_vote();
+    found
+        .add(Cause::no_quorum, fmt::format("{} or the {}, and has neither.", what, vote),
+             fmt::format("Restore the {} or a link to {}.{}", vote, peer, force_advice(found)))
+        .summary = fmt::format("neither {} nor the {} is available", peer, vote);
+}
+
+// This node has no permit, and the peer shows no sign of life.
+void explain_waiting_alone(Findings& found) {
+    std::string const& peer = found.peer.name;
+    StatusFacts const& facts = found.facts;
+    QuorumState const disk = found.status.quorum.state;
+    if (facts.vote_returned) {
+        for (auto& finding : found.all) {
+            if (finding.cause != Cause::vote_returned) continue;
+            finding.next = fmt::format("Start {}, or restore a link to that node.{}", peer, force_advice(found));
+        }
+    } else if (disk != QuorumState::ok && disk != QuorumState::slow) {
+        // Before the first decision, the disk's own finding is the whole explanation.
+        if (facts.has_state || disk == QuorumState::none) report_no_quorum(found);
+    } else if (facts.has_vote || (!facts.has_state && !facts.disk_has_history)) {
+        found.add(Cause::arbitrating,
+                  fmt::format("{} is claiming the {}, to run without {}.", found.self.name, found.third_vote(), peer));
+    } else {
+        found.add(Cause::no_vote,
+                  fmt::format("The state directory of {} is new, but the {} belongs to a cluster that has run before. "
+                              "This node has no vote for quorum until this node has joined {}.",
+                              found.self.name, found.third_vote(), peer),
+                  fmt::format("Start clusterd on {0} and check the links. If {0} was reinstalled too, 'clusterctl status' then "
+                              "shows the next step.",
+                              peer));
+    }
+}
+
+bool any_cause_up_to(Findings const& found, Cause last) {
+    return std::ranges::any_of(found.all, [last](StatusFinding const& finding) { return finding.cause <= last; });
+}
+
+void examine_contact(Findings& found) {
+    std::string const& peer = found.peer.name;
+    bool const permitted = holds_permit(found.status);
+    bool const sign_of_life = found.facts.peer_rejected || found.facts.peer_writes_slot;
+    std::string const ask_peer = fmt::format("If this state lasts more than a few seconds, run 'clusterctl status' on {}.", peer);
+    if (found.has(Cause::starting) && !sign_of_life) return;
+    if (!found.peer_heard()) {
+        if (found.has(Cause::one_way_links)) return;
+        bool const explained = any_cause_up_to(found, Cause::permit_released) || !found.facts.disk_checked;
+        report_silent_peer(found);
+        if (!permitted && !sign_of_life && !explained) explain_waiting_alone(found);
+    } else if (!permitted && !any_cause_up_to(found, Cause::quorum_unusable)) {
+        found.add(Cause::joining, fmt::format("Heartbeats arrive from {}, but the nodes have not joined yet.", peer), ask_peer);
+    } else if (permitted && found.peer.state == NodeState::seeking && !found.has(Cause::peer_released_permit) &&
+               !any_cause_up_to(found, Cause::sync_blocked)) {
+        StatusFinding& finding = found.add(
+            Cause::peer_seeking,
+            peer + " is trying to get quorum (seeking). That node has no permit to run resources and runs nothing yet.", ask_peer);
+        finding.summary = peer + " is seeking";
+        finding.node = peer;
+    }
+}
+
+void examine_node(Findings& found, NodeStatus const& node) {
+    auto const add = [&](Cause cause, std::string const& what, char const* rest, std::string next) {
+        StatusFinding& finding = found.add(cause, node.name + what + rest, std::move(next));
+        finding.summary = node.name + what;
+        finding.node = node.name;
+    };
+    if (node.leaving)
+        add(Cause::node_stopping, " is being stopped", ": the node's groups move to the other node or go offline.", {});
+    if (node.paused || node.state == NodeState::paused) {
+        add(Cause::node_paused, " is paused", ": no group moves to that node.",
+            "When your maintenance work is done: clusterctl resume " + node.name);
+    }
+    if (node.flapping) {
+        add(Cause::node_flapping, " was lost three times within an hour", ": no group fails back to that node.",
+            "Find the cause in the node's journal, then run: clusterctl resume " + node.name);
+    }
+}
+
+void examine_links(Findings& found) {
+    if (!found.peer_heard() || found.facts.starting) return;
+    for (std::size_t i = 0; i < std::min(found.self.links.size(), found.peer.links.size()); ++i) {
+        LinkStatus const& far = found.peer.links[i];
+        if (far.up) continue;
+        found.add(
+            Cause::link_down,
+            fmt::format("Link {} to {} is down ({}).", found.self.links[i].address, far.address, heartbeat_text(far.last_heard_ms)),
+            fmt::format("Check the link's cable, switch and firewall (UDP and TCP port {}).", found.facts.port));
+    }
+}
+
+// A daemon that has just started has not yet heard from its peer, read the disk, or probed its resources.
+bool still_starting(Findings const& found) {
+    if (!found.facts.starting) return false;
+    if (!holds_permit(found.status) || (found.status.role == Role::joined && !found.peer_heard())) return true;
+    auto const not_probed = [](GroupStatus const& g) { return !g.owner || g.state == GroupState::unknown; };
+    return std::ranges::any_of(found.status.groups, not_probed);
+}
+
+}  // namespace
+
+void examine_pair(Findings& found) {
+    if (still_starting(found) && !found.self.leaving) {
+        found.add(Cause::starting, fmt::format("clusterd has just started on {}, and is contacting {} and checking the resources.",
+                                               found.self.name, found.peer.name));
+    }
+    for (auto const& node : found.status.nodes) examine_node(found, node);
+    examine_contact(found);
+    examine_links(found);
+}
+
+}  // namespace clusterd::diagnosing

@@ -1,0 +1,157 @@
+#include "clusterd/diagnosis/replication_status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+// MariaDB's log positions count transactions. Those of the other servers count bytes.
+bool counts_transactions(Status const& status, std::string const& resource) {
+    auto const is_meant = [&](ResourceStatus const& each) { return each.name == resource && each.type == "mariadb"; };
+    return std::ranges::any_of(status.groups,
+                               [&](GroupStatus const& group) { return std::ranges::any_of(group.resources, is_meant); });
+}
+
+std::string lag_text(std::int64_t lag, bool transactions) {
+    constexpr std::int64_t kib = 1024;
+    if (transactions) return fmt::format("{} transaction{}", lag, lag == 1 ? "" : "s");
+    if (lag < 10 * kib) return fmt::format("{} B", lag);
+    if (lag < 10 * kib * kib) return fmt::format("{} KiB", lag / kib);
+    return fmt::format("{} MiB", lag / kib / kib);
+}
+
+}  // namespace
+
+std::string_view spell(CopyRole role) {
+    constexpr auto names = std::to_array<std::string_view>({"unknown", "stopped", "starting", "rebuilding", "replica", "primary"});
+    auto const index = static_cast<std::size_t>(role);
+    return index < names.size() ? names.at(index) : "unknown";
+}
+
+std::string_view spell(ReplicationMode mode) {
+    if (mode == ReplicationMode::sync) return "sync";
+    return mode == ReplicationMode::strict ? "strict" : "async";
+}
+
+std::optional<NodeIndex> primary_of(ReplicationStatus const& replication) {
+    // The peer's report may be a moment old, so the node that was promoted last is preferred.
+    NodeIndex const first = replication.last_primary.value_or(NodeIndex::a);
+    for (NodeIndex const node : {first, other(first)})
+        if (replication.copies[at(node)].state.role == CopyRole::primary) return node;
+    return std::nullopt;
+}
+
+ReplicationText::ReplicationText(Status const& status, std::string resource, TimeText time_text)
+    : status_(status), resource_(std::move(resource)), replication_(status.replicated.at(resource_)), time_(std::move(time_text)) {}
+
+bool ReplicationText::is_wanted() const {
+    auto const group = std::ranges::find(status_.groups, replication_.group, &GroupStatus::name);
+    return group != status_.groups.end() && group->wanted_online;
+}
+
+std::string ReplicationText::activity_of(NodeIndex node) const {
+    CopyState const& state = copy(node).state;
+    if (!reports(node)) return "not reporting";
+    if (state.role != CopyRole::replica) return state.cannot_start ? "cannot start" : std::string(spell(state.role));
+    if (copy(node).kept || !primary_of(replication_)) return "read-only";
+    if (replication_.by_agent) return "running";
+    if (state.needs_rebuild) return "waiting to be rebuilt";
+    if (copy(node).lag_bytes >= 0) return lag_text(copy(node).lag_bytes, counts_transactions(status_, resource_)) + " behind";
+    return state.streaming ? "receiving the log" : "connecting to the primary";
+}
+
+std::string ReplicationText::condition_of(NodeIndex node) const {
+    CopyStatus const& shown = copy(node);
+    std::string standing = "not current";
+    if (replication_.by_agent)
+        standing = shown.current ? "promotable" : "not promotable";
+    else if (shown.kept)
+        standing = "preserved";
+    else if (shown.current)
+        standing = primary_of(replication_) ? fmt::format("current, {}", spell(replication_.spec.mode)) : "current";
+    else if (shown.outdated_since_ms != 0)
+        standing = "outdated since " + time_(shown.outdated_since_ms);
+    else if (!replication_.last_primary && reports(node))
+        standing = shown.state.has_data ? "has data" : "empty";
+    std::string const details = shown.state.message.empty() ? "" : " (" + shown.state.message + ")";
+    return fmt::format("{}, {}{}", standing, activity_of(node), details);
+}
+
+std::string ReplicationText::summary() const {
+    if (auto const primary = primary_of(replication_)) {
+        NodeIndex const standby = other(*primary);
+        bool const hinders = !copy(standby).current && !replication_.by_agent;
+        std::string const& problem = copy(*primary).state.message;
+        std::string const primary_text = name(*primary) + (problem.empty() ? "" : " (" + problem + ")");
+        return fmt::format("primary on {}; replica on {}: {}{}", primary_text, name(standby), condition_of(standby),
+                           hinders ? ". No failover until the replica is current." : "");
+    }
+    return fmt::format("no primary; copy on {}: {}; copy on {}: {}", name(NodeIndex::a), condition_of(NodeIndex::a),
+                       name(NodeIndex::b), condition_of(NodeIndex::b));
+}
+
+std::string ReplicationText::loss_on(NodeIndex node) const {
+    std::string const& peer = name(other(node));
+    if (reports(node) && !copy(node).state.has_data)
+        return fmt::format("The copy on {} is empty, so clients would lose all data that {} has.", name(node), peer);
+    if (!replication_.last_primary) return fmt::format("With the copy on {}, clients would lose the data on {}.", name(node), peer);
+    if (copy(node).outdated_since_ms != 0)
+        return fmt::format("With the copy on {}, clients would lose what was written on {} since about {}.", name(node), peer,
+                           time_(copy(node).outdated_since_ms));
+    if (replication_.last_primary == node)
+        return fmt::format("{} was the last primary, but its copy may lack the last writes before its server or quorum was lost.",
+                           name(node));
+    return fmt::format("{} was the replica, and its copy may lack the last writes of {}.", name(node), peer);
+}
+
+std::string ReplicationText::accept_command(NodeIndex node) const {
+    return fmt::format("clusterctl copy accept-loss {}{}", resource_, node == status_.self ? "" : " --node " + name(node));
+}
+
+std::optional<PromotionRefusal> ReplicationText::refusal_at_first_start() const {
+    NodeIndex const self = status_.self;
+    if (copy(self).state.has_data && copy(other(self)).state.has_data)
+        return PromotionRefusal{
+            fmt::format("This is the first start of {}, and both nodes have data. clusterd cannot know which data is right. "
+                        "Clients will see only the copy that you choose. The other copy is preserved until you discard it.",
+                        resource_),
+            fmt::format("To choose the data on {}: {}. To choose the data on {}: {}", name(self), accept_command(self),
+                        name(other(self)), accept_command(other(self)))};
+    if (status_.role == Role::joined || copy(self).state.role != CopyRole::replica) return std::nullopt;
+    return PromotionRefusal{
+        fmt::format("This is the first start of {}, and {} may have the data. {}", resource_, name(other(self)), loss_on(self)),
+        fmt::format("Start {}. To begin without that node: {}", name(other(self)), accept_command(self))};
+}
+
+std::optional<PromotionRefusal> ReplicationText::refusal() const {
+    NodeIndex const self = status_.self;
+    NodeIndex const peer = other(self);
+    if (!is_wanted() || primary_of(replication_) || !reports(self) || copy(self).current) return std::nullopt;
+    if (!replication_.last_primary) return refusal_at_first_start();
+    // A peer that has just joined reports its copy in a moment.
+    if (status_.role == Role::joined && (copy(peer).current || !reports(peer))) return std::nullopt;
+    if (replication_.by_agent) {
+        if (copy(self).state.role != CopyRole::replica) return std::nullopt;
+        return PromotionRefusal{fmt::format("The agent of {} does not allow a promotion on any running node.", resource_),
+                                "Read the agent's messages in clusterd's log, and see the agent's documentation."};
+    }
+    if (status_.role != Role::joined)
+        return PromotionRefusal{
+            fmt::format("{} is gone, and the copy of {} on {} is not current. {}", name(peer), resource_, name(self),
+                        loss_on(self)),
+            fmt::format("Bring {} back. To continue without that node's data: {}", name(peer), accept_command(self))};
+    NodeIndex best = *replication_.last_primary;
+    if (!copy(best).state.has_data && copy(other(best)).state.has_data) best = other(best);
+    return PromotionRefusal{
+        fmt::format("Neither copy of {} is known to have every acknowledged write. {} {}", resource_, loss_on(best),
+                    loss_on(other(best))),
+        replication_.spec.accepts_loss
+            ? fmt::format("The copy on {} is promoted automatically when both servers have started.", name(best))
+            : fmt::format("The copy on {} probably has the newest data. To use that copy: {}", name(best), accept_command(best))};
+}
+
+}  // namespace clusterd

@@ -1,0 +1,52 @@
+// Describes the state of a replicated resource. The status, the diagnosis and `clusterctl copy` all use these sentences.
+#pragma once
+
+#include "clusterd/diagnosis/diagnosis.hpp"
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace clusterd {
+
+std::string_view spell(CopyRole role);
+std::string_view spell(ReplicationMode mode);
+
+// The node whose server is the primary, as far as the reporting node knows.
+std::optional<NodeIndex> primary_of(ReplicationStatus const& replication);
+
+// Why no copy is promoted, although the group should be online.
+struct PromotionRefusal {
+    std::string cause;  // One or more full sentences.
+    std::string next;
+};
+
+class ReplicationText {
+public:
+    // `resource` must be a key of `status.replicated`.
+    ReplicationText(Status const& status, std::string resource, TimeText time_text);
+
+    // An example is "primary on alpha; replica on beta: current, sync, 0 B behind".
+    std::string summary() const;
+    // An example is "outdated since 14:02:11, rebuilding (copied 40 %)".
+    std::string condition_of(NodeIndex node) const;
+    // A sentence that says what is lost if the copy on `node` is promoted although the copy is not current.
+    std::string loss_on(NodeIndex node) const;
+    std::optional<PromotionRefusal> refusal() const;
+
+private:
+    CopyStatus const& copy(NodeIndex node) const { return replication_.copies[at(node)]; }
+    std::string const& name(NodeIndex node) const { return status_.nodes[at(node)].name; }
+    bool reports(NodeIndex node) const { return copy(node).state.role != CopyRole::unknown; }
+    bool is_wanted() const;
+    std::string activity_of(NodeIndex node) const;
+    std::string accept_command(NodeIndex node) const;
+    std::optional<PromotionRefusal> refusal_at_first_start() const;
+
+    Status const& status_;
+    std::string resource_;
+    ReplicationStatus const& replication_;
+    TimeText time_;
+};
+
+}  // namespace clusterd

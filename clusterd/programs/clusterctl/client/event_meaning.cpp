@@ -1,0 +1,39 @@
+// See event_meaning.hpp.
+#include "clusterd/programs/clusterctl/client/event_meaning.hpp"
+
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
+
+namespace clusterd::tool {
+namespace {
+
+bool has_kind(EventRecord const& event, EventKind kind) {
+    return event.kind == info_of(kind).name;
+}
+
+bool has_reason(EventRecord const& event, ReasonCode code) {
+    return event.code == reason_name(code);
+}
+
+}  // namespace
+
+bool is_move_command(EventRecord const& event) {
+    if (!has_kind(event, EventKind::command)) return false;
+    if (event.code.empty()) return legacy::is_move_command(event.message);
+    return has_reason(event, ReasonCode::operator_moved_group);
+}
+
+bool all_fence_devices_failed(EventRecord const& event) {
+    if (!has_kind(event, EventKind::fencing_failed)) return false;
+    if (event.code.empty()) return !legacy::announces_next_fence_device(event.message);
+    return !has_reason(event, ReasonCode::fence_trying_next_device);
+}
+
+bool is_power_on_result(EventRecord const& event) {
+    if (!has_kind(event, EventKind::fence_device)) return false;
+    if (event.code.empty()) return legacy::is_power_on_result(event.message);
+    return has_reason(event, ReasonCode::fence_powered_on) || has_reason(event, ReasonCode::fence_power_on_failed);
+}
+
+}  // namespace clusterd::tool

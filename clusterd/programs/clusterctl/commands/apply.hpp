@@ -1,0 +1,20 @@
+// What `plan` has of the verbs about configurations (apply_verb.cpp).
+#pragma once
+
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/programs/clusterctl/commands/config_file.hpp"
+
+namespace clusterd::tool {
+
+int plan_apply(Options const& options, std::string const& path);
+
+// The options that `add` and `remove` share with `apply`.
+struct ApplyChoices {
+    bool yes = false;
+    std::string confirm;
+    std::optional<std::uint64_t> revision;
+};
+// Applies `file`, which was made from the text `original`. It is refused unless `original` is still the active configuration.
+int apply_edit(Options const& options, std::string const& original, CheckedFile file, ApplyChoices const& choices);
+
+}  // namespace clusterd::tool

@@ -1,0 +1,222 @@
+#include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
+
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/wire/api.hpp"
+#include "config/edit/edits.hpp"
+#include "config/parse.hpp"
+
+#include <fmt/format.h>
+
+#include <ifaddrs.h>
+#include <netinet/in.h>
+#include <bit>
+#include <cstdio>
+#include <cstring>
+#include <map>
+#include <memory>
+
+namespace clusterd::tool {
+namespace {
+
+using editing::Addition;
+
+struct EditRequest {
+    Addition addition;
+    std::map<std::string, std::string> options;  // The options that have the name of an attribute.
+    std::vector<std::string> settings;           // NAME=VALUE
+    std::string depends;
+    bool read_only = false;
+    std::string removed;
+    bool keep_dependents = false;
+    bool with_dependents = false;
+    bool dry_run = false;
+    ApplyChoices choices;
+};
+
+std::array<std::uint8_t, 16> address_bytes(sockaddr const* address) {
+    std::array<std::uint8_t, 16> bytes{};
+    if (address->sa_family == AF_INET)
+        std::memcpy(bytes.data(), &reinterpret_cast<sockaddr_in const*>(address)->sin_addr, 4);
+    else
+        std::memcpy(bytes.data(), &reinterpret_cast<sockaddr_in6 const*>(address)->sin6_addr, 16);
+    return bytes;
+}
+
+std::vector<IpPrefix> subnets_of_this_machine() {
+    std::vector<IpPrefix> subnets;
+    ifaddrs* first = nullptr;
+    if (getifaddrs(&first) != 0) return subnets;
+    std::unique_ptr<ifaddrs, decltype(&freeifaddrs)> const list(first, freeifaddrs);
+    for (ifaddrs const* each = first; each != nullptr; each = each->ifa_next) {
+        int const family = each->ifa_addr != nullptr && each->ifa_netmask != nullptr ? each->ifa_addr->sa_family : AF_UNSPEC;
+        if (family != AF_INET && family != AF_INET6) continue;
+        IpPrefix subnet{{family == AF_INET6, address_bytes(each->ifa_addr)}, 0};
+        for (std::uint8_t const byte : address_bytes(each->ifa_netmask)) subnet.length += std::popcount(byte);
+        subnets.push_back(subnet);
+    }
+    return subnets;
+}
+
+void print_edit(editing::Edit const& edit) {
+    if (edit.added.empty()) return;
+    std::puts("New lines in the configuration:\n");
+    for (std::string const& line : edit.added) {
+        std::size_t const depth = line.find_first_not_of('\t');
+        std::printf("  %s%s\n", std::string(2 * depth, ' ').c_str(), printable(line.substr(depth)).c_str());
+    }
+    std::puts("");
+    std::fflush(stdout);
+}
+
+int show_dry_run(Options const& options, Configuration const& active, CheckedFile const& file) {
+    if (options.json) {
+        std::string const changes = change_json(active, file);
+        std::printf("{\"xml\":%s,%s\n", json_text(file.xml).c_str(), changes.substr(1).c_str());
+    } else {
+        std::printf("Changes that this command would make to cluster %s:\n\n%s", active.spec.cluster.c_str(),
+                    change_text(active, file, stdout_paint()).c_str());
+    }
+    return exit_done;
+}
+
+using EditFunction = std::function<Result<editing::Edit>(std::string const& xml, Spec const& spec)>;
+
+int edit_configuration(Options const& options, EditRequest const& request, EditFunction const& change) {
+    std::string const original = Daemon(options.socket).get("/v1/config");
+    ParseResult active = parse_config(original, "the active configuration", Standing::counts);
+    if (!active.spec)
+        throw Stop{exit_failed,
+                   "this clusterctl cannot read the active configuration. Check that clusterctl and clusterd have "
+                   "the same version"};
+    auto const edit = change(original, *active.spec);
+    if (!edit) throw Stop{exit_refused, "refused: " + edit.error()};
+    // Applying the same text would confirm a configuration that is waiting for `clusterctl confirm`.
+    if (edit->xml == original && !(request.dry_run && options.json)) {
+        std::string const& fact = edit->notes.at(0);
+        std::puts((options.json ? outcome_json("", "done", fact) : printable(fact) + " Nothing to do.").c_str());
+        return exit_done;
+    }
+    if (!options.json) print_edit(*edit);
+    for (std::string const& note : edit->notes) std::fprintf(stderr, "clusterctl: note: %s\n", printable(note).c_str());
+    CheckedFile file = checked_text(edit->xml, "the new configuration");
+    if (request.dry_run) return show_dry_run(options, {std::move(*active.spec), std::move(active.telling)}, file);
+    return apply_edit(options, original, std::move(file), request.choices);
+}
+
+int add_resource(Options const& options, EditRequest const& request) {
+    Addition addition = request.addition;
+    for (auto const& [name, value] : request.options)
+        if (!value.empty()) addition.attributes.emplace_back(name, value);
+    if (request.read_only) addition.attributes.emplace_back("read-only", "yes");
+    for (std::string const& setting : request.settings) {
+        std::size_t const equals = setting.find('=');
+        if (equals == std::string::npos) throw Stop{exit_usage, "--set needs ATTRIBUTE=VALUE, such as --set stop-signal=TERM"};
+        addition.attributes.emplace_back(setting.substr(0, equals), setting.substr(equals + 1));
+    }
+    if (!options.socket.starts_with("https://")) addition.local_subnets = subnets_of_this_machine();
+    return edit_configuration(
+        options, request, [&](std::string const& xml, Spec const& spec) { return editing::with_addition(xml, spec, addition); });
+}
+
+int remove_name(Options const& options, EditRequest const& request) {
+    auto dependents = request.keep_dependents ? editing::Dependents::keep : editing::Dependents::refuse;
+    if (request.with_dependents) dependents = editing::Dependents::remove;
+    return edit_configuration(options, request, [&](std::string const& xml, Spec const& /*spec*/) {
+        return editing::with_removal(xml, request.removed, dependents);
+    });
+}
+
+void add_apply_options(Syntax const& verb, EditRequest& request) {
+    verb.add_flag("--yes", request.choices.yes,
+                  "Do not ask for confirmation. There is never a prompt if standard input is not a terminal");
+    auto const dry_run = verb.add_flag("--dry-run", request.dry_run, "Show the changes without making them");
+    verb.add_option("--confirm", request.choices.confirm, "Roll the change back after DURATION unless you run `clusterctl confirm`")
+        .type_name("DURATION");
+    verb.add_option("--revision", request.choices.revision, "Make the change only if revision N is still active")
+        .type_name("N")
+        .excludes(dry_run);
+}
+
+// Returns the option --depends.
+Argument add_resource_options(Syntax const& verb, EditRequest& request, Addition::Kind kind) {
+    Addition& addition = request.addition;
+    if (kind != Addition::Kind::address)
+        verb.add_option("--address", addition.address, "The virtual IP address that clients use. It is added unless it exists")
+            .type_name("ADDRESS");
+    verb.add_option("--interface", addition.interface, "The address's interface (default: the interface in the same subnet)")
+        .type_name("NAME");
+    verb.add_option("--group", addition.group, "The group. It is created unless it exists").type_name("NAME");
+    verb.add_option("--name", addition.name, "The name of the new resource").type_name("NAME");
+    verb.add_option("--set", request.settings, "Any other attribute of the resource (see `show type`); can be repeated")
+        .type_name("ATTRIBUTE=VALUE");
+    add_apply_options(verb, request);
+    return verb
+        .add_option("--depends", request.depends,
+                    "The resources that must start first, instead of the proposed ones; '' means none")
+        .type_name("NAMES");
+}
+
+void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const request = std::make_shared<EditRequest>();
+    Syntax const verb =
+        app.add_subcommand("remove", "Stop a group or a resource, and remove it from the configuration. No data is deleted");
+    verb.add_option("GROUP|RESOURCE", request->removed, "The name of the group or resource").required();
+    auto const keep = verb.add_flag("--keep-dependents", request->keep_dependents,
+                                    "Keep the resources that depend on it, without that dependency");
+    verb.add_flag("--with-dependents", request->with_dependents, "Also remove the resources that cannot run without it")
+        .excludes(keep);
+    add_apply_options(verb, *request);
+    verb.callback([&options, &chosen, request] { chosen = [&options, request] { return remove_name(options, *request); }; });
+}
+
+}  // namespace
+
+void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const request = std::make_shared<EditRequest>();
+    Syntax const add = app.add_subcommand("add", "Add a service, an address, a file share or a database to the running cluster");
+    add.require_subcommand();
+    auto const command = [&](char const* name, Addition::Kind kind, char const* help) {
+        Syntax const verb = add.add_subcommand(name, help);
+        Argument const depends = add_resource_options(verb, *request, kind);
+        verb.callback([&options, &chosen, request, kind, depends] {
+            request->addition.kind = kind;
+            if (depends.given()) request->addition.depends = request->depends;
+            chosen = [&options, request] { return add_resource(options, *request); };
+        });
+        return verb;
+    };
+    std::string& subject = request->addition.subject;
+
+    Syntax const service = command("service", Addition::Kind::service, "Add a systemd unit");
+    service.add_option("UNIT", subject, "The unit, such as nginx").required();
+    service.add_option("--health-url", request->addition.health_url, "Check the service's health by requesting this URL")
+        .type_name("URL");
+
+    Syntax const address = command("address", Addition::Kind::address, "Add a virtual IP address");
+    address.add_option("ADDRESS", subject, "The address, such as 10.0.0.100 or 10.0.0.100/24").required();
+
+    Syntax const share = command("share", Addition::Kind::share, "Add a Samba share or an NFS export");
+    share.add_option("PATH", subject, "The directory to share").required();
+    share.add_option("--protocol", request->options["protocol"], "smb or nfs").required().type_name("NAME");
+    share
+        .add_option("--clients", request->options["clients"],
+                    "NFS: the networks and hosts that may mount the export (default: all)")
+        .type_name("LIST");
+    share.add_flag("--read-only", request->read_only, "Clients can only read");
+
+    Syntax const database = command("database", Addition::Kind::database, "Add a database that is replicated between the nodes");
+    database.add_option("SERVER", subject, "postgres, mariadb or redis").required();
+    database
+        .add_option("--password-file", request->options["password-file"],
+                    "The file with the password for replication, on both nodes")
+        .type_name("FILE");
+    database.add_option("--data", request->options["data"], "The data directory on each node").type_name("PATH");
+    database.add_option("--cluster", request->options["cluster"], "PostgreSQL: a cluster of Debian or Ubuntu, such as 15/main")
+        .type_name("NAME");
+    database.add_option("--port", request->options["port"], "The server's port").type_name("PORT");
+
+    add_removal(app, options, chosen);
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,18 @@
+// Warnings before a move or a drill that would foreseeably fail, or would kill the administrator's own shell.
+#pragma once
+
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+
+#include <string>
+#include <vector>
+
+namespace clusterd::tool {
+
+// Prints a warning on stderr for each problem that these groups would meet on their standby. Returns whether there was one.
+bool warn_about_move(Options const& options, std::vector<std::string> const& groups);
+
+// If stdin is a terminal and there are warnings, asks whether to move the group, and throws Stop unless the answer is yes.
+// `node` is the destination; empty means the standby.
+void confirm_risky_move(Options const& options, std::string const& group, std::string const& node);
+
+}  // namespace clusterd::tool

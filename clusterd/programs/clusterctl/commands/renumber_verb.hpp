@@ -1,0 +1,13 @@
+// `clusterctl renumber FILE`: tells a stopped node the links on which it will find its peer after both got new addresses.
+//
+// It changes no decision. The nodes use these links in addition to the configured ones, so that they can join, and an ordinary
+// `apply` then makes the links part of the configuration.
+#pragma once
+
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
+
+namespace clusterd::tool {
+
+void add_renumber(Syntax const& app, Options const& options, Chosen& chosen);
+
+}  // namespace clusterd::tool

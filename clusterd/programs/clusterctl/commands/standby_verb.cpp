@@ -1,0 +1,122 @@
+// `clusterctl check-standby`: could each node take over what the other one has, now? Both look again and say what they lack.
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
+#include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
+#include "clusterd/programs/clusterctl/text/terminal.hpp"
+#include "clusterd/wire/api.hpp"
+#include "clusterd/wire/readiness.hpp"
+#include "clusterd/diagnosis/status.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+
+namespace clusterd::tool {
+namespace {
+
+constexpr auto patience = std::chrono::seconds(15);
+
+Status status_of(Daemon& daemon) {
+    auto status = parse_status(daemon.get("/v1/status"));
+    if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
+    return std::move(*status);
+}
+
+bool is_member(NodeStatus const& node) { return (node.state == NodeState::up || node.state == NodeState::paused) && !node.leaving; }
+bool is_up(Status const& s) { return is_member(s.nodes[at(other(s.self))]); }
+
+// What each has seen since it was asked; of one that didn't answer, nothing.
+Readinesses fresh(Daemon& daemon) {
+    ReadinessPoll poll = poll_readiness(daemon, patience, [&daemon](ReadinessPoll const& p) { return p.own_is_new && (p.peer_is_new || !is_up(status_of(daemon))); });
+    if (!poll.own_is_new) poll.latest.own.reset();
+    if (!poll.peer_is_new) poll.latest.peer.reset();
+    return std::move(poll.latest);
+}
+
+// A resource that runs on both nodes is not inspected for this, because its state on the standby is known.
+void add_failed_clones(Readinesses& both, Status const& s) {
+    for (auto const& g : s.groups)
+        for (auto const& r : g.resources) {
+            auto& standby = g.owner == s.self ? both.peer : both.own;
+            if (!standby || !r.on_standby || r.on_standby->state != ResourceState::failed) continue;
+            std::string const why = r.on_standby->message.empty() ? "" : ": " + r.on_standby->message;
+            standby->lacks.push_back({r.name, {"the resource runs on both nodes, and has failed on this node" + why, "once the cause is fixed: clusterctl reset " + r.name}});
+        }
+}
+
+// A failing check of a group does not prevent a takeover, so it is only a remark.
+void add_failing_group_checks(Readinesses& both, Status const& s) {
+    for (auto const& g : s.groups) {
+        auto& standby = g.owner == s.self ? both.peer : both.own;
+        if (!standby || !g.owner) continue;
+        for (auto& text : failing_check_texts(s, g, other(*g.owner))) standby->remarks.push_back({"", {std::move(text), ""}});
+    }
+}
+
+// The standby looks up the accounts that the owner has reported, so it can answer a new one only in the next round.
+bool accounts_are_unanswered(Readinesses const& both) {
+    if (!both.own || !both.peer) return false;
+    auto const unanswered = [](Readiness const& owner, Readiness const& standby) {
+        return std::any_of(owner.settings.begin(), owner.settings.end(), [&](auto const& asked) {
+            auto const answers = [&](auto const& s) { return s.resource == asked.resource && s.setting.kind == asked.setting.kind && s.setting.name == asked.setting.name; };
+            return std::none_of(standby.settings.begin(), standby.settings.end(), answers);
+        });
+    };
+    return unanswered(*both.own, *both.peer) || unanswered(*both.peer, *both.own);
+}
+
+void print_items(std::vector<Readiness::Item> const& items, char const* label, Paint const& paint) {
+    for (auto const& [resource, lack] : items) {
+        std::printf("  %s\n", wrapped(fmt::format("{}{}{}", label, resource.empty() ? "" : resource + ": ", lack.what), paint.width, 4).c_str());
+        if (!lack.todo.empty()) std::printf("    %s%s\n", paint.utf8 ? "\u2192 " : "> ", wrapped(lack.todo, paint.width, 6).c_str());
+    }
+}
+
+// Ready, or all that it lacks.
+bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint const& paint) {
+    auto const line = [&](Tone tone, char const* sign, std::string const& text) { std::printf("%s%s\n", paint(tone, sign).c_str(), wrapped(text, paint.width, 2).c_str()); };
+    std::string const& name = node.name;
+    if (!is_member(node) || !r) {
+        char const* const why = node.state == NodeState::seeking && !node.leaving ? "has no quorum" : is_member(node) ? "does not respond" : "is not up";
+        line(Tone::bad, "! ", fmt::format("{} {}, so that node cannot take over any group. See 'clusterctl status'.", name, why));
+        return false;
+    }
+    if (!r->lacks.empty()) line(Tone::bad, "! ", fmt::format("{} is not ready to take over, because of these problems:", name));
+    else line(Tone::good, paint.utf8 ? "\u2713 " : "+ ", r->looked_at.empty() ? fmt::format("{} is ready, but is currently not the standby for any group.", name) : fmt::format("{} could take over: {}", name, fmt::join(r->looked_at, ", ")));
+    print_items(r->lacks, "", paint);
+    print_items(r->remarks, "Note: ", paint);
+    return r->lacks.empty();
+}
+
+int check(Options const& options) {
+    Daemon daemon(options.socket);
+    catch_interrupts();
+    Readinesses both = fresh(daemon);
+    if (accounts_are_unanswered(both)) both = fresh(daemon);
+    Status const status = status_of(daemon);
+    add_failed_clones(both, status);
+    add_failing_group_checks(both, status);
+    NodeStatus const &own = status.nodes[at(status.self)], &peer = status.nodes[at(other(status.self))];
+    bool ready = false;
+    if (options.json) {
+        std::printf("%s\n", readinesses_json(both).c_str());
+        ready = is_member(own) && is_member(peer) && both.own && both.own->lacks.empty() && both.peer && both.peer->lacks.empty();
+    } else {
+        Paint const paint = stdout_paint();
+        bool const own_ready = print_node(own, both.own, paint);
+        ready = print_node(peer, both.peer, paint) && own_ready;
+    }
+    return ready ? exit_done : exit_failed;
+}
+
+}  // namespace
+
+void add_standby(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now. The command checks the node's programs, accounts, units, servers, devices, mount points, interfaces, ports and quorum disk");
+    verb.callback([&options, &chosen] { chosen = [&options] { return check(options); }; });
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,71 @@
+// The diagnosis of a status (diagnosis/diagnosis.hpp) for a terminal: with local times, tones, and since when it is so.
+#include "clusterd/programs/clusterctl/text/status_text.hpp"
+
+#include <algorithm>
+
+namespace clusterd::tool {
+namespace {
+
+// A daemon of the first release reports no facts. These can be estimated from its status.
+void estimate_facts(Status& s, std::int64_t now_ms) {
+    constexpr std::int64_t fresh = 10'000, margin = 500;
+    auto const& slot = s.quorum.slots[at(other(s.self))];
+    std::int64_t const heard = last_heartbeat_ms(s.nodes[at(other(s.self))]);
+    s.facts.has_state = s.facts.has_vote = s.decision.exists();
+    s.facts.peer_writes_slot = slot && (heard < 0 || heard > margin) && slot->wall_ms > now_ms - (heard < 0 ? fresh : std::min(fresh, heard - margin));
+}
+
+Diagnosis diagnosis_at(Status const& s, std::int64_t now_ms) {
+    auto const time_text = [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); };
+    if (s.facts.known) return diagnose(s, time_text);
+    Status estimated = s;
+    estimate_facts(estimated, now_ms);
+    return diagnose(estimated, time_text);
+}
+
+// Since then at the latest everything is as it is now.
+std::int64_t last_change(Status const& s) {
+    std::int64_t last = s.role_since_wall_ms;
+    for (auto const& g : s.groups)
+        for (auto const& r : g.resources) last = std::max(last, r.report.since_wall_ms);
+    return last;
+}
+
+std::int64_t first_amiss(Status const& s) {
+    std::int64_t first = 0;
+    for (auto const& g : s.groups)
+        for (auto const& r : g.resources)
+            if (is_amiss(g) && r.report.state != ResourceState::online && r.report.since_wall_ms > 0 && (first == 0 || r.report.since_wall_ms < first)) first = r.report.since_wall_ms;
+    return first;
+}
+
+// 0: not known.
+std::int64_t diagnosed_since(Status const& s, Diagnosis const& diagnosis, std::int64_t now_ms) {
+    if (diagnosis.impact == Impact::none) return last_change(s);
+    if (diagnosis.impact == Impact::no_permit) return s.role_since_wall_ms;
+    if (diagnosis.impact == Impact::groups_offline) return first_amiss(s);
+    if (diagnosis.impact != Impact::no_failover) return 0;
+    Cause const root = diagnosis.findings.front().cause;
+    std::int64_t const heard = last_heartbeat_ms(s.nodes[at(other(s.self))]);
+    return heard >= 0 && (root == Cause::peer_down || root == Cause::split) ? now_ms - heard : 0;
+}
+
+}  // namespace
+
+std::vector<Concern> concerns(Status const& s, std::int64_t now_ms) {
+    std::vector<Concern> out;
+    for (auto& finding : diagnosis_at(s, now_ms).findings) {
+        Tone const tone = finding.severity == Severity::info ? Tone::plain : finding.severity == Severity::warning ? Tone::warn : Tone::bad;
+        out.push_back({tone, std::move(finding)});
+    }
+    return out;
+}
+
+Headline headline(Status const& s, std::int64_t now_ms) {
+    Diagnosis const diagnosis = diagnosis_at(s, now_ms);
+    Headline h{diagnosis.severity == Severity::info ? Tone::good : diagnosis.severity == Severity::warning ? Tone::warn : Tone::bad, diagnosis.headline};
+    if (std::int64_t const since = diagnosed_since(s, diagnosis, now_ms); since > 0 && since <= now_ms) h.text += ", since " + local_time(since, now_ms);
+    return h;
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,283 @@
+// See status_report.hpp.
+#include "clusterd/programs/worker/api/status_report.hpp"
+
+#include "clusterd/adapters/gate/pace.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/third_vote.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <optional>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+bool is_reachable(NodeStatus const& node) {
+    return node.state != NodeState::down && node.state != NodeState::unknown;
+}
+
+bool is_member(NodeStatus const& node) {
+    return node.state == NodeState::up || node.state == NodeState::paused;
+}
+
+bool has_warning(Status const& status, Cause cause) {
+    return std::ranges::any_of(status.typed_warnings, [cause](Warning const& warning) { return warning.cause == cause; });
+}
+
+// Removes a warning of the core that the worker can explain better.
+void withdraw_warning(Status& status, Cause cause) {
+    for (Warning const& warning : status.typed_warnings)
+        if (warning.cause == cause) std::erase(status.warnings, warning.line());
+    std::erase_if(status.typed_warnings, [cause](Warning const& warning) { return warning.cause == cause; });
+}
+
+void warn_of_each(Status& status, Cause cause, std::vector<std::string> messages) {
+    for (std::string& message : messages) status.warn(cause, std::move(message));
+}
+
+void warn_unless_empty(Status& status, Cause cause, std::string message) {
+    if (!message.empty()) status.warn(cause, std::move(message));
+}
+
+void warn_of_mtu(Status& status, LinkInfo const& link, int mtu) {
+    int const headers = link.peer_address.find(':') == std::string::npos ? 28 : 48;  // The IP and ICMP headers.
+    status.warn(
+        Cause::mtu_mismatch,
+        fmt::format("The link to {} passes heartbeats, but the TCP connection between the nodes stalls whenever more data is sent. "
+                    "Full-size packets are probably dropped because of an MTU mismatch{}.",
+                    link.peer_address, mtu > 0 ? fmt::format(" (this node uses MTU {})", mtu) : ""),
+        fmt::format(
+            "Set the same MTU on both nodes and on every switch or tunnel between the nodes. To test the MTU: ping -M do -s {} {}",
+            (mtu > 0 ? mtu : 1500) - headers, link.peer_address));
+}
+
+}  // namespace
+
+StatusReport::StatusReport(NodeIndex self, Sources const& sources, std::vector<Reason> start_warnings)
+    : self_(self), from_(sources), start_warnings_(std::move(start_warnings)) {}
+
+Status StatusReport::status() const {
+    Now const now = from_.loop.now();
+    Status status = from_.node.status(now);
+    add_links(now, status);
+    add_sync_warnings(now, status);
+    add_quorum(now, status);
+    status.fences = from_.fences.status();
+    add_restart_expiry(now, status);
+    add_node_warnings(now, status);
+    return status;
+}
+
+void StatusReport::add_links(Now now, Status& status) const {
+    Timing const& timing = from_.node.spec().timing;
+    auto const links = from_.heartbeats.links().info();
+    bool rejected = false;
+    for (std::size_t index = 0; index < links.size(); ++index) {
+        LinkInfo const& link = links[index];
+        for (NodeStatus& node : status.nodes) {
+            if (index >= node.links.size()) continue;
+            node.links[index].up = link.up;
+            node.links[index].last_heard_ms = link.last_heard == long_ago ? -1 : to_ms(now.mono - link.last_heard);
+        }
+        rejected = rejected || (!link.up && link.last_packet != long_ago && now.mono - link.last_packet < timing.suspect);
+    }
+    warn_of_each(status, Cause::packets_dropped, from_.heartbeats.links().warnings());
+    NodeStatus const& peer = status.nodes[at(other(self_))];
+    status.facts.peer_rejected = rejected && !is_reachable(peer);
+    if (is_reachable(peer)) return;
+    if (!from_.observations.peer_ran_unheard()) status.facts.peer_stopped_wall_ms = from_.recorder.history().stopped_at(peer.name);
+    // The core accepts a peer only after that peer has acknowledged one of this node's heartbeats.
+    if (from_.observations.heartbeats_for(now.mono, timing) > 3 * timing.suspect)
+        status.warn(Cause::one_way_links,
+                    fmt::format("Heartbeats arrive from {0}, but {0} receives none from this node: every link works in one "
+                                "direction only.",
+                                peer.name),
+                    fmt::format("Check the cables and firewalls on the way to {} (UDP port {}).", peer.name, status.facts.port));
+}
+
+void StatusReport::add_sync_warnings(Now now, Status& status) const {
+    NodeStatus const& peer = status.nodes[at(other(self_))];
+    // TCP needs both directions, so its failure needs no warning of its own then.
+    if (!is_reachable(peer) || has_warning(status, Cause::one_way_links)) return;
+    Timing const& timing = from_.node.spec().timing;
+    SyncInfo const sync = from_.replica.info();
+    Duration const tolerated = std::max<Duration>(std::chrono::seconds(3), 3 * timing.suspect);
+    if (!sync.stall && from_.observations.sync_down_for(now.mono, timing) <= tolerated) return;
+    withdraw_warning(status, Cause::sync_blocked);
+    withdraw_warning(status, Cause::peer_not_storing);
+    if (sync.stall)
+        return warn_of_mtu(status, from_.heartbeats.links().info().at(static_cast<std::size_t>(sync.stall->link)), sync.stall->mtu);
+    status.warn(
+        Cause::sync_blocked,
+        fmt::format("The TCP connection between the nodes is down, and only heartbeats (UDP) come from {}, so no group can move{}.",
+                    peer.name, sync.problem.empty() ? "" : " (" + sync.problem + ")"),
+        fmt::format("Allow TCP port {} between the nodes. {} connects to {}.", status.facts.port, status.nodes[1].name,
+                    status.nodes[0].name));
+}
+
+void StatusReport::add_quorum(Now now, Status& status) const {
+    QuorumDisk const* const disk = from_.quorum.disk();
+    if (disk == nullptr) return;
+    QuorumHealth const health = disk->health();
+    status.facts.disk_checked = health.state != QuorumState::none;
+    if (health.state == QuorumState::uninitialised || (health.state == QuorumState::failed && !health.message.empty())) {
+        status.quorum.state = health.state;
+        status.quorum.message = health.message;
+        status.facts.disk_fault = health.fault;
+    } else if (health.state == QuorumState::slow && status.quorum.state == QuorumState::ok) {
+        status.quorum.state = QuorumState::slow;
+        status.quorum.message = health.message;
+    }
+    if (status.facts.disk_fault != DiskFault::no_vote) status.facts.disk_fault = health.fault;
+    from_.observations.complete(now, from_.node.spec().timing, status);
+    if (!health.warning.empty()) status.warn(Cause::quorum_setup, disk_or_witness(status.quorum.disk) + ": " + health.warning);
+    auto const cycles = disk->latency();
+    auto const latency = cycles.count > 0 ? cycles : disk->read_latency();
+    if (latency.count > 0) status.quorum.latency_ms = to_ms(latency.p50);
+}
+
+// A node reports only how many restarts count against the limit. Their times come from its events, which both nodes have.
+void StatusReport::add_restart_expiry(Now now, Status& status) const {
+    // By node. The history is searched only if it is needed.
+    std::array<std::optional<std::map<std::string, std::vector<std::int64_t>, std::less<>>>, 2> restarts;
+    for (std::size_t group_index = 0; group_index < status.groups.size(); ++group_index) {
+        GroupStatus& group = status.groups[group_index];
+        if (!group.owner) continue;
+        auto& times = restarts[at(*group.owner)];
+        for (std::size_t index = 0; index < group.resources.size(); ++index) {
+            ResourceStatus& resource = group.resources[index];
+            auto const count = static_cast<std::ptrdiff_t>(resource.report.restarts_in_window);
+            if (count == 0) continue;
+            if (!times) times = from_.recorder.history().times_of(EventKind::restarted, status.nodes[at(*group.owner)].name);
+            std::int64_t const period = to_ms(from_.node.spec().groups[group_index].resources[index].restart.period);
+            auto& until = resource.restarts_until;
+            for (std::int64_t const time : (*times)[resource.name])
+                if (time + period > now.wall_ms) until.push_back(time + period);
+            if (std::ssize(until) > count) until.erase(until.begin(), until.end() - count);
+        }
+    }
+}
+
+void StatusReport::add_enforcement(Status& status) const {
+    Watchdog const& watchdog = from_.enforcement.watchdog();
+    if (watchdog.state() == Watchdog::State::armed) {
+        status.watchdog_device = watchdog.device();
+        status.watchdog_ms = to_ms(watchdog.timeout());
+    } else if (watchdog.state() != Watchdog::State::off) {
+        status.warn(Cause::watchdog, watchdog.problem());
+        for (GroupStatus& group : status.groups)
+            if (group.owner == self_ && group.protection == Protection::watchdog) group.protection = Protection::permit;
+    }
+    if (std::string const& problem = from_.enforcement.port_gate().problem(); !problem.empty())
+        status.warn(Cause::address_gate, problem);
+    if (from_.addresses.empty()) return;
+    Gate const& gate = from_.enforcement.gate();
+    if (gate.state() == Gate::State::unavailable)
+        status.warn(Cause::address_gate, gate.reason() +
+                                             ". If all clusterd processes freeze, a floating address stays on this node until the "
+                                             "address's lifetime (valid_lft) expires");
+    else if (gate.state() != Gate::State::active && !gate.reason().empty())
+        status.warn(Cause::address_gate, "the address firewall (nftables) is not installed: " + gate.reason());
+}
+
+void StatusReport::add_node_warnings(Now now, Status& status) const {
+    History const& history = from_.recorder.history();
+    if (EventRecord const* const stray = history.newest_error(EventKind::stray, now.wall_ms - to_ms(std::chrono::hours(1))))
+        status.warn(Cause::stray_found, "On " + stray->node + ": " + stray->message,
+                    "This warning disappears one hour after the event.", stray->group);
+    from_.versions.add_warnings(status);
+    warn_of_each(status, Cause::fence_device, from_.fences.problems());
+    add_enforcement(status);
+    for (auto const& [group, message] : from_.addresses.keeper().concerns())
+        status.warn(Cause::address_conflict, message, {}, group);
+    if (std::string const error = from_.store.last_error(); !error.empty())
+        status.warn(Cause::state_unwritable,
+                    "the state directory can't be written: " + error +
+                        ". Until the directory is writable, this node cannot commit a cluster state update or take over a group");
+    if (std::string const error = history.last_error(); !error.empty())
+        status.warn(Cause::history_unwritable,
+                    "events and failovers cannot be saved, so a restart of clusterd will lose this history: " + error);
+    warn_unless_empty(status, Cause::metrics_port, from_.metrics.problem());
+    warn_of_each(status, Cause::alerts_failing, from_.recorder.alerts().warnings());
+    from_.hooks.add_warnings(status);
+    for (Reason const& warning : start_warnings_) status.warn(Cause::start_warning, text_of(warning));
+    if (status.facts.has_state) from_.config_file.warn(from_.node.config()->hash, status);
+    if (from_.enforcement.gate().state() == Gate::State::active &&
+        !gate::pace_for(from_.node.timing().permit, gate::kernel_tick()).stays_open)
+        status.warn(Cause::start_warning,
+                    "The permit is too short for this kernel, whose timer ticks every " +
+                        std::to_string(to_ms(gate::kernel_tick())) +
+                        " ms. The address firewall may close between two renewals, and clients then lose requests.",
+                    "Raise the attribute 'permit' of <timing>, or use a kernel with a higher CONFIG_HZ.");
+    warn_unless_empty(status, Cause::clock_rate, from_.heartbeats.clock_rate_warning());
+    warn_unless_empty(status, Cause::key_change, from_.key_change.warning(from_.heartbeats.links().other_key_heard()));
+    for (Warning const& warning : from_.standby.warnings(is_member(status.nodes[at(other(self_))])))
+        status.warn(warning.cause, warning.message, warning.next, warning.group);
+}
+
+std::vector<Lack> StatusReport::takeover_problems() const {
+    std::vector<Lack> lacks;
+    auto const add_unless_empty = [&lacks](std::string const& problem) {
+        if (!problem.empty()) lacks.push_back({problem, ""});
+    };
+    Status const status = from_.node.status(from_.loop.now());
+    std::string const vote = disk_or_witness(status.quorum.disk);
+    if (status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
+        lacks.push_back(
+            {fmt::format("the {} can't be used: {}", vote, status.quorum.message),
+             fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote)});
+    add_unless_empty(from_.enforcement.address_refusal());
+    if (from_.enforcement.has_leftovers())
+        lacks.push_back({"a resource that was killed is still present, so no resource can start",
+                         "'clusterctl events' shows what is left of the resource; remove the leftovers manually, or reboot"});
+    for (std::string& problem : from_.fences.problems())
+        lacks.push_back({std::move(problem), "fix the fence device; until then, this node may be unable to fence the other node"});
+    add_unless_empty(from_.heartbeats.clock_rate_warning());
+    add_unless_empty(from_.enforcement.watchdog().problem());
+    if (std::string const error = from_.store.last_error(); !error.empty())
+        lacks.push_back({"the state directory can't be written: " + error, ""});
+    for (std::string const& network : from_.networks.names_of_down())
+        lacks.push_back({"network " + network + " is down", "check the network's cable, switch port and ping target"});
+    return lacks;
+}
+
+TimingInfo StatusReport::timing() const {
+    TimingInfo info;
+    info.timing = from_.node.spec().timing;
+    QuorumDisk const* const disk = from_.quorum.disk();
+    if (auto const cycles = disk != nullptr ? disk->latency() : LatencyStats{}; cycles.count > 0) {
+        info.cycle_p99 = cycles.p99;
+        info.cycle_max = cycles.max;
+    }
+    if (auto const syncs = from_.store.sync_latency(); syncs.count > 0) {
+        info.fsync_p99 = syncs.p99;
+        info.fsync_max = syncs.max;
+    }
+    Status const status = from_.node.status(from_.loop.now());
+    info.worst_margin_ms = status.worst_margin_ms;
+    for (NodeStatus const& node : status.nodes) info.nodes.push_back({node.name, node.scheduling_delay, node.disk_latency});
+    return info;
+}
+
+metrics::Snapshot StatusReport::metrics_snapshot() const {
+    metrics::Snapshot snapshot{.version = CLUSTERD_VERSION,
+                               .status = status(),
+                               .permit = from_.node.spec().timing.permit,
+                               .counts = from_.counts,
+                               .lacks = {},
+                               .hosts = {}};
+    Readinesses const ready = from_.standby.both();
+    std::size_t const peer = at(other(self_));
+    if (ready.own) snapshot.lacks[at(self_)] = ready.own->lacks.size();
+    if (ready.peer && is_member(snapshot.status.nodes[peer])) snapshot.lacks[peer] = ready.peer->lacks.size();
+    for (auto const& host : from_.hosts.states()) snapshot.hosts.push_back({host.name, host.kills, host.ends});
+    snapshot.worker_starts = from_.guard_state.worker_starts();
+    snapshot.emergency_stops = from_.guard_state.emergency_stops();
+    return snapshot;
+}
+
+}  // namespace clusterd

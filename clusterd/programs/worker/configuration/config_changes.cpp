@@ -1,0 +1,45 @@
+// See config_changes.hpp.
+#include "clusterd/programs/worker/configuration/config_changes.hpp"
+
+#include "clusterd/core/model/catalogue.hpp"
+
+#include <utility>
+
+namespace clusterd {
+
+ConfigChanges::ConfigChanges(std::string node_name, Uses uses, std::function<void(effect::CommandUpdate const&)> refused)
+    : node_name_(std::move(node_name)), uses_(uses), refused_(std::move(refused)) {}
+
+void ConfigChanges::apply(Command const& command) {
+    uses_.reader.read_in_background(command.config->xml, "the configuration", Standing::proposed,
+                                    [this, command](Result<ConfigPtr> const& config) { parsed(command, config); });
+}
+
+void ConfigChanges::parsed(Command command, Result<ConfigPtr> const& config) {
+    Result<Done> usable = config ? uses_.versions.check_readable(uses_.node.spec(), (*config)->xml) : config.failure();
+    if (usable) usable = uses_.versions.check_live_change(uses_.node.spec(), (*config)->spec, command.confirm_ms > 0);
+    if (!usable) return refused_({command.id, Outcome::refused, "nothing was changed: " + usable.error()});
+    command.config = *config;
+    uses_.queue.dispatch(event::CommandGiven{std::move(command)});
+}
+
+// A rollback is a command like an operator's, except that nobody waits for its result.
+void ConfigChanges::roll_back(effect::RevertConfiguration const& rollback) {
+    auto const config = make_config(rollback.xml, "the previous configuration", Standing::counts);
+    if (!config) {
+        // An older clusterd may have accepted it. The core keeps asking for the rollback, but one event is enough.
+        if (std::exchange(failed_rollback_, rollback.base) != rollback.base)
+            uses_.recorder.record(Severity::error, EventKind::config_reverted, reasons::rollback_impossible(config.error()));
+        return;
+    }
+    Command command;
+    command.id = revert_id + node_name_ + "-" + std::to_string(uses_.loop.now().wall_ms);
+    command.verb = Verb::apply;
+    command.user = "clusterd";
+    command.reason = "not confirmed in time";
+    command.base = rollback.base;
+    command.config = *config;
+    uses_.loop.post([this, command] { uses_.queue.dispatch(event::CommandGiven{command}); });
+}
+
+}  // namespace clusterd

@@ -1,0 +1,41 @@
+// Turns a request for another configuration into a command for the core: an operator's `apply`, or the rollback of a configuration
+// that was not confirmed. Worker::activate_configuration() does the rest when the core has adopted it.
+#pragma once
+
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/programs/worker/configuration/config_reader.hpp"
+#include "clusterd/programs/worker/event_queue.hpp"
+#include "clusterd/programs/worker/history/event_recorder.hpp"
+#include "clusterd/programs/worker/peer/mixed_versions.hpp"
+
+#include <functional>
+#include <string>
+
+namespace clusterd {
+
+class ConfigChanges {
+public:
+    struct Uses {
+        Loop& loop;
+        Node const& node;
+        EventQueue& queue;
+        EventRecorder& recorder;
+        ConfigReader& reader;
+        MixedVersions const& versions;
+    };
+    ConfigChanges(std::string node_name, Uses uses, std::function<void(effect::CommandUpdate const&)> refused);
+
+    // The command's configuration has only its XML. It is parsed and checked first.
+    void apply(Command const& command);
+    void roll_back(effect::RevertConfiguration const& rollback);
+
+private:
+    void parsed(Command command, Result<ConfigPtr> const& config);
+
+    std::string node_name_;
+    Uses uses_;
+    std::function<void(effect::CommandUpdate const&)> refused_;
+    Hash failed_rollback_{};  // The configuration for which a failed rollback has been recorded.
+};
+
+}  // namespace clusterd

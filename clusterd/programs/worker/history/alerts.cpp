@@ -1,0 +1,117 @@
+// See alerts.hpp.
+#include "clusterd/programs/worker/history/alerts.hpp"
+
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/diagnosis/status.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd {
+
+namespace {
+
+constexpr std::size_t most_waiting = 100;
+constexpr Duration kept_for = std::chrono::minutes(15), longest_pause = std::chrono::minutes(1);
+constexpr Duration grace = std::chrono::seconds(5);  // for the agent host, which may have to be started first
+constexpr int told_after = 3;                        // failures: a moment's trouble is not worth an event
+
+// Without what may be a secret in a URL: its path.
+std::string name_of(AlertSpec const& spec) {
+    if (!spec.command.empty()) return "the command " + spec.command;
+    if (spec.webhook.empty()) return "the webhook in " + spec.webhook_file;
+    std::size_t const host = spec.webhook.find("://") + 3;
+    return "the webhook " + spec.webhook.substr(0, spec.webhook.find_first_of("/?#", host));
+}
+
+Severity severity_of(std::string_view text) {
+    for (auto s : {Severity::info, Severity::warning, Severity::error})
+        if (text == spell(s)) return s;
+    return Severity::critical;
+}
+
+}  // namespace
+
+void Alerts::configure(std::string const& cluster, std::vector<AlertSpec> const& wanted) {
+    cluster_ = cluster;
+    std::vector<std::unique_ptr<Receiver>> now;
+    for (AlertSpec const& spec : wanted) {
+        auto const known = std::find_if(receivers_.begin(), receivers_.end(), [&](auto const& r) { return r && r->spec == spec; });
+        now.push_back(known == receivers_.end() ? std::make_unique<Receiver>() : std::move(*known));
+        now.back()->spec = spec;
+    }
+    receivers_ = std::move(now);
+}
+
+void Alerts::tell(EventRecord const& e) {
+    if (e.kind == info_of(alerts_fail).name) return;
+    for (auto const& r : receivers_) {
+        if (severity_of(e.severity) < r->spec.severity) continue;
+        if (r->waiting.size() == most_waiting) {
+            r->waiting.erase(r->waiting.begin() + (r->ticket != 0 ? 1 : 0));
+            ++counts_.alerts_lost;
+        }
+        r->waiting.push_back({{{"id", e.id},
+                               {"time", rfc3339(e.time_ms)},
+                               {"cluster", cluster_},
+                               {"node", e.node},
+                               {"kind", e.kind},
+                               {"severity", e.severity},
+                               {"group", e.group},
+                               {"resource", e.resource},
+                               {"message", e.message}},
+                              loop_.now().mono});
+        if (r->ticket == 0 && !r->timer) next(*r);
+    }
+}
+
+void Alerts::next(Receiver& r) {
+    Instant const now = loop_.now().mono;
+    r.timer.reset();
+    while (!r.waiting.empty() && now - r.waiting.front().since > kept_for) {
+        r.waiting.pop_front();
+        ++counts_.alerts_lost;
+    }
+    if (r.waiting.empty()) return;
+    r.ticket = ++last_ticket_;
+    r.timer = loop_.at(now + r.spec.timeout + grace, [this, &r] {
+        callbacks_.hangs(r.ticket);
+        failed(r, fmt::format("it did not finish within {} s", (r.spec.timeout + grace) / std::chrono::seconds(1)));
+    });
+    callbacks_.send({r.ticket, r.spec.command, r.spec.webhook, r.spec.webhook_file, r.spec.header_file, r.spec.timeout, r.waiting.front().fields});
+}
+
+void Alerts::answered(std::uint64_t ticket, std::string const& error) {
+    auto const it = std::find_if(receivers_.begin(), receivers_.end(), [&](auto const& r) { return r->ticket == ticket && ticket != 0; });
+    if (it == receivers_.end()) return;  // too late, or of a configuration that no longer counts
+    Receiver& r = **it;
+    if (!error.empty()) return failed(r, error);
+    ++counts_.alerts_sent;
+    r.waiting.pop_front();
+    r.ticket = 0;
+    r.failures = 0;
+    r.error.clear();
+    if (std::exchange(r.told, false)) callbacks_.note(Severity::info, reasons::alert_delivery_restored(name_of(r.spec)));
+    next(r);
+}
+
+void Alerts::failed(Receiver& r, std::string const& error) {
+    ++counts_.alert_tries_failed;
+    r.ticket = 0;
+    r.error = error;
+    Duration const pause = std::min<Duration>(std::chrono::seconds(1) * (1 << std::min(r.failures, 6)), longest_pause);
+    r.timer = loop_.at(loop_.now().mono + pause, [this, &r] { next(r); });
+    if (++r.failures < told_after || std::exchange(r.told, true)) return;
+    callbacks_.note(Severity::warning, reasons::alert_delivery_failed(name_of(r.spec), error));
+}
+
+std::vector<std::string> Alerts::warnings() const {
+    std::vector<std::string> all;
+    for (auto const& r : receivers_)
+        if (r->failures > 0) all.push_back(fmt::format("cannot deliver alerts to {}: {}. Alerts waiting: {}", name_of(r->spec), r->error, r->waiting.size()));
+    return all;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,73 @@
+// See mixed_versions.hpp.
+#include "clusterd/programs/worker/peer/mixed_versions.hpp"
+
+#include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/transition.hpp"
+#include "config/first_format.hpp"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+namespace clusterd {
+
+void MixedVersions::peer_connected() {
+    peer_format_ = Format::first;
+    hosts_[at(other(self_))] = AgentHosts::current;
+    if (hosts_[at(self_)] == AgentHosts::old) peer_.send(PeerMessage::has_old_agent_hosts);
+    peer_.send(PeerMessage::reads_second_format);
+    peer_.send(PeerMessage::lets_go);
+}
+
+void MixedVersions::found_old_agent_hosts(NodeIndex node) {
+    bool const is_news = std::exchange(hosts_[at(node)], AgentHosts::old) == AgentHosts::current;
+    if (is_news && node == self_) peer_.send(PeerMessage::has_old_agent_hosts);
+}
+
+Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& xml) const {
+    if (peer_.connected() && peer_format_ == Format::first)
+        if (auto const addition = addition_to_first_format(xml))
+            return Error{fmt::format("{0} runs an older clusterd, which cannot read {1}. Upgrade {0} first",
+                                     spec.nodes[at(other(self_))].name, *addition)};
+    for (std::size_t node = 0; node < hosts_.size(); ++node) {
+        if (hosts_[node] == AgentHosts::current) continue;
+        if (auto const addition = addition_to_first_format(xml))
+            return Error{
+                fmt::format("{0} still uses the resource drivers of the previous version, which may not understand {1}. "
+                            "First run 'systemctl restart clusterd' on {0}",
+                            spec.nodes[node].name, *addition)};
+    }
+    return Done{};
+}
+
+Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& next, bool on_trial) const {
+    bool const other_timing = active.timing != next.timing;
+    bool const other_kind_of_vote =
+        active.quorum_disk.has_value() != next.quorum_disk.has_value() || active.tiebreaker != next.tiebreaker;
+    bool const disk_on_trial = on_trial && (active.quorum_disk != next.quorum_disk || active.witness != next.witness);
+    bool const needs_steps = other_timing || other_kind_of_vote || disk_on_trial || links_of(active) != links_of(next);
+    if (needs_steps && peer_.connected() && peer_format_ == Format::first)
+        return error_of(reasons::live_change_needs_upgrade(active.nodes[at(other(self_))].name));
+    // An old driver would not take the lifetime off its address when the permit becomes too short for one.
+    for (std::size_t node = 0; node < hosts_.size() && other_timing; ++node)
+        if (hosts_[node] == AgentHosts::old)
+            return Error{fmt::format(
+                "{0} still uses the resource drivers of the previous version, which cannot follow a change of the timing. "
+                "First run 'systemctl restart clusterd' on {0}",
+                active.nodes[node].name)};
+    return Done{};
+}
+
+void MixedVersions::add_warnings(Status& status) const {
+    for (std::size_t node = 0; node < hosts_.size(); ++node) {
+        if (hosts_[node] == AgentHosts::current) continue;
+        std::string const& name = status.nodes[node].name;
+        status.warn(Cause::restart_needed,
+                    name + " was upgraded in place, and still uses the resource drivers of the previous version.",
+                    "Run 'systemctl restart clusterd' on " + name +
+                        " before that node's next reboot. The restart moves the node's groups to the other node.");
+    }
+}
+
+}  // namespace clusterd

@@ -1,0 +1,39 @@
+// Knows which parts of the pair still run the first release during an upgrade, and refuses a configuration that they cannot read.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/status.hpp"
+#include "clusterd/programs/worker/peer/peer_messages.hpp"
+
+#include <array>
+#include <string>
+
+namespace clusterd {
+
+class MixedVersions {
+public:
+    MixedVersions(NodeIndex self, PeerMessages const& peer) : self_(self), peer_(peer) {}
+
+    // Forgets what the peer reported in its last session, and sends this node's capabilities.
+    void peer_connected();
+    void peer_reads_second_format() { peer_format_ = Format::second; }
+    // Agent hosts survive an upgrade in place, so they can be older than the worker.
+    void found_old_agent_hosts(NodeIndex node);
+
+    // `spec` is the active configuration, and `xml` is the valid one that is to replace it.
+    Result<Done> check_readable(Spec const& spec, std::string const& xml) const;
+    // An older leader would refuse such a change without saying that an upgrade helps.
+    Result<Done> check_live_change(Spec const& active, Spec const& next, bool on_trial) const;
+    void add_warnings(Status& status) const;
+
+private:
+    enum class Format { first, second };  // See config/first_format.hpp.
+    enum class AgentHosts { current, old };
+
+    NodeIndex self_;
+    PeerMessages const& peer_;
+    Format peer_format_ = Format::first;
+    std::array<AgentHosts, 2> hosts_{AgentHosts::current, AgentHosts::current};  // By node.
+};
+
+}  // namespace clusterd

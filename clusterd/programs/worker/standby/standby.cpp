@@ -1,0 +1,189 @@
+#include "clusterd/programs/worker/standby/standby.hpp"
+
+#include "clusterd/programs/worker/peer/peer_messages.hpp"
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/worker/standby/takeover_rules.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/statvfs.h>
+#include <algorithm>
+
+namespace clusterd {
+
+namespace {
+
+constexpr Duration pace = std::chrono::minutes(1);
+constexpr Duration patience = std::chrono::seconds(8);       // for a look; systemd is given 5 s
+constexpr std::int64_t clocks_apart_ms = 2000;               // more is told: windows of failback and the history go by the wall clock
+constexpr std::size_t most_warnings = 10;
+constexpr std::size_t inspections_per_turn = 500;  // The loop also has heartbeats to send.
+constexpr Duration pace_while_lacking = std::chrono::seconds(15);  // so that a warning does not outlast its cause for long
+constexpr std::uint64_t least_free_bytes = 256 << 10;
+
+// f_bfree includes the blocks that are reserved for root.
+std::optional<Lack> why_not_writable(std::string const& directory) {
+    struct statvfs fs {};
+    if (statvfs(directory.c_str(), &fs) != 0) return std::nullopt;
+    if ((fs.f_flag & ST_RDONLY) != 0) return Lack{fmt::format("{} is on a read-only filesystem, and a takeover has to write to that directory", directory), "see dmesg, and repair the filesystem"};
+    bool const full = (fs.f_blocks != 0 && fs.f_bfree * fs.f_frsize < least_free_bytes) || (fs.f_files != 0 && fs.f_ffree == 0);
+    if (!full) return std::nullopt;
+    return Lack{fmt::format("the filesystem of {} is full, and a takeover has to write to that directory", directory), fmt::format("free some space; see df -h {0} and df -i {0}", directory)};
+}
+
+}  // namespace
+
+Standby::Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories)
+    : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)), directories_(std::move(directories)) {
+    hosts_.on_looked([this](std::string const& resource, Inspection found) { take_inspection(resource, std::move(found)); });
+    pace_ = loop_.at(loop_.now().mono + std::chrono::seconds(5), [this] { look(); });
+}
+
+void Standby::take_inspection(std::string const& resource, Inspection found) {
+    if (awaited_.erase(resource) == 0) return;  // too late
+    if (!owned_.contains(resource)) {
+        for (auto& l : found.lacks) next_.lacks.push_back({resource, std::move(l)});
+        for (auto& l : found.remarks) next_.remarks.push_back({resource, std::move(l)});
+    }
+    for (auto& s : found.settings) next_.settings.push_back({resource, std::move(s)});
+    if (!is_looking()) finish();
+}
+
+// What it stands by for: resources that may run here and whose group the other node has, or that nobody has yet.
+void Standby::look() {
+    pace_ = loop_.at(loop_.now().mono + pace, [this] { look(); });
+    asked_again_ = is_looking();
+    if (asked_again_) return;
+    ConfigPtr const config = callbacks_.config();
+    next_ = {};
+    owned_.clear();
+    next_.node = config->spec.nodes[at(self_)].name;
+    next_.version = CLUSTERD_VERSION;
+    next_.round = ++rounds_;
+    for (auto& lack : callbacks_.node()) next_.lacks.push_back({"", std::move(lack)});
+    look_at_groups_from(0, config);
+}
+
+void Standby::look_at_groups_from(std::size_t place, ConfigPtr const& config) {
+    next_turn_.reset();
+    if (config != callbacks_.config()) {  // The hosts would not respond for resources that have been removed.
+        awaited_.clear();
+        return look();
+    }
+    DecisionPtr const decision = callbacks_.decision();
+    for (std::size_t resources = 0; place < config->spec.groups.size(); ++place) {
+        if (resources >= inspections_per_turn) {
+            next_turn_ = loop_.at(loop_.now().mono, [this, place, config] { look_at_groups_from(place, config); });
+            return;
+        }
+        GroupSpec const& g = config->spec.groups[place];
+        resources += g.resources.size();
+        GroupDecision const* const d = decision && decision->groups.contains(g.name) ? &decision->groups.at(g.name) : nullptr;
+        if (!d || !d->draining_to) look_at_group(g, d && d->owner == self_);  // what is warm of a group that moves runs here already
+    }
+    look_at_directories();
+    patience_ = loop_.at(loop_.now().mono + patience, [this] { finish(); });
+}
+
+void Standby::look_at_group(GroupSpec const& group, bool owned) {
+    ConfigPtr const config = callbacks_.config();
+    InspectionRequests const requests(config->spec, group, both_.peer);
+    for (auto const& r : group.resources) {
+        if (!r.possible[at(self_)] || (owned && !has_settings(r))) continue;
+        if (owned) owned_.insert(r.name);
+        else next_.looked_at.push_back(r.name);
+        awaited_.insert(r.name);
+        hosts_.look(r.name, requests.of(r, owned));
+    }
+}
+
+void Standby::look_at_directories() {
+    awaited_.insert("");
+    if (thread_) return;  // the previous check still hangs
+    thread_ = std::make_unique<IoThread>("standby", loop_, Duration{0});
+    thread_->run([this, back = thread_->back(), directories = directories_] {
+        Inspection found;
+        for (auto const& directory : directories)
+            if (auto lack = why_not_writable(directory)) found.lacks.push_back(std::move(*lack));
+        back->post([this, found] {
+            thread_.reset();
+            take_inspection("", found);
+        });
+    });
+}
+
+void Standby::finish() {
+    patience_.reset();
+    for (auto const& name : awaited_)
+        if (!owned_.contains(name))
+            next_.lacks.push_back({name, {fmt::format("the readiness check did not finish within {} s, because a device or service that the check needs hangs", patience / std::chrono::seconds(1)), "check whether a disk or systemd has stopped responding: see dmesg and systemctl status"}});
+    awaited_.clear();
+    auto const by_resource = [](auto const& a, auto const& b) { return a.resource < b.resource; };
+    std::stable_sort(next_.lacks.begin(), next_.lacks.end(), by_resource);
+    std::stable_sort(next_.remarks.begin(), next_.remarks.end(), by_resource);
+    std::stable_sort(next_.settings.begin(), next_.settings.end(), by_resource);
+    both_.own = next_;
+    tell_own();
+    if (asked_again_ || !next_.lacks.empty()) pace_ = loop_.at(loop_.now().mono + (asked_again_ ? Duration{0} : pace_while_lacking), [this] { look(); });
+}
+
+Readinesses Standby::both() const {
+    Readinesses all = both_;
+    DecisionPtr const decision = callbacks_.decision();
+    if (!decision) return all;
+    ConfigPtr const config = callbacks_.config();
+    add_differences(all, config->spec, *decision);
+    add_placement_limits(all, config->spec, *decision, loop_.now().wall_ms);
+    return all;
+}
+
+void Standby::tell_own() {
+    if (!both_.own) return;
+    both_.own->wall_ms = loop_.now().wall_ms;
+    callbacks_.tell(peer_line(PeerMessage::readiness, readiness_json(*both_.own)));
+}
+
+void Standby::take_peer_report(std::string_view json) {
+    auto told = parse_readiness(json);
+    if (!told) return;  // of another version: nothing is known of it
+    clock_apart_ms_ = told->wall_ms - loop_.now().wall_ms;
+    both_.peer = std::move(*told);
+    callbacks_.peer_reported(*both_.peer);
+}
+
+void Standby::look_on_both() {
+    callbacks_.tell(peer_line(PeerMessage::readiness_request));
+    look();
+}
+
+std::vector<Warning> Standby::warnings(bool peer_up) const {
+    std::vector<Warning> out;
+    ConfigPtr const config = callbacks_.config();
+    DecisionPtr const decision = callbacks_.decision();
+    std::size_t untold = 0;
+    auto const add = [&](std::string text, std::string group = {}) { out.size() < most_warnings ? out.push_back({Cause::standby_not_ready, std::move(text), {}, std::move(group)}) : void(++untold); };
+    Readinesses found = both_;  // status shows the limits of placement in other ways
+    if (decision && peer_up) add_differences(found, config->spec, *decision);
+    for (auto const* r : {&found.own, &found.peer}) {
+        if (!*r || (r == &found.peer && !peer_up)) continue;
+        auto const node = find_node(config->spec, (*r)->node);
+        for (auto const& [resource, lack] : (*r)->lacks) {
+            Found const f = resource.empty() ? Found{} : find_by_name(config->spec, resource);
+            if (!resource.empty() && !f.resource) continue;  // dropped meanwhile
+            bool const has_it_now = f.group && decision && decision->groups.contains(f.group->name) && decision->groups.at(f.group->name).owner == node;
+            if (has_it_now) continue;
+            std::string const todo = lack.todo.empty() ? "" : " (" + lack.todo + ")";
+            add(resource.empty() ? fmt::format("{} isn't ready to take over: {}{}", (*r)->node, lack.what, todo) : fmt::format("{} would not be able to start {}: {}{}", (*r)->node, resource, lack.what, todo),
+                f.group ? f.group->name : "");
+        }
+    }
+    if (peer_up && both_.own && both_.peer && both_.own->version != both_.peer->version)
+        add(fmt::format("the nodes run different versions of clusterd: {} on {} and {} on {}. Install the same version on both nodes", both_.own->version, both_.own->node, both_.peer->version, both_.peer->node));
+    if (peer_up && both_.peer && std::abs(clock_apart_ms_) > clocks_apart_ms)
+        add(fmt::format("the clocks of the nodes are {} s apart. Failback windows and the order of events depend on the clocks. Run chrony or systemd-timesyncd on both nodes", std::abs(clock_apart_ms_) / 1000));
+    if (untold > 0) out.push_back({Cause::standby_not_ready, fmt::format("{} more problems would hinder a takeover. 'clusterctl check-standby' lists all problems", untold)});
+    return out;
+}
+
+}  // namespace clusterd

@@ -1,0 +1,214 @@
+// See takeover_rules.hpp.
+#include "clusterd/programs/worker/standby/takeover_rules.hpp"
+
+#include "config/resource_types/address_lists.hpp"
+
+#include "clusterd/core/model/mirrors.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/protection.hpp"
+#include "clusterd/core/model/third_vote.hpp"
+#include "clusterd/core/placement/planner.hpp"
+#include "config/types.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+
+namespace clusterd {
+namespace {
+
+bool runs_a_program(ResourceSpec const& resource) {
+    return descriptor_of(resource).runs_program;
+}
+
+bool depends_on_a_program(GroupSpec const& group, ResourceSpec const& resource) {
+    std::set<std::string> const below = with_dependencies(group, resource.name);
+    return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
+        bool const is_volume = other.type == "lvm" || other.type == "luks" || other.type == "zfs" ||
+                               (other.traits.mirrored && resource.type != "filesystem");
+        bool const provides = runs_a_program(other) || (is_volume && other.name != resource.name);
+        return provides && below.contains(other.name);
+    });
+}
+
+std::vector<std::string> all_mount_points(Spec const& spec) {
+    std::vector<std::string> points;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.type == "filesystem") points.push_back(resource.attributes.at("mount"));
+    return points;
+}
+
+bool is_account_setting(Setting const& setting) {
+    return setting.kind == Setting::user || setting.kind == Setting::group;
+}
+
+Lack describe_account_difference(Setting const& here, std::string const& there, std::string const& owner) {
+    bool const is_user = here.kind == Setting::user;
+    std::string const option = fmt::format("-{} {} {}", is_user ? 'u' : 'g', there, here.name);
+    if (here.value.empty())
+        return {fmt::format("{} {} owns files of the resource group on {}, but does not exist on this node", here.kind, here.name,
+                            owner),
+                fmt::format("create the account with the same ID: {}add {}", here.kind, option)};
+    return {fmt::format("{} {} has {} {} on this node, but {} on {}, so files that move with the group would change their {}",
+                        here.kind, here.name, is_user ? "uid" : "gid", here.value, there, owner, is_user ? "owner" : "group"),
+            fmt::format("on this node, run '{}mod {}', and correct the ownership of the account's local files", here.kind, option)};
+}
+
+Lack describe_difference(Setting const& here, std::string const& there, std::string const& owner) {
+    if (is_account_setting(here)) return describe_account_difference(here, there, owner);
+    if (here.kind == Setting::filesystem)
+        return {fmt::format("{} is a different disk on this node: the UUID is {} on this node, but {} on {}", here.name, here.value,
+                            there, owner),
+                "use a name that means the same disk on both nodes, such as a name in /dev/disk/by-id"};
+    return {fmt::format("the nodes differ in {}: \"{}\" on this node, \"{}\" on {}", here.name, here.value, there, owner),
+            "use the same value on both nodes"};
+}
+
+bool has_shared_data(GroupSpec const& group) {
+    return std::any_of(group.resources.begin(), group.resources.end(),
+                       [](ResourceSpec const& r) { return descriptor_of(r).holds_shared_data; });
+}
+
+void add_differences_of(Readiness& standby, Readiness const& owner, Spec const& spec, Decision const& decision) {
+    std::set<std::tuple<std::string, std::string, std::string>> reported;
+    for (auto const& entry : standby.settings) {
+        Setting const& here = entry.setting;
+        auto const there = std::find_if(owner.settings.begin(), owner.settings.end(), [&](auto const& other) {
+            return other.resource == entry.resource && other.setting.kind == here.kind && other.setting.name == here.name;
+        });
+        if (there == owner.settings.end() || there->setting.value == here.value) continue;
+        if (is_account_setting(here) && there->setting.value.empty()) continue;
+        GroupSpec const* const group = find_by_name(spec, entry.resource).group;
+        auto const state = group != nullptr ? decision.groups.find(group->name) : decision.groups.end();
+        if (state == decision.groups.end() || name_of(spec, state->second.owner) != owner.node) continue;
+        if (!reported.emplace(group->name, here.kind, here.name).second) continue;
+        // Without a disk in the group, the numbers matter only if the files are shared in a way that clusterd does not know.
+        auto& list = is_account_setting(here) && !has_shared_data(*group) ? standby.remarks : standby.lacks;
+        list.push_back({entry.resource, describe_difference(here, there->setting.value, owner.node)});
+    }
+}
+
+void add_node_limits(Readiness& standby, NodeIndex node, Spec const& spec, Decision const& decision, std::int64_t wall_ms) {
+    auto const lack = [&standby](std::string what, std::string todo) {
+        standby.lacks.push_back({"", {std::move(what), std::move(todo)}});
+    };
+    if (third_vote_of(spec) == ThirdVote::none)
+        lack(fmt::format("the cluster has no third vote (a quorum disk or a witness), so this node cannot take over if {} loses "
+                         "power or hangs",
+                         name_of(spec, other(node))),
+             "add a quorum disk or a witness: <quorum> in the configuration");
+    if (decision.paused[at(node)])
+        lack("this node is paused, so no group can move to this node", "clusterctl resume " + standby.node);
+    if (flaps(decision, node, wall_ms))
+        lack(fmt::format("this node was lost at least {} times within the last hour, so this node may fail again", flaps_at),
+             "find the cause with 'clusterctl events'; this problem clears when the node failures are an hour old");
+}
+
+Lack describe_old_copy(std::string const& copy, NodeIndex node, std::string const& node_name, GroupSpec const& group,
+                       Decision const& decision) {
+    ResourceSpec const* const replicated = replicated_resource(group);
+    auto const record = decision.copies.find(copy);
+    auto const because = [&](char const* state) {
+        return fmt::format("the copy of {} on this node is {}, so group {} cannot run on this node", copy, state, group.name);
+    };
+    if (replicated == nullptr || replicated->name != copy || record == decision.copies.end())
+        return {because("outdated"), "wait for DRBD to synchronize the copy; see drbdadm status " + copy};
+    if (replicated->traits.agent_replicates)
+        return {because("not promotable according to its agent"), "read the agent's messages in clusterd's log"};
+    if (record->second.kept == node)
+        return {because("preserved and does not replicate"),
+                fmt::format("save what you need from the copy, then run: clusterctl copy discard {} --node {}", copy, node_name)};
+    return {because("not current"), "wait until the replica has caught up; see clusterctl status " + copy};
+}
+
+void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group, Decision const& decision) {
+    auto const add = [](std::vector<Readiness::Item>& list, std::string what, std::string todo) {
+        list.push_back({"", {std::move(what), std::move(todo)}});
+    };
+    GroupDecision const& state = decision.groups.at(group.name);
+    if (std::string const* const copy = old_copy(group, decision, node))
+        standby.lacks.push_back({"", describe_old_copy(*copy, node, standby.node, group, decision)});
+    if (state.draining_to)
+        add(standby.lacks, fmt::format("group {} is moving, so the group was not checked", group.name),
+            "repeat the check after the move");
+    if (state.maintenance_until != 0)
+        add(standby.remarks,
+            fmt::format("group {} is in maintenance, so the group does not fail over when a resource fails", group.name),
+            "clusterctl maintenance off " + group.name);
+    if (group.failover_limit == 0 || static_cast<int>(state.failovers.size()) < group.failover_limit) return;
+    if (group.failover_backoff)
+        add(standby.remarks,
+            fmt::format("group {} has failed over repeatedly, so the group's next failover may be delayed", group.name),
+            "clusterctl reset " + group.name);
+    else
+        add(standby.lacks,
+            fmt::format(
+                "group {} has reached its failover-limit of {}, so the group will not fail over to this node when a resource fails",
+                group.name, group.failover_limit),
+            "once the cause is fixed: clusterctl reset " + group.name);
+}
+
+}  // namespace
+
+bool has_settings(ResourceSpec const& resource) {
+    return descriptor_of(resource).has_settings || resource.attributes.contains("user");
+}
+
+InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group, std::optional<Readiness> const& peer)
+    : spec_(spec), group_(group), peer_(peer) {
+    for (ResourceSpec const& r : group.resources) {
+        if (r.type == "filesystem") common_.elsewhere.push_back(r.attributes.at("mount"));
+        if (r.type == "network-name") common_.dns_names.push_back(r.attributes.at("dns-name"));
+        if (r.type != "ip-address") continue;
+        if (auto const list = parse_address_list(r.attributes.at("address")))
+            for (ListedAddress const& listed : *list) common_.addresses.push_back(listed.text.substr(0, listed.text.find('/')));
+    }
+}
+
+InspectionRequest InspectionRequests::of(ResourceSpec const& resource, bool owned) const {
+    // A group may have hundreds of addresses, and none of them needs to know the others.
+    InspectionRequest request = resource.type == "ip-address" ? InspectionRequest{.elsewhere = common_.elsewhere} : common_;
+    request.runs_here = owned;
+    if (owned) return request;
+    if (descriptor_of(resource).may_be_provided) request.provided = depends_on_a_program(group_, resource);
+    if (resource.type == "file-share") request.elsewhere = all_mount_points(spec_);  // Its directory may be another group's.
+    if (!peer_) return request;
+    for (auto const& [name, setting] : peer_->settings)
+        if (name == resource.name && is_account_setting(setting))
+            (setting.kind == Setting::user ? request.users : request.groups).push_back(setting.name);
+    return request;
+}
+
+void add_differences(Readinesses& both, Spec const& spec, Decision const& decision) {
+    if (!both.own || !both.peer) return;
+    add_differences_of(*both.own, *both.peer, spec, decision);
+    add_differences_of(*both.peer, *both.own, spec, decision);
+}
+
+void add_placement_limits(Readinesses& both, Spec const& spec, Decision const& decision, std::int64_t wall_ms) {
+    for (std::optional<Readiness>* const report : {&both.own, &both.peer}) {
+        if (!report->has_value()) continue;
+        Readiness& standby = report->value();
+        auto const node = find_node(spec, standby.node);
+        if (!node) continue;
+        bool stands_by = false;
+        for (GroupSpec const& group : spec.groups) {
+            auto const state = decision.groups.find(group.name);
+            if (state == decision.groups.end() || state->second.owner == *node || !group.possible[at(*node)]) continue;
+            stands_by = true;
+            add_group_limits(standby, *node, group, decision);
+            if (third_vote_of(spec) == ThirdVote::gateway && !fails_over_on_gateway(group))
+                standby.remarks.push_back(
+                    {"",
+                     {fmt::format("group {} does not fail over on the gateway vote when its node is lost, because {}", group.name,
+                                  why_no_gateway_failover(group)),
+                      "for an automatic failover, use a witness as the third vote"}});
+        }
+        if (stands_by) add_node_limits(standby, *node, spec, decision, wall_ms);
+    }
+}
+
+}  // namespace clusterd

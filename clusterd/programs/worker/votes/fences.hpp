@@ -1,0 +1,66 @@
+// The other node's fence devices: whether they answer, tried now and then and shown before one is needed, and what comes of switching that node off.
+//
+// The worker passes on what the core wants (effect::Fence) and what the agent hosts say; the devices are "resources" of theirs that nobody owns
+// (resources/commands/fence_device.hpp). When to fence is the core's to decide: core/membership/fencing.hpp.
+#pragma once
+
+#include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/status.hpp"
+#include "clusterd/adapters/hosts/hosts.hpp"
+#include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/programs/worker/votes/unfencing.hpp"
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+class Fences {
+public:
+    struct Callbacks {
+        std::function<void(event::FenceDone)> done;
+        std::function<void(Severity, Reason const&)> note;
+        std::function<void(event::ResourceChanged)> refused;  // a start that was held back
+        std::function<Status()> status;
+    };
+    Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks);
+
+    void configure(Spec const& spec);
+    // While the timing changes, a permit of the peer may last longer than the configuration says.
+    void set_peer_permit(Duration with_drift) { permit_ = with_drift; }
+    void perform(effect::Fence const& e);
+    bool holds_back(effect::ResourceAction const& e) { return unfencing_.holds_back(e); }  // until this node is unfenced
+    void emergency_stop() { unfencing_.emergency_stop(); }
+    // The other node, by each of its devices; what comes of it is recorded.
+    Result<Done> switch_on(std::string const& node);
+    bool take(event::ResourceChanged const& e);  // false: it isn't about a fence device
+    std::vector<FenceStatus> status() const;     // in the file's order
+    std::vector<std::string> problems() const;   // of those that don't answer, a line each
+
+private:
+    struct Device {
+        FenceSpec spec;
+        FenceStatus shown;
+        std::uint64_t fencing = 0;  // the core's id; 0: none under way
+        Loop::HandlePtr next;
+        Loop::HandlePtr confirmation;  // one that waits for the end of the peer's permit
+        Instant asked = long_ago;
+    };
+    void look(std::string const& name);
+    void report(Device& d, bool fenced);
+
+    Loop& loop_;
+    Hosts& hosts_;
+    NodeIndex self_;
+    Callbacks callbacks_;
+    Unfencing unfencing_;
+    Loop::HandlePtr unfencing_retry_;
+    Duration permit_{0};
+    bool breaks_ties_ = false;  // The devices are the third vote.
+    std::vector<std::string> order_;
+    std::map<std::string, Device> devices_;
+};
+
+}  // namespace clusterd

@@ -1,0 +1,341 @@
+// Chooses the group, the names and the dependencies of a new resource (docs/adding-services.md).
+#include "clusterd/core/model/text.hpp"
+#include "config/edit/edits.hpp"
+#include "config/text/interfaces.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+namespace clusterd::editing {
+namespace {
+
+using Kind = Addition::Kind;
+
+struct NewResource {
+    std::string type;
+    std::string stem;  // The names of the group and the resources are made from this word.
+    Attributes attributes;
+};
+
+struct Located {
+    GroupSpec const* group = nullptr;
+    ResourceSpec const* resource = nullptr;
+};
+
+std::string attribute_of(ResourceSpec const& resource, std::string const& name) {
+    return resource.attributes.contains(name) ? resource.attributes.at(name) : std::string();
+}
+
+std::string value_in(Attributes const& attributes, std::string_view name) {
+    auto const named = std::ranges::find(attributes, name, &Attributes::value_type::first);
+    return named == attributes.end() ? std::string() : named->second;
+}
+
+// The attribute can list several addresses, each with or without "NODE=".
+std::vector<IpPrefix> prefixes_of(ResourceSpec const& resource) {
+    std::vector<IpPrefix> prefixes;
+    if (!resource.traits.floating_address) return prefixes;
+    for (std::string const& word : split_blanks(attribute_of(resource, "address")))
+        if (auto const prefix = parse_address_prefix(word.substr(word.find('=') + 1))) prefixes.push_back(*prefix);
+    return prefixes;
+}
+
+std::string name_from(std::string_view text, char const* otherwise) {
+    std::string name;
+    for (char const character : text.substr(0, 40)) {
+        bool const plain = !check_name(std::string_view(&character, 1));
+        if (plain || character == '_' || !name.ends_with('-')) name += plain || character == '_' ? character : '-';
+    }
+    name = std::string(trim(name, "-_"));
+    return check_name(name) ? otherwise : name;
+}
+
+class Adder {
+public:
+    Adder(std::string const& xml, Spec const& spec, Addition const& wanted) : xml_(xml), spec_(spec), wanted_(wanted) {
+        for (NodeSpec const& node : spec.nodes) names_.insert(node.name);
+        for (FenceSpec const& fence : spec.fences) names_.insert(fence.device.name);
+        for (GroupSpec const& group : spec.groups) {
+            names_.insert(group.name);
+            for (ResourceSpec const& resource : group.resources) {
+                names_.insert(resource.name);
+                resources_.push_back({&group, &resource});
+            }
+        }
+    }
+
+    Result<Edit> run() {
+        if (auto const done = resolve_address(); !done) return done.failure();
+        if (auto const done = describe_resource(); !done) return done.failure();
+        if (Located const same = find_same(); same.resource != nullptr) return already_there(same);
+        if (auto const done = check_names(); !done) return done.failure();
+        if (auto const done = choose_group(); !done) return done.failure();
+        write_resources();
+        return insert();
+    }
+
+private:
+    Result<Done> resolve_address() {
+        std::string const& text = wanted_.kind == Kind::address ? wanted_.subject : wanted_.address;
+        if (text.empty() && wanted_.kind != Kind::address)
+            return wanted_.interface.empty() ? Result<Done>(Done{}) : Error{"--interface needs --address"};
+        auto const address = parse_address(text.substr(0, text.find('/')));
+        if (!address) return Error{fmt::format("the address '{}': {}", text, address.error())};
+        std::vector<IpPrefix> subnets = wanted_.local_subnets;
+        for (Located const& each : resources_)
+            for (IpPrefix const& prefix : prefixes_of(*each.resource)) {
+                if (prefix.address == *address) known_address_ = each;
+                subnets.insert(prefix.address == *address ? subnets.begin() : subnets.end(), prefix);
+            }
+        auto const subnet = std::ranges::find_if(subnets, [&](IpPrefix const& each) { return in_subnet(*address, each); });
+        if (text.find('/') != std::string::npos)
+            address_ = text;
+        else if (subnet != subnets.end())
+            address_ = fmt::format("{}/{}", format_address(*address), subnet->length);
+        else
+            return Error{
+                fmt::format("{0} is in no subnet of this node. Add the prefix length, as in {0}/{1}", text, address->v6 ? 64 : 24)};
+        return Done{};
+    }
+
+    Attributes address_attributes() const {
+        Attributes attributes{{"address", address_}};
+        if (!wanted_.interface.empty()) attributes.emplace_back("interface", wanted_.interface);
+        return attributes;
+    }
+
+    Result<Done> describe_resource() {
+        std::string const& subject = wanted_.subject;
+        if (wanted_.kind == Kind::service) {
+            bool const complete = subject.ends_with(".service") || subject.ends_with(".timer") || subject.ends_with(".socket");
+            std::string const unit = complete ? subject : subject + ".service";
+            new_ = {"service", name_from(unit.substr(0, unit.rfind('.')), "service"), {{"unit", unit}}};
+        } else if (wanted_.kind == Kind::address) {
+            new_ = {"ip-address", "main", address_attributes()};
+        } else if (wanted_.kind == Kind::share) {
+            std::string const path(subject.size() > 1 ? trim_end(subject, "/") : subject);
+            new_ = {"file-share", "files", {{"path", path}}};
+        } else if (subject == "postgres" || subject == "postgresql" || subject == "mariadb" || subject == "redis") {
+            std::string const type = subject == "postgresql" ? "postgres" : subject;
+            new_ = {type, type, {}};
+        } else {
+            return Error{
+                fmt::format("'{}' is not a replicated database. Use postgres, mariadb or redis. For another server, use "
+                            "'clusterctl add service UNIT'",
+                            subject)};
+        }
+        for (auto const& [name, value] : wanted_.attributes) {
+            if (check_name(name) || name == "name" || name == "depends")
+                return Error{fmt::format("--set cannot set '{}'. 'clusterctl show type {}' lists the attributes", name, new_.type)};
+            if (std::ranges::count(new_.attributes, name, &Attributes::value_type::first) > 0)
+                return Error{fmt::format("the attribute '{}' is given twice. Give each attribute once", name)};
+            new_.attributes.emplace_back(name, value);
+        }
+        if (new_.type == "redis" && value_in(new_.attributes, "data").empty())
+            new_.attributes.emplace_back("data", "/var/lib/redis");
+        return Done{};
+    }
+
+    // The resource that already manages the same unit, address, share or database.
+    Located find_same() const {
+        if (wanted_.kind == Kind::address) return known_address_;
+        auto const same = [this](Located const& each) {
+            auto const agrees = [&](std::string const& name) {
+                std::string const value = value_in(new_.attributes, name);
+                return value.empty() || value == attribute_of(*each.resource, name);
+            };
+            constexpr char const* identifying[] = {"unit", "path", "protocol", "share", "cluster", "data", "port"};
+            bool const second_share = wanted_.kind == Kind::share && !wanted_.name.empty() && wanted_.name != each.resource->name;
+            return each.resource->type == new_.type && !second_share && std::ranges::all_of(identifying, agrees);
+        };
+        auto const first = std::ranges::find_if(resources_, same);
+        return first == resources_.end() ? Located() : *first;
+    }
+
+    // Repeating a command changes nothing. A command that asks for anything else is refused, and not silently ignored.
+    Result<Edit> already_there(Located const& same) const {
+        ElementText const root = outline_of(xml_);
+        ElementText const& element = child_named(child_named(root, same.group->name, "group"), same.resource->name, new_.type);
+        auto const is_set = [&](auto const& attribute) {
+            return element.value(attribute.first) == attribute.second ||
+                   attribute_of(*same.resource, attribute.first) == attribute.second;
+        };
+        auto const is_check = [this](ElementText const& child) { return child.value("url") == wanted_.health_url; };
+        bool const equal = std::ranges::all_of(new_.attributes, is_set) &&
+                           (wanted_.name.empty() || wanted_.name == same.resource->name) &&
+                           (wanted_.group.empty() || wanted_.group == same.group->name) &&
+                           (address_.empty() || known_address_.group == same.group) &&
+                           (!wanted_.depends || *wanted_.depends == element.value("depends")) &&
+                           (wanted_.health_url.empty() || std::ranges::any_of(element.children, is_check));
+        std::string const fact =
+            fmt::format("{} is already the resource {} in the group {}", wanted_.subject, same.resource->name, same.group->name);
+        if (!equal) return Error{fact + ", with other settings. To change the resource, use 'clusterctl edit'"};
+        return Edit{xml_, {}, {fact + "."}};
+    }
+
+    Result<Done> check_names() {
+        for (std::string const& name : {wanted_.name, wanted_.group})
+            if (auto const wrong = check_name(name); wrong && !name.empty())
+                return Error{fmt::format("the name '{}': {}", name, wrong->message)};
+        if (!wanted_.name.empty() && (!names_.insert(wanted_.name).second || wanted_.name == wanted_.group))
+            return Error{fmt::format("the name {} is already in use. Choose another --name", wanted_.name)};
+        return Done{};
+    }
+
+    // The filesystem that holds the directory of a share.
+    Located filesystem_of_share() const {
+        Located best;
+        std::size_t longest = 0;
+        for (Located const& each : resources_) {
+            std::string const mount = std::string(trim_end(attribute_of(*each.resource, "mount"), "/")) + "/";
+            if (wanted_.kind != Kind::share || each.resource->type != "filesystem" || !(wanted_.subject + "/").starts_with(mount))
+                continue;
+            if (mount.size() > longest) best = each;
+            longest = std::max(longest, mount.size());
+        }
+        return best;
+    }
+
+    Result<Done> choose_group() {
+        std::string name = wanted_.group;
+        for (Located const& needed : {filesystem_of_share(), known_address_}) {
+            if (needed.group == nullptr) continue;
+            if (!name.empty() && name != needed.group->name)
+                return Error{fmt::format("the new resource needs {} of the group {}, so it cannot be in the group {}",
+                                         needed.resource->name, needed.group->name, name)};
+            name = needed.group->name;
+        }
+        bool const independent = wanted_.kind == Kind::database || (wanted_.kind != Kind::address && !address_.empty());
+        if (name.empty() && !independent && spec_.groups.size() == 1) name = spec_.groups.front().name;
+        if (name.empty() && !independent && !spec_.groups.empty()) {
+            std::vector<std::string> known;
+            for (GroupSpec const& group : spec_.groups)
+                if (known.size() < 12) known.push_back(group.name);
+            return Error{fmt::format("the cluster has several groups. Choose one with --group ({}), or give --group a new name",
+                                     fmt::join(known, ", "))};
+        }
+        auto const existing = std::ranges::find(spec_.groups, name, &GroupSpec::name);
+        group_ = existing == spec_.groups.end() ? nullptr : &*existing;
+        if (group_ == nullptr && !name.empty() && !names_.insert(name).second)
+            return Error{fmt::format("{} is not a group, and the name is in use. Choose another --group", name)};
+        group_name_ = name.empty() ? unused_name(new_.stem) : name;
+        return Done{};
+    }
+
+    std::string unused_name(std::string const& stem) {
+        std::string name = stem;
+        for (int number = 2; !names_.insert(name).second; ++number) name = fmt::format("{}-{}", stem, number);
+        return name;
+    }
+
+    std::string address_name() { return unused_name(group_name_.substr(0, 50) + "-ip"); }
+
+    std::string resource_name() {
+        if (!wanted_.name.empty()) return wanted_.name;
+        if (wanted_.kind == Kind::address) return address_name();
+        if (wanted_.kind == Kind::database) return unused_name(new_.stem + "-db");
+        if (wanted_.kind == Kind::service) return unused_name(names_.contains(new_.stem) ? new_.stem + "-server" : new_.stem);
+        std::string const path = value_in(new_.attributes, "path");
+        std::string const last = name_from(path.substr(path.rfind('/') + 1), "share");
+        std::string name = unused_name(names_.contains(last) ? last + "-share" : last);
+        // Clients see the directory's name, even if the resource needs another name.
+        bool const shared = std::ranges::any_of(resources_, [&](Located const& each) {
+            std::string const share = attribute_of(*each.resource, "share");
+            return each.resource->type == "file-share" && (share.empty() ? each.resource->name : share) == last;
+        });
+        if (name != last && !shared && value_in(new_.attributes, "protocol") == "smb" && value_in(new_.attributes, "share").empty())
+            new_.attributes.emplace_back("share", last);
+        return name;
+    }
+
+    // A service needs its address, its files and its database. An address leads clients to shares and databases, so it starts
+    // after them.
+    std::vector<std::string> needed_in_group(Kind kind) const {
+        std::vector<std::string> needed;
+        ResourceSpec const* const filesystem = filesystem_of_share().resource;
+        for (auto const& [group, resource] : resources_) {
+            bool const its_address = address_.empty() ? resource->traits.floating_address : resource == known_address_.resource;
+            bool const data = resource->affects_group && (resource->traits.replicated ||
+                                                          resource->type == (kind == Kind::service ? "filesystem" : "file-share"));
+            bool const wanted = kind == Kind::share ? resource == filesystem
+                                                    : kind != Kind::database && (data || (kind == Kind::service && its_address));
+            if (group == group_ && wanted) needed.push_back(resource->name);
+        }
+        return needed;
+    }
+
+    void write_element(std::string const& type, std::string const& name, Attributes attributes, std::string const& depends,
+                       std::string const& health_url = {}) {
+        attributes.insert(attributes.begin(), {"name", name});
+        if (!depends.empty()) attributes.emplace_back("depends", depends);
+        lines_.push_back(start_tag(type, attributes, health_url.empty()));
+        if (health_url.empty()) return;
+        lines_.push_back("\t" + start_tag("health", {{"type", "http"}, {"url", health_url}}, true));
+        lines_.push_back("</" + type + ">");
+    }
+
+    void write_resources() {
+        auto const joined = [](std::vector<std::string> const& names) { return fmt::format("{}", fmt::join(names, " ")); };
+        std::string const name = resource_name();
+        std::vector<std::string> needed = needed_in_group(wanted_.kind);
+        bool const new_address = wanted_.kind != Kind::address && !address_.empty() && known_address_.resource == nullptr;
+        if (new_address && wanted_.kind == Kind::service) {
+            needed.push_back(address_name());
+            write_element("ip-address", needed.back(), address_attributes(), "");
+        }
+        write_element(new_.type, name, new_.attributes, wanted_.depends.value_or(joined(needed)), wanted_.health_url);
+        if (new_address && wanted_.kind != Kind::service) write_element("ip-address", address_name(), address_attributes(), name);
+    }
+
+    static ElementText const& child_named(ElementText const& parent, std::string const& name, std::string const& tag) {
+        auto const child = std::ranges::find_if(
+            parent.children, [&](ElementText const& each) { return each.tag == tag && trim(each.value("name")) == name; });
+        if (child == parent.children.end())
+            throw std::runtime_error(name + " is not in the configuration's text. Use 'clusterctl edit'");
+        return *child;
+    }
+
+    Edit insert() {
+        Edit edit;
+        if (wanted_.kind == Kind::share && filesystem_of_share().resource == nullptr)
+            edit.notes.push_back(wanted_.subject +
+                                 " is on no filesystem of the cluster. Unless both nodes see the same files there, "
+                                 "clients see other files after a failover.");
+        if (wanted_.kind == Kind::database && address_.empty() && group_ == nullptr)
+            edit.notes.push_back("The new group has no address that follows the primary. To give it one, use --address.");
+        if (group_ == nullptr) {
+            for (std::string& line : lines_) line.insert(0, "\t");
+            lines_.insert(lines_.begin(), start_tag("group", {{"name", group_name_}}, false));
+            lines_.emplace_back("</group>");
+        }
+        ElementText const root = outline_of(xml_);
+        TextEditor editor(xml_);
+        editor.append(group_ == nullptr ? root : child_named(root, group_name_, "group"), lines_);
+        edit.xml = editor.result();
+        edit.added = lines_;
+        return edit;
+    }
+
+    std::string const& xml_;
+    Spec const& spec_;
+    Addition const& wanted_;
+    std::vector<Located> resources_;
+    std::set<std::string> names_;  // All names in use, including those that were just chosen.
+    std::string address_;          // With its prefix length, or empty.
+    Located known_address_;        // The resource that already has that address.
+    NewResource new_;
+    GroupSpec const* group_ = nullptr;  // It is null if the group is new.
+    std::string group_name_;
+    std::vector<std::string> lines_;
+};
+
+}  // namespace
+
+Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition) {
+    return Adder(xml, spec, addition).run();
+}
+
+}  // namespace clusterd::editing

@@ -1,0 +1,45 @@
+// What `clusterctl add` and `clusterctl remove` do to the text of a configuration. Pure. The caller validates the result.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/core/model/spec.hpp"
+#include "config/edit/xml_text.hpp"
+#include "config/text/values.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace clusterd::editing {
+
+struct Edit {
+    std::string xml;                 // It equals the original text if there is nothing to do.
+    std::vector<std::string> added;  // The new lines, without the file's indentation.
+    std::vector<std::string> notes;  // Sentences about choices that the user might not expect.
+};
+
+// An empty member means that the user gave no value, so a value is chosen.
+struct Addition {
+    enum class Kind : std::uint8_t { service, address, share, database };
+    Kind kind = Kind::service;
+    std::string subject;  // The unit, the address, the directory, or the type of the database.
+    std::string name;
+    std::string group;
+    std::optional<std::string> depends;
+    Attributes attributes;  // Further attributes of the resource.
+    std::string address;    // The address through which clients reach a service, a share or a database.
+    std::string interface;
+    std::string health_url;
+    std::vector<IpPrefix> local_subnets;  // They supply the prefix length if an address has none.
+};
+
+// `spec` is the parsed `xml`.
+Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition);
+
+enum class Dependents : std::uint8_t { refuse, keep, remove };
+
+// `name` is a group or a resource. `xml` must have passed parse_config().
+Result<Edit> with_removal(std::string const& xml, std::string const& name, Dependents dependents);
+
+}  // namespace clusterd::editing

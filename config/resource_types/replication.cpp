@@ -1,0 +1,55 @@
+#include "config/resource_types/replication.hpp"
+
+#include "config/attributes.hpp"
+
+namespace clusterd {
+
+std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, std::string_view default_accept_loss) {
+    own.push_back({.name = "replication",
+                   .kind = AttributeKind::choice,
+                   .description =
+                       "sync: commits wait for the replica until the replica is marked as outdated; strict: commits always "
+                       "wait for the replica; async: commits never wait. Redis waits only in its command WAIT",
+                   .default_value = "sync",
+                   .choices = {"sync", "strict", "async"}});
+    own.push_back({.name = "max-loss",
+                   .kind = AttributeKind::duration,
+                   .description =
+                       "if the server acknowledges writes before the replica has them, a failover loses at most the writes "
+                       "of this period",
+                   .default_value = "2s",
+                   .min = "500ms",
+                   .max = "5min"});
+    own.push_back({.name = "accept-loss",
+                   .kind = AttributeKind::choice,
+                   .description =
+                       "what happens if no copy is known to be current; auto: the last primary's saved data is promoted; "
+                       "no: the cluster waits for an operator",
+                   .default_value = default_accept_loss,
+                   .choices = {"auto", "no"}});
+    own.push_back({.name = "hang-timeout",
+                   .kind = AttributeKind::duration,
+                   .description = "a server that does not answer for this long is killed",
+                   .default_value = "10s",
+                   .min = "1s",
+                   .max = "1h"});
+    own.push_back({.name = "link",
+                   .kind = AttributeKind::integer,
+                   .description = "the number of the <link> whose addresses carry the replication; the first link is 1",
+                   .default_value = "1",
+                   .min = "1",
+                   .max = "8"});
+    return own;
+}
+
+ReplicationSpec replication_spec(ResourceSpec const& resource) {
+    Attributes const given(resource.attributes);
+    ReplicationSpec spec;
+    if (given.text("replication") == "strict") spec.mode = ReplicationMode::strict;
+    if (given.text("replication") == "async") spec.mode = ReplicationMode::async;
+    spec.max_loss = given.duration("max-loss", spec.max_loss);
+    spec.accepts_loss = given.text("accept-loss") == "auto";
+    return spec;
+}
+
+}  // namespace clusterd
