@@ -19,7 +19,7 @@ namespace {
 
 using namespace json_fields;
 
-constexpr std::array<std::string_view, 13> verbs{"online", "offline", "move", "fail", "reset", "pause", "resume", "apply", "maintenance", "confirm", "outdate", "accept-loss", "discard"};
+constexpr std::array<std::string_view, 16> verbs{"online", "offline", "move", "fail", "reset", "pause", "resume", "apply", "maintenance", "confirm", "outdate", "accept-loss", "discard", "use", "rebuild", "verify"};
 constexpr std::array<std::string_view, 4> outcomes{"running", "done", "failed", "refused"};
 constexpr std::array<std::string_view, 4> severities{"info", "warning", "error", "critical"};
 constexpr std::size_t longest_name = 256;

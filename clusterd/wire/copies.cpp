@@ -2,6 +2,8 @@
 #include "clusterd/wire/copies.hpp"
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 namespace clusterd::wire {
 namespace {
@@ -27,6 +29,34 @@ CopyTexts read_copy_texts(Reader& in) {
     return texts;
 }
 
+// Version 0.2.0 accepts no further fields, but it ignores attributes that it does not know. So later fields travel as attributes.
+constexpr auto added_copy_flags = std::to_array<std::pair<char const*, bool CopyState::*>>({
+    {" foreign", &CopyState::foreign},
+    {" foreign-server", &CopyState::foreign_server},
+    {" unverified", &CopyState::unverified},
+    {" commits-blocked", &CopyState::commits_blocked},
+    {" takes-orders", &CopyState::takes_orders},
+});
+constexpr char const* added_copy_warning = " warning";
+
+CopyTexts attributes_with_additions(CopyState const& state) {
+    CopyTexts texts = state.attributes;
+    for (auto const& [name, member] : added_copy_flags)
+        if (state.*member) texts[name] = "";
+    if (!state.warning.empty()) texts[added_copy_warning] = state.warning;
+    return texts;
+}
+
+void extract_additions(CopyState& state) {
+    for (auto const& [name, member] : added_copy_flags) {
+        auto const found = state.attributes.find(name);
+        state.*member = found != state.attributes.end() && found->second.empty();
+        if (state.*member) state.attributes.erase(found);
+    }
+    auto const found = state.attributes.find(added_copy_warning);
+    if (found != state.attributes.end() && !found->second.empty()) state.warning = state.attributes.extract(found).mapped();
+}
+
 void write_log_position(Writer& out, LogPosition const& position) {
     out.string(clip(position.history, max_name));
     out.u64(position.offset);
@@ -43,7 +73,8 @@ LogPosition read_log_position(Reader& in) {
 
 void write_copy(Writer& out, CopyState const& state) {
     auto const& [role, id, has_data, position, port, message, cannot_start, following, streaming, needs_rebuild, final_position,
-                 acknowledged, attributes, properties] = state;
+                 acknowledged, attributes, properties, foreign, foreign_server, unverified, commits_blocked, takes_orders,
+                 warning] = state;
     out.enumeration(role);
     out.u64(id);
     out.boolean(has_data);
@@ -54,7 +85,7 @@ void write_copy(Writer& out, CopyState const& state) {
     if (final_position) write_log_position(out, *final_position);
     out.boolean(acknowledged.has_value());
     if (acknowledged) out.u64(*acknowledged);
-    write_copy_texts(out, attributes);
+    write_copy_texts(out, attributes_with_additions(state));
     write_copy_texts(out, properties);
 }
 
@@ -69,6 +100,7 @@ void read_copy(Reader& in, CopyState& state) {
     if (in.boolean()) state.final_position = read_log_position(in);
     if (in.boolean()) state.acknowledged = in.u64();
     state.attributes = read_copy_texts(in);
+    extract_additions(state);
     state.properties = read_copy_texts(in);
 }
 

@@ -120,7 +120,7 @@ void read(Reader& r, ReportChange& m, DecodedSync& out) {
 }
 void read(Reader& r, sync::CommandForward& m, DecodedSync&) {
     m.command.id = r.string(max_name);
-    m.command.verb = r.enumeration(Verb::discard);
+    m.command.verb = r.enumeration(Verb::verify);
     m.command.target = r.string(max_name);
     m.command.to = r.string(max_name);
     m.command.drain = r.boolean();

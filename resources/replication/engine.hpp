@@ -3,10 +3,18 @@
 // The core decides when each call is safe (docs/internals/replication.md). An engine only has to keep the promises stated here.
 // A new agent host creates a new engine beside a server that is already running, so an engine must be able to find everything
 // out again. Before its first change of a setting, it ends whatever its predecessor may still have pending in the server.
+//
+// A copy is `foreign` if its directory has content and the engine cannot show that only clusterd's server has written to it: data
+// from before the resource existed, a restored backup (even one that contains clusterd's own files), or the work of a server that
+// somebody else started. The engine finds that out from the files, in look() while the server is stopped and again in start(), so
+// no state shows changed data under the old id. The flag is stored with the data, and only claim_copy() clears it. A foreign copy
+// gets a new id. It keeps its id only if it was the primary and its log provably continues with every foreign write, so that a
+// replica would receive them all. Copies that version 0.2.0 wrote are not foreign.
 #pragma once
 
 #include "clusterd/core/model/copies.hpp"
 #include "clusterd/core/model/result.hpp"
+#include "resources/replication/comparison.hpp"
 
 namespace clusterd {
 
@@ -19,8 +27,9 @@ class Engine {
 public:
     virtual ~Engine() = default;
 
-    // Reads the state, about ten times a second. It fills in everything except `final_position`, and gives the id and `has_data`
-    // even while the server is stopped. It fails only if a server that has finished starting does not answer.
+    // Reads the state, about ten times a second. It fills in the id, `has_data`, `foreign` and the port even while the server is
+    // stopped. The driver adds `final_position`, `foreign_server`, `commits_blocked` and `takes_orders`. It fails only if a server
+    // that has finished starting does not answer.
     virtual Result<CopyState> look(Instant deadline) = 0;
 
     // Starts the server read-only and following nobody. It returns at once; look() reports the progress.
@@ -34,6 +43,9 @@ public:
     // Begins to rewind or replace the data, and returns at once. The id is dropped first, and a new one is drawn last. The old
     // data stays beside the new data until the rebuild has succeeded.
     virtual Result<Done> rejoin(Instant deadline) = 0;
+    // Like rejoin(), but nothing of the old data is reused, so the result equals the primary whatever the old data was. It may be
+    // called while the server is stopped, or is a replica that follows nobody.
+    virtual Result<Done> replace(Instant deadline) { return rejoin(deadline); }
 
     // Applies everything that was received, and makes the server writable. From the first write on, commits wait for the replica
     // if and only if `waiting` is set.
@@ -48,8 +60,16 @@ public:
     virtual ForeignServer foreign_server() { return {}; }
     // That server has been stopped, and may have changed the data. Returns sentences for the operator about those changes.
     virtual Result<std::string> after_foreign_server() { return std::string(); }
-    // Somebody else made the server writable, and the server has been killed. The copy must lose its id.
+    // Somebody else made the server writable, and the server has been killed. The copy must lose its id, and become foreign.
     virtual void distrust_copy() = 0;
+    // Clears `foreign`, and keeps the id. It is called just before a foreign copy is promoted or replaced.
+    virtual Result<Done> claim_copy() { return Done{}; }
+
+    // Prepares this node's half of `clusterctl copy verify`. It returns at once. The server is the primary or a replica.
+    virtual Result<DigestJob> digest_job() { return Error{"this server cannot compare its copies"}; }
+    // The copies were found to be equal, so this one is not `unverified`.
+    virtual void note_verified() {}
+
     // All processes of the resource are about to be killed. The engine ends its own background work.
     virtual void abandon() {}
 };

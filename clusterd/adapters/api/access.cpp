@@ -111,6 +111,9 @@ Access needed_for(Verb verb) {
     case Verb::confirm:
     case Verb::accept_loss:
     case Verb::discard:
+    case Verb::use:
+    case Verb::rebuild:
+    case Verb::verify:
     case Verb::outdate: return Access::all;
     }
     return Access::all;

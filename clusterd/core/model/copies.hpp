@@ -50,7 +50,7 @@ enum class CopyRole : std::uint8_t {
 struct CopyState {
     CopyRole role = CopyRole::unknown;
     CopyId id = 0;
-    bool has_data = false;  // The copy contains something that a user stored.
+    bool has_data = false;  // It is false only if the directory is empty, or the server says that no user stored anything.
     LogPosition position;   // A primary has written the log up to here. A replica has safely received it up to here.
     std::uint16_t port = 0;
     std::string message;        // The progress of a start or rebuild, or the cause of a problem.
@@ -65,9 +65,16 @@ struct CopyState {
     // On a primary: the offset that the peer's replica has confirmed. It is absent while that replica is not connected.
     std::optional<std::uint64_t> acknowledged;
 
-    // Only for agents that manage replication themselves (ResourceTraits::agent_replicates).
     std::map<std::string, std::string> attributes;  // The peer's driver can read these.
-    std::map<std::string, std::string> properties;  // Changes for CopyRecord::properties. An empty value deletes an entry.
+    // From an agent that manages replication itself: changes for CopyRecord::properties. An empty value deletes an entry.
+    std::map<std::string, std::string> properties;
+
+    bool foreign = false;          // Something other than clusterd's server has written to the copy. See engine.hpp.
+    bool foreign_server = false;   // A server that clusterd did not start is running on the copy.
+    bool unverified = false;       // The copy was made in a way that can change values, and has not been compared since.
+    bool commits_blocked = false;  // The primary's commits wait for a replica that is gone, and could not be released.
+    bool takes_orders = false;     // The driver knows copy_orders.hpp. The drivers of version 0.2.0 do not.
+    std::string warning;           // Full sentences about a risk, with the next step. The server may still work.
 
     bool operator==(CopyState const&) const = default;
 };
@@ -105,13 +112,13 @@ struct CopyRecord {
     NodeIndex last_primary = NodeIndex::a;
     std::optional<NodeIndex> kept;  // This node's copy may have data that exists nowhere else, so nothing may overwrite it.
     CopyId kept_id = 0;             // If it is not 0, the copy is kept only while it has this id.
-    std::map<std::string, std::string> properties;  // Stored for an agent that manages replication itself.
+    std::map<std::string, std::string> properties;  // Those of an agent that manages replication itself, or else copy_orders.hpp.
 
     bool is_current(NodeIndex node) const { return ids[at(node)] != 0 && !missing[at(node)]; }
     bool operator==(CopyRecord const&) const = default;
 };
 
-// What the driver of an agent that manages replication itself needs to know about the cluster.
+// What the driver of a replicated resource needs to know about the cluster.
 struct CopyView {
     bool owner = false;             // The decision gives the group to this node.
     std::optional<CopyState> peer;  // It is absent unless the peer is joined and has reported.

@@ -21,7 +21,8 @@ namespace clusterd {
 
 // ---- operators' commands -------------------------------------------------------------------------------------------------
 
-enum class Verb : std::uint8_t { online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept_loss, discard };
+enum class Verb : std::uint8_t { online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept_loss, discard, use, rebuild, verify };
+constexpr bool is_copy_verb(Verb verb) { return verb >= Verb::accept_loss; }
 
 struct Command {
     std::string id;      // unique; drawn by the API

@@ -170,6 +170,9 @@ char const* word(Verb v) {
     case Verb::outdate: return "outdate";
     case Verb::accept_loss: return "accept-loss";
     case Verb::discard: return "discard";
+    case Verb::use: return "use";
+    case Verb::rebuild: return "rebuild";
+    case Verb::verify: return "verify";
     }
     return "";
 }

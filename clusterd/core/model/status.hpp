@@ -34,6 +34,8 @@ struct CopyStatus {
     CopyState state;  // The role is `unknown` if the node does not report.
     bool current = false;
     bool kept = false;                   // It is preserved until an operator discards it.
+    bool undecided = false;              // It has unknown data, and nothing is promoted until an operator chooses a copy.
+    bool chosen = false;                 // An operator has chosen it, and it becomes current when its server has started.
     std::int64_t outdated_since_ms = 0;  // Wall clock. It is 0 if the copy is not marked.
     std::int64_t lag_bytes = -1;         // Of a replica, in the units of the server's log positions. It is -1 if not known.
 };

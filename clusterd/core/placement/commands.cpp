@@ -117,6 +117,9 @@ private:
         case Verb::confirm:
         case Verb::accept_loss:
         case Verb::discard:
+        case Verb::use:
+        case Verb::rebuild:
+        case Verb::verify:
         case Verb::outdate: break;
         }
         return refuse(reasons::command_not_for_groups());
