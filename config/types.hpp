@@ -89,6 +89,17 @@ struct TypeInfo {
     bool holds_shared_data = false;  // Its files move with the group, so user and group numbers must match on both nodes.
     bool may_be_provided = false;    // A program that it depends on may bring its device or server along.
     bool has_settings = false;       // Its readiness check also runs on the owner, to collect settings that must match.
+    bool names_unit = false;         // The attribute `unit` is a systemd unit. A health check may have this trait too.
+    bool mounts = false;             // It mounts the attribute `device` on the attribute `mount`.
+    bool provides_volume = false;    // Its start creates the devices or directories that its dependents use.
+    bool serves_any_mount = false;   // Its directory may be on a filesystem of another group.
+    bool is_guest = false;           // The guard kills an instance that is started manually, except during maintenance.
+    bool adds_route = false;         // It routes the attribute `destination` through the attribute `gateway`.
+    bool registers_name = false;     // It publishes the attribute `dns-name`.
+    bool needs_node_name = false;    // Its driver gets this node's name as the attribute `node`.
+    bool awaits_port = false;        // The attribute `ready` may name a port on one of the group's addresses.
+    // Whether the clean-up after a killed clusterd sees everything that the resource may leave behind. Null means no.
+    bool (*stop_is_verifiable)(ResourceSpec const& resource) = nullptr;
     // The systemd units that it works through, by Debian's and Fedora's names. At shutdown they are stopped after clusterd.
     std::vector<std::string> server_units = {};
     // Whether a stop may be requested again after the agent host was lost during the first one. Null means no.

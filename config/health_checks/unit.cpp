@@ -12,7 +12,7 @@ TypeInfo unit_check() {
         .description = "checks that a systemd unit is active; useful for a server that runs on both nodes",
         .attributes = std::move(attributes),
         .example = R"(<health type="unit" unit="smbd.service" every="5s"/>)",
-
+        .names_unit = true,
     };
 }
 

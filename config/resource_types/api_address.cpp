@@ -51,6 +51,7 @@ TypeInfo api_address_type() {
                    R"(status="/usr/local/bin/floating-ip status" environment-file="/etc/clusterd/provider.env"/>)",
         .traits = {.leads_clients_here = true},
         .repairable = true,
+        .needs_node_name = true,
         .validate = validate_api_address,
     };
 }

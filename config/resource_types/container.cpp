@@ -84,6 +84,7 @@ TypeInfo container_type() {
         .max_per_node = most_containers,
         .runs_program = true,
         .may_use_storage = true,
+        .is_guest = true,
         .server_units = {"docker.service", "containerd.service"},
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
         .validate = validate_container,

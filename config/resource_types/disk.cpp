@@ -96,6 +96,7 @@ TypeInfo disk_type() {
         .traits = {.on_shared_disk = true, .reservable = true},
         .holds_shared_data = true,
         .may_be_provided = true,
+        .stop_is_verifiable = [](ResourceSpec const&) { return true; },
         .validate = validate_disk,
         .validate_file = validate_disks,
     };

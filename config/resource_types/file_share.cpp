@@ -150,6 +150,7 @@ TypeInfo file_share_type() {
         .holds_shared_data = true,
         .may_be_provided = true,
         .has_settings = true,
+        .serves_any_mount = true,
         .server_units = {"smbd.service", "smb.service", "nmbd.service", "winbind.service", "nfs-ganesha.service",
                          "nfs-server.service", "nfs-mountd.service", "rpcbind.service"},
         .validate = validate_share,

@@ -166,6 +166,12 @@ TypeInfo filesystem_type() {
         .holds_shared_data = true,
         .may_be_provided = true,
         .has_settings = true,
+        .mounts = true,
+        .stop_is_verifiable =
+            [](ResourceSpec const& filesystem) {
+                std::string const type = Attributes(filesystem.attributes).text("type");
+                return type == "ext4" || type == "xfs";
+            },
         .validate = validate_filesystem,
         .validate_file = validate_filesystems,
     };

@@ -104,6 +104,7 @@ TypeInfo ip_address_type() {
         .repairable = true,
         .may_differ_per_node = true,
         .max_per_node = config_max_addresses,
+        .stop_is_verifiable = [](ResourceSpec const&) { return true; },
         .validate = validate_ip_address,
         .validate_file = validate_virtual_macs,
     };

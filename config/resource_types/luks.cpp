@@ -53,6 +53,7 @@ TypeInfo luks_type() {
         .max_per_node = most_luks_resources,
         .holds_shared_data = true,
         .may_be_provided = true,
+        .provides_volume = true,
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
         .validate = validate_luks,
         .validate_file = validate_luks_volumes,

@@ -62,6 +62,7 @@ TypeInfo lvm_type() {
         .max_per_node = most_lvm_resources,
         .holds_shared_data = true,
         .may_be_provided = true,
+        .provides_volume = true,
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
         .validate = validate_lvm,
         .validate_file = validate_volume_groups,

@@ -45,6 +45,8 @@ TypeInfo process_type() {
         .runs_program = true,
         .is_server = true,
         .may_use_storage = true,
+        .awaits_port = true,
+        .stop_is_verifiable = [](ResourceSpec const&) { return true; },
         .server_units = workload_manager_units(),
         .may_repeat_stop = [](ResourceSpec const& process) { return !process.attributes.contains("stop-command"); },
     };

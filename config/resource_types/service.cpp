@@ -38,6 +38,8 @@ TypeInfo service_type() {
         .is_server = true,
         .may_use_storage = true,
         .has_settings = true,
+        .names_unit = true,
+        .stop_is_verifiable = [](ResourceSpec const& service) { return service.attributes.at("unit").ends_with(".service"); },
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
         .validate = validate_service,
     };

@@ -52,6 +52,7 @@ TypeInfo vm_type() {
         .max_per_node = most_virtual_machines,
         .may_use_storage = true,
         .holds_shared_data = true,
+        .is_guest = true,
         .server_units = {"libvirtd.service", "virtqemud.service", "libvirt-guests.service"},
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
         .validate = validate_vm,

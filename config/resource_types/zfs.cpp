@@ -53,6 +53,7 @@ TypeInfo zfs_type() {
         .traits = {.on_shared_disk = true},
         .holds_shared_data = true,
         .may_be_provided = true,
+        .provides_volume = true,
         .server_units = {"zfs-fuse.service", "zfs-zed.service"},
         .may_repeat_stop = [](ResourceSpec const&) { return true; },
         .validate = validate_zfs,

@@ -55,11 +55,11 @@ std::map<std::string, std::string> addresses_for_ready(Spec const& spec) {
     for (GroupSpec const& g : spec.groups) {
         std::string addresses;
         for (ResourceSpec const& r : g.resources)
-            if (auto const it = r.attributes.find("address"); r.type == "ip-address" && it != r.attributes.end())
+            if (auto const it = r.attributes.find("address"); descriptor_of(r).traits.floating_address && it != r.attributes.end())
                 addresses += (addresses.empty() ? "" : " ") + without_prefix_lengths(it->second);
         if (addresses.empty()) continue;
         for (ResourceSpec const& r : g.resources)
-            if (auto const it = r.attributes.find("ready"); r.type == "process" && it != r.attributes.end())
+            if (auto const it = r.attributes.find("ready"); descriptor_of(r).awaits_port && it != r.attributes.end())
                 if (auto const ready = parse_ready(it->second); ready && ready->port != 0) by_process[r.name] = addresses;
     }
     return by_process;
@@ -129,8 +129,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             r.attributes["node"] = node;
             r.attributes["peer"] = peer;
         }
-        if (r.type == "api-address") r.attributes["node"] = node;
-        if (r.type == "ip-address" && lifetimes()) {
+        if (descriptor_of(r).needs_node_name) r.attributes["node"] = node;
+        if (descriptor_of(r).traits.floating_address && lifetimes()) {
             r.attributes["permit"] = format_duration(permit_length);
             if (!gate) r.attributes["gate"] = "no";
         }
@@ -148,7 +148,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
 
     void tell_addresses_again() {
         for (auto const& [name, r] : resources) {
-            if (r.spec->type != "ip-address") continue;
+            if (!descriptor_of(*r.spec).traits.floating_address) continue;
             auto& c = connection(drivers_host(*r.spec));
             c.send(told(*r.spec));
             probe_again(c, name, r);
@@ -280,7 +280,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     // A new host watches nothing until it has probed. What is unknown the core finds out itself.
     void probe_again(Connection& c, std::string const& name, Resource const& r) {
         if (!r.known || r.known->state == ResourceState::unknown) return;
-        bool const watched_offline = r.spec->type == "service" || r.spec->traits.replicated;  // a unit, or a replica
+        bool const watched_offline = descriptor_of(*r.spec).names_unit || r.spec->traits.replicated;  // a unit, or a replica
         if (r.known->state == ResourceState::offline && !watched_offline) return;
         if (hanging.contains(name)) return;
         if (c.busy_with(name) && !r.spec->traits.replicated) return;  // that will tell, unless it is a copy call
@@ -446,7 +446,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         begin_catching_up();
         by_permit.clear();
         for (auto const& [name, r] : resources)
-            if (reserves(*r.spec) || r.spec->type == "ip-address") by_permit.push_back(&r);
+            if (reserves(*r.spec) || descriptor_of(*r.spec).traits.floating_address) by_permit.push_back(&r);
         if (other_permit) tell_addresses_again();
         for (std::string const& name : needed) connection(name).open();
         end_unneeded();

@@ -6,6 +6,7 @@
 #include "config/attributes.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/text/interfaces.hpp"
+#include "config/types.hpp"
 
 #include <algorithm>
 #include <set>
@@ -13,11 +14,11 @@
 namespace clusterd {
 namespace {
 
-std::vector<ResourceSpec const*> resources_possible_on(Spec const& spec, NodeIndex node, std::string_view type) {
+std::vector<ResourceSpec const*> resources_possible_on(Spec const& spec, NodeIndex node, bool (*is_wanted)(TypeInfo const&)) {
     std::vector<ResourceSpec const*> all;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (resource.type == type && resource.possible[at(node)]) all.push_back(&resource);
+            if (is_wanted(descriptor_of(resource)) && resource.possible[at(node)]) all.push_back(&resource);
     return all;
 }
 
@@ -72,7 +73,7 @@ std::vector<AddressKeeper::Address> floating_addresses(Spec const& spec, NodeInd
     std::vector<AddressKeeper::Address> all;
     for (GroupSpec const& group : spec.groups) {
         for (ResourceSpec const& resource : group.resources) {
-            if (resource.type != "ip-address") continue;
+            if (!descriptor_of(resource).traits.floating_address) continue;
             Attributes const attributes(resource.attributes);
             auto const prefix = parse_address_prefix(addresses_on(attributes.text("address"), name_of(spec, self)));
             if (!prefix) continue;
@@ -111,8 +112,8 @@ LocalNetworks local_networks(Spec const& spec, NodeIndex self) {
     LocalNetworks local{spec.networks, {}};
     if (local.networks.empty()) return local;
     std::string const& node = name_of(spec, self);
-    auto const addresses = resources_possible_on(spec, self, "ip-address");
-    auto const routes = resources_possible_on(spec, self, "route");
+    auto const addresses = resources_possible_on(spec, self, [](TypeInfo const& type) { return type.traits.floating_address; });
+    auto const routes = resources_possible_on(spec, self, [](TypeInfo const& type) { return type.adds_route; });
     for (NetworkSpec& network : local.networks) {
         std::string interface = interface_on(network.interface, node);
         std::vector<IpPrefix> subnets;

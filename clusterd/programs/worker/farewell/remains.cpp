@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/programs/worker/configuration/local_network.hpp"
+#include "config/types.hpp"
 
 #include <linux/netfilter.h>
 #include <algorithm>
@@ -20,12 +21,9 @@ std::string attribute_of(ResourceSpec const& resource, std::string const& name) 
     return found == resource.attributes.end() ? "" : found->second;
 }
 
-// Only the types that are listed here are known to leave nothing behind that the clean-up would not see.
 bool has_verifiable_type(ResourceSpec const& resource) {
-    if (resource.type == "filesystem") return attribute_of(resource, "type") == "ext4" || attribute_of(resource, "type") == "xfs";
-    if (resource.type == "dummy") return attribute_of(resource, "state-file").empty();
-    if (resource.type == "service") return attribute_of(resource, "unit").ends_with(".service");  // not a timer or a socket
-    return resource.type == "ip-address" || resource.type == "process" || resource.type == "disk";
+    auto const is_verifiable = descriptor_of(resource).stop_is_verifiable;
+    return is_verifiable != nullptr && is_verifiable(resource);
 }
 
 Result<Done> close_gate(gate::Netlink& nftables, NodeIndex self) {
@@ -90,8 +88,8 @@ Result<Done> verify_all_stopped(Spec const& spec, NodeIndex self, Loop& loop, ga
         for (ResourceSpec const& resource : group.resources) {
             if (!has_verifiable_type(resource))
                 return Error{"it cannot verify that the " + resource.type + " resource " + resource.name + " is stopped"};
-            if (resource.type == "service") units.push_back(attribute_of(resource, "unit"));
-            if (resource.type != "filesystem") continue;
+            if (descriptor_of(resource).names_unit) units.push_back(attribute_of(resource, "unit"));
+            if (!descriptor_of(resource).mounts) continue;
             if (auto unmounted = verify_unmounted(attribute_of(resource, "mount")); !unmounted) return unmounted;
         }
     }

@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/protection.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "config/types.hpp"
 #include "resources/storage/fstab.hpp"
 
 #include <fmt/format.h>
@@ -152,7 +153,7 @@ void ManagedMounts::write_policies() {
     std::map<std::string, MountPolicy> wanted;
     for (GroupSpec const& group : config_->spec.groups)
         for (ResourceSpec const& resource : group.resources) {
-            if (resource.type != "filesystem") continue;
+            if (!descriptor_of(resource).mounts) continue;
             auto const uuid = uuids_.find(resource.attributes.at("device"));
             wanted[resource.name] = {action_for(group, resource), uuid == uuids_.end() ? "" : uuid->second};
         }
@@ -169,7 +170,7 @@ void ManagedMounts::update_drop_ins() {
     std::vector<ManagedMount> mounts;
     for (GroupSpec const& group : config_->spec.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (resource.type == "filesystem" && resource.possible[at(self_)] &&
+            if (descriptor_of(resource).mounts && resource.possible[at(self_)] &&
                 !is_system_directory(resource.attributes.at("mount")))
                 mounts.push_back({resource.name, resource.attributes.at("mount")});
     if (!thread_) thread_ = std::make_unique<IoThread>("mounts", loop_);

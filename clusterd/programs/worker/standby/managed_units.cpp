@@ -4,6 +4,7 @@
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
+#include "config/types.hpp"
 
 #include <systemd/sd-daemon.h>
 #include <systemd/sd-login.h>
@@ -17,12 +18,7 @@ namespace clusterd {
 namespace {
 
 bool has_unit_condition(ResourceSpec const& resource) {
-    return resource.type == "service" && !is_warm(resource);
-}
-
-// The guard kills a container or a virtual machine that is started manually, unless the resource has a maintenance marker.
-bool is_guest_resource(ResourceSpec const& resource) {
-    return resource.type == "container" || resource.type == "vm";
+    return descriptor_of(resource).names_unit && !is_warm(resource);
 }
 
 std::vector<std::filesystem::path> installed_unit_conditions() {
@@ -50,7 +46,7 @@ std::map<std::string, std::string> unit_names_by_group(Spec const& spec) {
     std::map<std::string, std::string> names;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (resource.type == "service") names[group.name] += " " + resource.attributes.at("unit");
+            if (descriptor_of(resource).names_unit) names[group.name] += " " + resource.attributes.at("unit");
     return names;
 }
 
@@ -108,7 +104,7 @@ std::set<std::string> ManagedUnits::resources_in_maintenance() const {
         auto const group = std::find_if(groups.begin(), groups.end(), [&key = name](auto const& g) { return g.name == key; });
         if (group == groups.end()) continue;
         for (ResourceSpec const& resource : group->resources)
-            if (has_unit_condition(resource) || is_guest_resource(resource)) names.insert(resource.name);
+            if (has_unit_condition(resource) || descriptor_of(resource).is_guest) names.insert(resource.name);
     }
     return names;
 }

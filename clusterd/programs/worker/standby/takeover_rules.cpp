@@ -26,8 +26,7 @@ bool runs_a_program(ResourceSpec const& resource) {
 bool depends_on_a_program(GroupSpec const& group, ResourceSpec const& resource) {
     std::set<std::string> const below = with_dependencies(group, resource.name);
     return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
-        bool const is_volume = other.type == "lvm" || other.type == "luks" || other.type == "zfs" ||
-                               (other.traits.mirrored && resource.type != "filesystem");
+        bool const is_volume = descriptor_of(other).provides_volume || (other.traits.mirrored && !descriptor_of(resource).mounts);
         bool const provides = runs_a_program(other) || (is_volume && other.name != resource.name);
         return provides && below.contains(other.name);
     });
@@ -37,7 +36,7 @@ std::vector<std::string> all_mount_points(Spec const& spec) {
     std::vector<std::string> points;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources)
-            if (resource.type == "filesystem") points.push_back(resource.attributes.at("mount"));
+            if (descriptor_of(resource).mounts) points.push_back(resource.attributes.at("mount"));
     return points;
 }
 
@@ -160,9 +159,9 @@ bool has_settings(ResourceSpec const& resource) {
 InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group, std::optional<Readiness> const& peer)
     : spec_(spec), group_(group), peer_(peer) {
     for (ResourceSpec const& r : group.resources) {
-        if (r.type == "filesystem") common_.elsewhere.push_back(r.attributes.at("mount"));
-        if (r.type == "network-name") common_.dns_names.push_back(r.attributes.at("dns-name"));
-        if (r.type != "ip-address") continue;
+        if (descriptor_of(r).mounts) common_.elsewhere.push_back(r.attributes.at("mount"));
+        if (descriptor_of(r).registers_name) common_.dns_names.push_back(r.attributes.at("dns-name"));
+        if (!descriptor_of(r).traits.floating_address) continue;
         if (auto const list = parse_address_list(r.attributes.at("address")))
             for (ListedAddress const& listed : *list) common_.addresses.push_back(listed.text.substr(0, listed.text.find('/')));
     }
@@ -170,11 +169,13 @@ InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group,
 
 InspectionRequest InspectionRequests::of(ResourceSpec const& resource, bool owned) const {
     // A group may have hundreds of addresses, and none of them needs to know the others.
-    InspectionRequest request = resource.type == "ip-address" ? InspectionRequest{.elsewhere = common_.elsewhere} : common_;
+    InspectionRequest request =
+        descriptor_of(resource).traits.floating_address ? InspectionRequest{.elsewhere = common_.elsewhere} : common_;
     request.runs_here = owned;
     if (owned) return request;
     if (descriptor_of(resource).may_be_provided) request.provided = depends_on_a_program(group_, resource);
-    if (resource.type == "file-share") request.elsewhere = all_mount_points(spec_);  // Its directory may be another group's.
+    if (descriptor_of(resource).serves_any_mount)
+        request.elsewhere = all_mount_points(spec_);  // Its directory may be another group's.
     if (!peer_) return request;
     for (auto const& [name, setting] : peer_->settings)
         if (name == resource.name && is_account_setting(setting))

@@ -124,7 +124,7 @@ std::set<std::string> socket_activated_services(SystemdQueries& systemd, Spec co
     std::set<std::string> services;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
-            if (resource.type != "service" || !resource.attributes.at("unit").ends_with(".socket")) continue;
+            if (!descriptor_of(resource).names_unit || !resource.attributes.at("unit").ends_with(".socket")) continue;
             for (std::string const& service : systemd.related_units(resource.attributes.at("unit"), "Triggers"))
                 for (std::string& name : systemd.related_units(service, "Names")) services.insert(std::move(name));
         }
@@ -143,7 +143,7 @@ std::map<std::string, std::string> wanted_runtime_drop_ins(SystemdQueries& syste
     ResourceSpec const defaults;
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
-            if (resource.type != "service") continue;
+            if (!descriptor_of(resource).names_unit) continue;
             std::string const& unit = resource.attributes.at("unit");
             if (!unit.ends_with(".service")) continue;
             std::string lines = timeout_line(systemd, unit, "Start", resource.online_timeout, defaults.online_timeout) +
@@ -173,14 +173,14 @@ std::set<std::string> units_needed_by(Spec const& spec) {
     std::set<std::string> units;
     for (GroupSpec const& group : spec.groups)
         for (GroupCheckSpec const& check : group.checks)
-            if (check.health.type == "unit") units.insert(check.health.attributes.at("unit"));
+            if (descriptor_of(check.health).names_unit) units.insert(check.health.attributes.at("unit"));
     for (GroupSpec const& group : spec.groups)
         for (ResourceSpec const& resource : group.resources) {
             for (std::string const& server : descriptor_of(resource).server_units) units.insert(server);
-            if (resource.type == "service") units.insert(resource.attributes.at("unit"));
-            if (resource.type == "filesystem") units.insert(mount_unit_name(resource.attributes.at("mount")));
+            if (descriptor_of(resource).names_unit) units.insert(resource.attributes.at("unit"));
+            if (descriptor_of(resource).mounts) units.insert(mount_unit_name(resource.attributes.at("mount")));
             for (HealthSpec const& check : resource.health)
-                if (check.type == "unit") units.insert(check.attributes.at("unit"));
+                if (descriptor_of(check).names_unit) units.insert(check.attributes.at("unit"));
         }
     return units;
 }
