@@ -16,7 +16,11 @@ endfunction()
 
 file(GLOB archives CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*.tar.xz)
 foreach(archive ${archives})
-  compat_test(stored_state_test.py ${archive})
+  if(archive MATCHES "/database-[a-z]+\\.tar\\.xz$")
+    compat_test(stored_database_test.py ${archive})
+  else()
+    compat_test(stored_state_test.py ${archive})
+  endif()
 endforeach()
 
 file(GLOB interfaces CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/interface.txt)

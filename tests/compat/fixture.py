@@ -26,9 +26,10 @@ def start(node):
 def pack(lab, archive):
     """Archives the lab's stored files without their owners and times."""
     base = pathlib.Path(lab.base)
-    patterns = ("*/state/*", "*/key", "*/cluster.xml", "disk.img", "witness/web/lab/*")
+    patterns = ("*/state/*", "*/key", "*/cluster.xml", "*/header-file", "*/ca-file", "disk.img", "witness/web/lab/*",
+                "own-witness/**/*", "etcd-keys.json")
     with tarfile.open(archive, "w:xz") as tar:
-        for path in sorted(path for pattern in patterns for path in base.glob(pattern)):
+        for path in sorted(path for pattern in patterns for path in base.glob(pattern) if path.is_file()):
             content = path.read_bytes()
             member = tarfile.TarInfo(str(path.relative_to(base)))
             member.size, member.mode = len(content), path.stat().st_mode & 0o777
@@ -87,7 +88,7 @@ def history(node):
 
 def quorum(node, place):
     """The contents of the quorum disk or witness, authenticated with the key."""
-    return json.loads(node.ctl("--json", "quorum", "show", place, "--key", "/run/lab/key", check=True).stdout)
+    return json.loads(node.ctl("--json", "quorum", "show", *place, "--key", "/run/lab/key", check=True).stdout)
 
 
 def differences(recorded, found, path=""):

@@ -11,9 +11,11 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "lab"))
 import config as lab_config  # noqa: E402
 from runner import tell_what_is_there  # noqa: E402
 from tools import PATH, LabError, Skip, run, wait_for  # noqa: E402
+from witness_servers import Server  # noqa: E402
 from world import Lab, come_first, end_on_signals  # noqa: E402
 
-__all__ = ["LabError", "api_socket", "clusterctl", "json_lines", "lab_config", "main", "new_lab", "require", "run", "wait_for"]
+__all__ = ["LabError", "Server", "Skip", "api_socket", "clusterctl", "json_lines", "lab_config", "main", "new_lab", "require",
+           "run", "wait_for"]
 
 
 def require(*programs):

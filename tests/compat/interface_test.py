@@ -2,6 +2,7 @@
 """Checks that every name in a release's interface.txt still exists, and that the check reports names that do not."""
 import argparse
 import pathlib
+import re
 
 from harness import LabError, json_lines, lab_config, main, new_lab, require, wait_for
 from interface import Interface
@@ -35,6 +36,8 @@ xml <xs:attribute name="made-up"
 made-up kind of line
 """.splitlines()
 
+ONLY_IN_TROUBLE = r"json .*\.(peer\.lacks|findings)\[\]|json plan .* \.(code|error|exit_code|problems)$|metric clusterd_findings "
+
 
 def web_is_online(node):
     status = node.status()
@@ -53,6 +56,17 @@ def prepare(lab):
     wait_for("the move to be recorded", lambda: json_lines(beta.ctl("--json", "failovers", check=True).stdout), every=0.1)
     beta.ctl("check-standby")
     return beta
+
+
+def expect_names_of_trouble(node, lines):
+    """Findings and refusals have their members only while something is wrong, so the peer is paused for a while.
+
+    Returns the other lines."""
+    node.ctl("pause", "alpha", check=True)
+    troubled = [line for line in lines if re.match(ONLY_IN_TROUBLE, line)]
+    expect_all(node, troubled)
+    node.ctl("resume", "alpha", check=True)
+    return [line for line in lines if line not in troubled]
 
 
 def expect_all(node, lines):
@@ -82,7 +96,7 @@ def test():
     require("nginx")
     with new_lab(arguments.bin, disk="file", xml=lab_config.cluster_xml()) as lab:
         node = prepare(lab)
-        expect_all(node, lines)
+        expect_all(node, expect_names_of_trouble(node, lines))
         print(f"All {len(lines)} released names exist.")
         interface = Interface(node)
         accepted = [line for line in MADE_UP if interface.problem(line) is None]

@@ -5,18 +5,23 @@ import datetime
 import json
 import pathlib
 
+import databases
 import fixture
 from harness import LabError, clusterctl, lab_config, main, new_lab, require, wait_for
+from votes import VOTES
 
 RECORDED_AT = int(datetime.datetime(2026, 1, 1, 12, tzinfo=datetime.timezone.utc).timestamp())
 
 # Every group prefers alpha and ends up on beta, so a pair that has lost its decision looks different from one that has kept it.
-GROUPS = """\
+# With a gateway as the third vote, only a group with an address is taken over.
+GROUPS = f"""\
   <group name="moved" preferred="alpha"> <dummy name="moved-service"/> </group>
   <group name="failed-over" preferred="alpha"> <dummy name="failing-service"> <restart limit="0"/> </dummy> </group>
   <group name="stopped" preferred="alpha"> <dummy name="stopped-service"/> </group>
-  <group name="partial" preferred="alpha"> <dummy name="running-part"/> <dummy name="stopped-part"/> </group>
-  <group name="taken-over" preferred="alpha"> <dummy name="taken-over-service"/> </group>
+  <group name="partial" preferred="alpha"> <dummy name="running-part"/> <dummy name="stopped-part"/>
+    <ip-address name="other-address" address="{lab_config.MAIL_ADDRESS}/24" interface="eth0"/> </group>
+  <group name="taken-over" preferred="alpha"> <dummy name="taken-over-service"/>
+    <ip-address name="address" address="{lab_config.ADDRESS}/24" interface="eth0"/> </group>
 """
 ADDED = '  <group name="added" preferred="beta"> <dummy name="added-service"/> </group>\n'
 ON_TRIAL = '  <group name="on-trial" preferred="beta"> <dummy name="trial-service"/> </group>\n'
@@ -24,18 +29,18 @@ ON_TRIAL = '  <group name="on-trial" preferred="beta"> <dummy name="trial-servic
 MIRRORED = '  <group name="mirrored" preferred="beta" start="manual"> <mirror name="data" drbd="clusterd-fixture"/> </group>\n'
 
 
-def configuration(lab_disk, groups, version=1):
-    attribute = "url" if lab_disk == "witness" else "disk"
+def configuration(vote, groups, version=1, permit_s=2):
     return f"""<cluster name="lab" version="{version}">
   <node name="alpha"> <link address="{lab_config.HEARTBEAT_NET}.1"/> <link address="{lab_config.SERVICE_NET}.1"/> </node>
   <node name="beta"> <link address="{lab_config.HEARTBEAT_NET}.2"/> <link address="{lab_config.SERVICE_NET}.2"/> </node>
-  <quorum {attribute}="{lab_config.quorum_of(lab_disk)}"/>
+  {vote.element}
+  <timing permit="{permit_s}s" suspect="700ms"/>
 {groups}</cluster>
 """
 
 
-def apply(node, groups, version, *options):
-    pathlib.Path(node.directory, "next.xml").write_text(configuration(node.lab.disk_kind, groups, version))
+def apply(node, vote, groups, version, *options):
+    pathlib.Path(node.directory, "next.xml").write_text(configuration(vote, groups, version))
     node.ctl("apply", "/run/lab/next.xml", "--yes", "--reason", f"Change number {version - 1}", *options, check=True)
 
 
@@ -47,23 +52,26 @@ def wait_until_online(node, group, owner):
 
 def start_pair(alpha, beta):
     fixture.start(alpha)
-    wait_until_online(alpha, "taken-over", "alpha")
     fixture.start(beta)
     wait_for("the nodes to join", lambda: all(fixture.status(node)["role"] == "joined" for node in (alpha, beta)))
+    for group in fixture.status(alpha)["groups"]:
+        clusterctl(alpha, "move", group["name"], "--to", "alpha")
+        wait_until_online(alpha, group["name"], "alpha")
 
 
-def operate_pair(alpha, beta, decision_format):
+def operate_pair(alpha, beta, vote, decision_format):
     clusterctl(alpha, "move", "moved", "--to", "beta", "--reason", "Balance the load")
     clusterctl(alpha, "fail", "failing-service")
     wait_until_online(beta, "failed-over", "beta")
     clusterctl(beta, "offline", "stopped")
+    clusterctl(beta, "move", "stopped", "--to", "beta")
     clusterctl(beta, "offline", "stopped-part")
-    if decision_format >= 3:
-        apply(alpha, GROUPS + ADDED, 2)
+    if decision_format in (3, 4):
+        apply(alpha, vote, GROUPS + ADDED, 2)
         wait_until_online(beta, "added", "beta")
 
 
-def operate_survivor(beta, decision_format):
+def operate_survivor(beta, vote, decision_format):
     """These orders are stored only in beta's state directory and on the quorum disk."""
     wait_until_online(beta, "taken-over", "beta")
     clusterctl(beta, "pause", "alpha", "--reason", "Replace the power supply")
@@ -71,10 +79,10 @@ def operate_survivor(beta, decision_format):
         clusterctl(beta, "maintenance", "on", "moved")
         clusterctl(beta, "maintenance", "on", "failed-over", "--for", "2h")
     if decision_format == 3:
-        apply(beta, GROUPS + ADDED + ON_TRIAL, 3, "--confirm", "1h")
+        apply(beta, vote, GROUPS + ADDED + ON_TRIAL, 3, "--confirm", "1h")
         wait_until_online(beta, "on-trial", "beta")
     if decision_format == 4:
-        apply(beta, GROUPS + ADDED + MIRRORED, 3)
+        apply(beta, vote, GROUPS + ADDED + MIRRORED, 3)
         marked = beta.ctl("mirror", "fence-peer", env={"DRBD_RESOURCE": "clusterd-fixture"})
         if marked.returncode != 4:  # For DRBD, 4 means that the peer is outdated.
             raise LabError(f"mirror fence-peer exited with {marked.returncode}: {marked.stderr}")
@@ -87,15 +95,20 @@ def check_format(beta, decision_format):
 
 
 def record(bin_dir, stem, decision_format, disk, clean_stop):
-    with new_lab(bin_dir, disk=disk, xml=configuration(disk, GROUPS)) as lab:
-        alpha, beta = lab["alpha"], lab["beta"]
+    kind = VOTES[disk]
+    require(*kind.programs)
+    with new_lab(bin_dir, disk=kind.lab_disk, xml=configuration(kind, GROUPS, permit_s=3 if decision_format == 6 else 2)) as lab:
+        alpha, beta, vote = lab["alpha"], lab["beta"], kind(lab)
         lab.prepare_cluster()
         fixture.set_clock(lab, RECORDED_AT)
+        vote.create()
         start_pair(alpha, beta)
-        operate_pair(alpha, beta, decision_format)
+        operate_pair(alpha, beta, vote, decision_format)
         histories = {"alpha": fixture.history(alpha)}
+        if decision_format == 6:  # The permit becomes shorter, and the power cut interrupts that change.
+            apply(beta, vote, GROUPS, 2)
         alpha.power_cut()
-        operate_survivor(beta, decision_format)
+        operate_survivor(beta, vote, decision_format)
         histories["beta"] = fixture.history(beta)
         report = {"recorded_at": RECORDED_AT, "disk": disk, "orders": fixture.orders(beta), "placement": fixture.placement(beta),
                   "history": histories}
@@ -105,7 +118,9 @@ def record(bin_dir, stem, decision_format, disk, clean_stop):
             beta.power_cut()
         check_format(beta, decision_format)
         alpha.boot()
-        report["quorum"] = fixture.quorum(alpha, lab_config.quorum_of(disk))
+        if vote.place:
+            report["quorum"] = fixture.quorum(alpha, vote.place)
+        vote.stop()
         fixture.pack(lab, stem.with_suffix(".tar.xz"))
     stem.with_suffix(".json").write_text(json.dumps(report, indent=1) + "\n")
     print(f"Recorded {stem}")
@@ -116,12 +131,14 @@ def record_all():
     parser.add_argument("--bin", required=True, help="the directory with the release's programs and lab-wallclock.so")
     parser.add_argument("directory", type=pathlib.Path, help="where to write the fixtures: tests/compat/RELEASE")
     arguments = parser.parse_args()
-    require("lighttpd", "curl")
     arguments.directory.mkdir(exist_ok=True)
-    record(arguments.bin, arguments.directory / "format1-orders", 1, "file", clean_stop=True)
-    record(arguments.bin, arguments.directory / "format2-maintenance", 2, "file", clean_stop=False)
-    record(arguments.bin, arguments.directory / "format3-revisions", 3, "file", clean_stop=False)
-    record(arguments.bin, arguments.directory / "format4-mirror-witness", 4, "witness", clean_stop=True)
+    fixtures = {"format1-gateway": (record, 1, "gateway", True), "format2-fence": (record, 2, "fence", False),
+                "format3-etcd": (record, 3, "etcd", False), "format4-own-witness": (record, 4, "own-witness", True),
+                "format6-transition": (record, 6, "file", False),
+                **{f"database-{server}": (databases.record, server) for server in databases.SERVERS}}
+    for name, (recorder, *details) in fixtures.items():
+        if not (arguments.directory / f"{name}.json").exists():  # A fixture is never recorded again.
+            recorder(arguments.bin, arguments.directory / name, *details)
 
 
 if __name__ == "__main__":

@@ -1,8 +1,10 @@
 """Two lab nodes that run a replicated resource, with a writer, the checks, and an operator who answers refusals."""
 import collections
 import contextlib
+import http.client
 import json
 import os
+import socket
 import time
 
 import config
@@ -106,8 +108,26 @@ class Pair:
         except Exception as error:  # Each client library has its own exceptions.
             raise LabError(f"the {target} address: {type(error).__name__}: {error}") from error
 
+    def status(self, node):
+        """Asks the daemon's socket, which costs much less than running clusterctl in the node."""
+        if not node.on():
+            raise LabError(f"{node.name} is off")
+        try:
+            with socket.socket(socket.AF_UNIX) as local:
+                local.settimeout(30)
+                local.connect(f"/proc/{node.init[0]}/root/run/clusterd/clusterd.sock")
+                connection = http.client.HTTPConnection("localhost")
+                connection.sock = local
+                connection.request("GET", "/v1/status")
+                response = connection.getresponse()
+                if response.status != 200:
+                    raise LabError(f"{node.name} has no status: {response.read()!r}")
+                return json.load(response)
+        except (OSError, http.client.HTTPException) as error:
+            raise LabError(f"{node.name} has no status: {error}") from error
+
     def group(self, node):
-        return next(group for group in self.run.view(node)["groups"] if group["name"] == self.adapter.group)
+        return next(group for group in self.status(node)["groups"] if group["name"] == self.adapter.group)
 
     def replication(self, node):
         """The resource's member `replication` in the node's status."""
@@ -183,7 +203,7 @@ class Pair:
         seen = seen or self.replication(nodes[0])
         copies = [each for each in seen["copies"] if self.lab[each["node"]] in nodes]
         stuck = all(not each["current"] and each["role"] in ("replica", "stopped") for each in copies)
-        stuck = stuck and self.run.view(nodes[0])["leader"]  # A node without quorum has not decided anything yet.
+        stuck = stuck and self.status(nodes[0])["leader"]  # A node without quorum has not decided anything yet.
         if not (self.adapter.managed and stuck and seen["last_primary"] and not seen["primary"]):
             self._refusing_since = None
             return False
