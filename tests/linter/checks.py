@@ -18,20 +18,18 @@ def run_linter(command, paths):
     return [(result.stdout + result.stderr).strip() or f"{command[0]} failed with status {result.returncode} on {paths[0]}."]
 
 
-def check_format(path):
-    """Reports only the first difference, because one command corrects them all."""
-    result = tools.run(*FORMAT, "--dry-run", "--Werror", "--ferror-limit=1", "--", path)
-    if result.returncode == 0:
-        return []
-    if "clang-format-violations" not in result.stderr:
-        raise tools.LintError(f"clang-format failed on {path}: {result.stderr.strip()}")
-    place = result.stderr.partition(": error:")[0]
-    return [f"{place}: the file is not formatted. Run 'tests/lint --fix'. [clang-format]"]
+def check_format(paths):
+    """Reports only the first difference in each file, because one command corrects them all."""
+    result = tools.run(*FORMAT, "--dry-run", "--Werror", "--ferror-limit=1", "--", *paths)
+    places = re.findall(r"^(.+): error: .*clang-format-violations", result.stderr, re.MULTILINE)
+    if result.returncode != 0 and not places:
+        raise tools.LintError(f"clang-format failed: {result.stderr.strip()}")
+    return [f"{place}: the file is not formatted. Run 'tests/lint --fix'. [clang-format]" for place in places]
 
 
 def format_in_place(paths):
-    for path in paths:
-        tools.output(*FORMAT, "-i", "--", path)
+    if paths:
+        tools.output(*FORMAT, "-i", "--", *paths)
 
 
 def report_missing_linter(path, kind):
@@ -49,19 +47,19 @@ def first_header_of(path):
     return match[1] if match and tree.is_test(match[1]) == tree.is_test(path) else None
 
 
-def plan(kinds, all_files, exempt):
+def plan(kinds, all_files, exempt, separately):
     """Returns the jobs for the files in `kinds`, a map from path to language. The quick jobs come first."""
     cpp, shell, python = ([path for path in kinds if kinds[path] == kind] for kind in (tree.CPP, tree.SHELL, tree.PYTHON))
     javascript = [path for path in kinds if kinds[path] == tree.JAVASCRIPT]
     supported = {*cpp, *shell, *python, *javascript}
     jobs = [partial(report_missing_linter, path, kind) for path, kind in kinds.items() if path not in supported]
-    jobs += [partial(check_format, path) for path in cpp]
+    jobs += [partial(check_format, cpp)] if cpp else []
     jobs += [partial(run_linter, command, paths) for command, paths in ((SHELLCHECK, shell), (FLAKE8, python)) if paths]
     # One run for each file: mypy refuses two scripts of the same name in a single run.
     jobs += [partial(run_linter, MYPY, [path]) for path in python if not tree.is_test(path)]
     jobs += scripts.plan(javascript)
     if cpp:
-        tidy = Tidy(all_files, exempt)
+        tidy = Tidy(all_files, exempt, separately)
         covered = {header for path in cpp if (header := first_header_of(path))}
-        jobs += [partial(tidy.check, path) for path in cpp if path not in covered]
+        jobs += tidy.plan([path for path in cpp if path not in covered])
     return jobs

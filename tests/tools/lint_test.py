@@ -115,6 +115,28 @@ class LintTest(unittest.TestCase):
         self.git("add", "library.sh")
         self.lint(status=1, expect=[f"{name}:.*{finding}" for name, (_, finding) in planted.items()])
 
+    def test_a_batch_hides_no_finding_that_needs_the_main_file(self):
+        self.write("a.cpp", CLEAN_CPP)
+        self.write("b.cpp", "namespace other {\nint thing();\n}\nusing other::thing;\n")
+        self.write("c.cpp", "constexpr int unused = 1;\n")
+        self.write("d.cpp", "#include <cerrno>\n\nint between;\n\n#include <cerrno>\n")
+        self.write("e.hpp", NULL_AS_ZERO)
+        for _ in range(2):
+            self.lint(status=1, expect=["b.cpp:4:.*unused-using-decls", "c.cpp:1:.*unused-const-variable",
+                                        "d.cpp:5:.*duplicate-include", "e.hpp:2:.*use-nullptr"])
+
+    def test_the_files_of_a_batch_cause_no_findings_in_each_other(self):
+        self.write("a.cpp", "enum { same };\nint value;\n")
+        self.write("b.cpp", "enum { same };\n")
+        self.write("c.cpp", function("++value;", 1))
+        self.lint(status=0)
+
+    def test_each_finds_what_only_compiles_in_a_batch(self):
+        self.write("a.cpp", "#include <cstddef>\n")
+        self.write("b.cpp", "std::size_t size;\n")
+        self.lint(status=0)
+        self.lint("--each", status=1, expect=["b.cpp:1:.*undeclared identifier"])
+
     def test_many_googletest_assertions_are_not_too_complex(self):
         self.write("tests/a_test.cpp", "#include <gtest/gtest.h>\n\nTEST(Suite, Case) {\n" + "    ASSERT_EQ(1, 1);\n" * 60 + "}\n")
         self.lint(status=0)
