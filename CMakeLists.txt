@@ -18,6 +18,7 @@ option(CLUSTERD_UNITY "Compile the source files of a folder together" ON)
 set(CLUSTERD_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
 
 include(packaging/cmake/compiler.cmake)
+include(packaging/cmake/quick.cmake)
 include(packaging/cmake/unity.cmake)
 include(packaging/cmake/revision.cmake)
 include(packaging/cmake/console.cmake)

@@ -28,7 +28,7 @@ function(unit_tests room_name)
     add_executable(unit_${room_name} ${sources})
     target_include_directories(unit_${room_name} PRIVATE ${PROJECT_SOURCE_DIR})
     target_link_libraries(unit_${room_name} PRIVATE ${room_name} ${ARGN} test_paths GTest::gtest_main GTest::gmock)
-    target_compile_options(unit_${room_name} PRIVATE -O0)   # the tests' own code: half of its compiling is optimising
+    test_code(unit_${room_name})
     # Most tests only wait, so many run at a time (tests/run); those of heavy_ROOM compute, too, or start servers.
     set(common TEST_PREFIX unit/${room_name}/ DISCOVERY_TIMEOUT 60)
     if(CLUSTERD_CORE_ONLY)

@@ -91,7 +91,7 @@ class InstallDeps(unittest.TestCase):
         build, demo, everything = (self.listed(DEBIAN_13, *option) for option in (["--build"], ["--demo"], []))
         self.assertLess(build, demo)
         self.assertLess(demo, everything)
-        self.assertLessEqual({"libgtest-dev", "libbenchmark-dev", "clang", "shellcheck", "git"}, everything - demo)
+        self.assertLessEqual({"libgtest-dev", "libbenchmark-dev", "clang-tidy", "shellcheck", "git"}, everything - demo)
         self.assertEqual(self.listed(DEBIAN_13, "--fuzz"), everything)
 
     def test_node_is_installed_only_if_no_suitable_one_is_on_the_path(self):

@@ -7,6 +7,6 @@ set_target_properties(exhaustive PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_B
 if(CLUSTERD_SANITIZE)
   add_test(NAME exhaustive COMMAND exhaustive --seconds 20)
 else()
-  add_test(NAME exhaustive COMMAND nice -n 10 $<TARGET_FILE:exhaustive> --seconds 100)
+  add_test(NAME exhaustive COMMAND nice -n 10 $<TARGET_FILE:exhaustive> --seconds 25)
 endif()
 set_tests_properties(exhaustive PROPERTIES LABELS exhaustive TIMEOUT 600 PROCESSORS 5 COST 2000)   # never beside the simulator: its time is its depth

@@ -12,7 +12,7 @@ set_target_properties(guard_skipping_readdir PROPERTIES PREFIX "" LIBRARY_OUTPUT
 file(GLOB sources CONFIGURE_DEPENDS *_test.cpp)
 unity_sources(sources guard_test ${sources} world.cpp)
 add_executable(guard_test ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/proctree.cpp ${sources})
-target_compile_options(guard_test PRIVATE -O0)
+test_code(guard_test)
 target_include_directories(guard_test PRIVATE ${PROJECT_SOURCE_DIR})
 target_link_libraries(guard_test PRIVATE resources guardclient test_paths GTest::gtest_main GTest::gmock Threads::Threads)
 target_compile_definitions(guard_test PRIVATE SANITIZED=${sanitized})

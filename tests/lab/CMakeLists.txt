@@ -41,31 +41,12 @@ if(CMAKE_GENERATOR STREQUAL "Ninja")
   set_tests_properties(lab-programs PROPERTIES LABELS unit)
 endif()
 
-# A test per file of scenarios, since they go on from one running pair where they can; each scenario is told by name, and
-# `lab.py run NAME` plays one alone.
-file(GLOB scenario_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scenarios/*.py)
-foreach(path ${scenario_files})
-  cmake_path(GET path STEM file)
-  if(file MATCHES "^(__init__|active_directory_name|domain_controller|search)$")   # The two recipes take minutes: run them with lab.py.
-    continue()
-  endif()
-  if(file STREQUAL "ipvs")   # It needs Debian's kernel: tests/vm/ipvs runs it.
-    continue()
-  endif()
-  add_test(NAME lab/${file}
-           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/lab.py run ${file}/ --bin ${PROJECT_BINARY_DIR}/bin
-                   --results ${PROJECT_BINARY_DIR}/lab-results.jsonl --logs ${PROJECT_BINARY_DIR}/lab-logs)
-  set_tests_properties(lab/${file} PROPERTIES LABELS lab TIMEOUT 900 SKIP_RETURN_CODE 77)
-endforeach()
-# The longest files start first, also in a new build tree, where CTest does not know their times yet.
-set_tests_properties(lab/links lab/hostile lab/isolation lab/reservations lab/addresses lab/starts lab/processes lab/gate PROPERTIES COST 100)
-# Database servers need much processor time, so these files run apart from the scenarios that count lost requests.
-set_tests_properties(lab/copies lab/mariadb lab/ocf_promotable lab/postgres lab/postgres_faults lab/redis_faults lab/redis_pair
-                     lab/redis_recipes lab/sentinel PROPERTIES LABELS servers TIMEOUT 1500)
-set_tests_properties(lab/live_votes lab/manual_servers lab/witness_etcd PROPERTIES LABELS servers)
-set_tests_properties(lab/mariadb lab/postgres PROPERTIES COST 100)
-set_tests_properties(lab/group_checks lab/api_address PROPERTIES LABELS servers)
-set_tests_properties(lab/load PROPERTIES RUN_SERIAL TRUE)   # takes all of both cores
+file(CONFIGURE OUTPUT scenarios.cmake @ONLY CONTENT [[
+execute_process(COMMAND "@Python3_EXECUTABLE@" -B "@CMAKE_CURRENT_SOURCE_DIR@/ctest_list.py" "@PROJECT_BINARY_DIR@"
+                OUTPUT_VARIABLE commands COMMAND_ERROR_IS_FATAL ANY)
+cmake_language(EVAL CODE "${commands}")
+]])
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/scenarios.cmake)
 
 # What the README's first command shows, without its building.
 add_test(NAME lab/demo COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/demo.py --bin ${PROJECT_BINARY_DIR}/bin)

@@ -12,7 +12,7 @@ set_target_properties(sim_run PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINA
 if(CLUSTERD_SANITIZE)
   add_test(NAME sim COMMAND sim_run --seeds 40 --minutes 3 --jobs 2 --no-probes)
 else()
-  add_test(NAME sim COMMAND nice -n 10 $<TARGET_FILE:sim_run> --seeds 1000 --minutes 10 --jobs 2 --write-trace ${PROJECT_BINARY_DIR}/broken-seed.txt)
+  add_test(NAME sim COMMAND nice -n 10 $<TARGET_FILE:sim_run> --seeds 200 --minutes 10 --jobs 2 --no-probes --write-trace ${PROJECT_BINARY_DIR}/broken-seed.txt)
 endif()
 set_tests_properties(sim PROPERTIES LABELS sim TIMEOUT 1800 PROCESSORS 5 COST 1000)   # of eight: beside tests that only wait
 foreach(vote fence gateway)

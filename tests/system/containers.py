@@ -452,6 +452,7 @@ def main():
     parser.add_argument("--console", action="store_true", help="the units of the web console, with PAM (web_console.py)")
     parser.add_argument("--guests", action="store_true", help="podman, Docker and libvirt through moves and faults (guest_pair.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
+    parser.add_argument("--tutorial", action="store_true", help="only the commands of docs/tutorial.md (tutorial.py)")
     parser.add_argument("--setup", nargs="*", metavar="SCENARIO", help="clusterctl setup and join, with every third vote (setup_pairs.py, setup_failures.py)")
     parser.add_argument("--example", action="append", default=[], metavar="NAME", help="an example of config/examples with the software it is about (examples.py)")
     parser.add_argument("--examples", action="store_true", help="all of them, one after the other")
@@ -493,6 +494,9 @@ def main():
     if options.package:
         import package
         world, steps = package.PackageWorld(options.bin), package.STEPS
+    if options.tutorial:
+        import tutorial
+        world, steps = tutorial.TutorialWorld(options.bin), tutorial.STEPS
     if options.setup is not None:
         import setup_failures
         import setup_pairs

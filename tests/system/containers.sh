@@ -10,6 +10,7 @@
 #     --guests     containers and a virtual machine, instead: moves, a frozen and a killed clusterd, a power cut and a shutdown
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)
+#     --tutorial   only the commands of docs/tutorial.md
 #     --setup      clusterctl setup and join, instead: every third vote, the questions on a terminal, and steps that fail (about fifteen minutes)
 #     --example NAME   config/examples/NAME.xml, instead: brought online with the software it is about, broken, moved, its node without power;
 #                  --examples: all of them, one after the other (about a minute each)
@@ -22,7 +23,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 
 for argument; do
-  [[ $argument != -h && $argument != --help ]] || { sed -n '2,20s/^# \{0,1\}//p' "$0"; exit 0; }
+  [[ $argument != -h && $argument != --help ]] || { sed -n '2,/^set /s/^# \{0,1\}//p' "$0"; exit 0; }
 done
 if [[ $EUID -ne 0 ]]; then
   echo "containers: it boots containers, which takes root: run 'sudo tests/system/containers.sh'." >&2

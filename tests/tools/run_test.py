@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -18,10 +19,11 @@ class Run(unittest.TestCase):
     def setUp(self):
         self.tree = pathlib.Path(tempfile.mkdtemp(prefix="clusterd-run-test-"))
         self.addCleanup(shutil.rmtree, self.tree)
-        for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run", "bin/sync"):
+        for name in ("packaging/install-deps", "tests/lint", "tests/fuzz/run", "bin/sync", "tests/servers/with",
+                     "tests/system/containers.sh"):
             self.script(name, "exit 0")
-        (self.tree / "tests/tools").mkdir()
-        for name in ("tests/run", "tests/tools/summary.py"):
+        self.script("tests/tools/build-older", 'echo "$PWD/bin/$1"')
+        for name in ("tests/run", "tests/suites.txt", "tests/tools/summary.py"):
             shutil.copy(TOP / name, self.tree / name)
         (self.tree / "tests/expected-skips").write_text("# A comment.\nunit/expected*\n")
         trees = {"release": "release", "ci": "release", "asan": "asan"}
@@ -29,8 +31,8 @@ class Run(unittest.TestCase):
             "version": 6,
             "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{trees[name]}"} for name in trees],
             "buildPresets": [{"name": name, "configurePreset": name} for name in trees]}))
-        self.tests = {"unit/fine": "true", "lab/fine": "true", "lab/load": "true", "asan/fine": "true",
-                      "first-week/fine": "true", "servers/fine": "true"}
+        self.tests = {"unit/fine": "true", "lab/fine": "true", "upgrade/fine": "true", "asan/fine": "true",
+                      "first-week/fine": "true", "servers/fine": "true", "long/bad": "false"}
 
     def script(self, name, command):
         path = self.tree / name
@@ -40,9 +42,11 @@ class Run(unittest.TestCase):
 
     def run_script(self, *options, ci=""):
         lines = ["cmake_minimum_required(VERSION 3.25)", "project(fake NONE)", "enable_testing()"]
+        lines += [f"add_custom_target({name})" for name in ("sim_run", "traces", "fuzz")]
         for name, command in self.tests.items():
-            label = name.split("/")[0]
-            lines += [f'if(CMAKE_BINARY_DIR MATCHES "/{"asan" if label == "asan" else "release"}$")',
+            folder = name.split("/")[0]
+            label = {"asan": "sim", "upgrade": "lab"}.get(folder, folder)
+            lines += [f'if(CMAKE_BINARY_DIR MATCHES "/{"asan" if folder == "asan" else "release"}$")',
                       f"add_test(NAME {name} COMMAND {self.tree}/{name})",
                       f"set_tests_properties({name} PROPERTIES LABELS {label} SKIP_RETURN_CODE 77)", "endif()"]
             if command is not None:
@@ -83,18 +87,46 @@ class Run(unittest.TestCase):
     @needs_root
     def test_a_finding_of_the_fuzzer_fails_the_run(self):
         self.script("tests/fuzz/run", "exit 1")
-        self.assert_fails(self.run_script(), "FAILED: Each fuzz target")
+        self.assert_fails(self.run_script(), "FAILED: fuzz")
 
     @needs_root
     def test_a_lint_error_ends_the_run_before_the_build(self):
         self.script("tests/lint", "exit 1")
-        self.assert_fails(self.run_script(), "FAILED: Lint")
+        self.assert_fails(self.run_script(), "FAILED: lint")
         self.assertFalse((self.tree / "build/release").exists())
 
     @needs_root
     def test_keep_going_reports_every_failure_and_still_fails(self):
         self.tests.update({"unit/bad": "false", "lab/bad": "false", "asan/bad": "false"})
         self.assert_fails(self.run_script("--keep-going"), "\n6 passed, 3 failed, 0 skipped\n")
+
+    def test_a_named_suite_runs_alone(self):
+        self.assert_passes(self.run_script("lint"), "[1/1] lint")
+        self.assertFalse((self.tree / "build/release").exists())
+        self.assertIn("There is no suite 'lnit'", self.run_script("lnit").stdout)
+
+    def test_a_built_tree_is_used_as_it_is(self):
+        self.run_script("quick")
+        self.script("bin/cmake", "exit 1")
+        self.assert_fails(self.run_script("quick"), "FAILED: quick")
+        self.assert_passes(self.run_script("quick", "--built", self.tree / "build/release"), "1 passed")
+
+    def test_a_suite_that_cannot_run_is_not_green(self):
+        self.script("tests/lint", SKIPS)
+        self.assertEqual(self.run_script("lint").returncode, 77)
+        self.assert_fails(self.run_script("lint", ci="true"), "FAILED: lint")
+
+    @needs_root
+    def test_the_older_revision_is_built_and_linked(self):
+        self.assert_passes(self.run_script("--upgrade", "abc"), "1 passed")
+        self.assertEqual((self.tree / "build/release/older").readlink().name, "abc")
+        self.script("tests/tools/build-older", "exit 1")
+        self.assert_fails(self.run_script("upgrade"), "FAILED: upgrade")
+
+    def test_the_suites_name_only_scripts_that_exist(self):
+        text = re.sub(r"\bvm (?=\w)", "tests/vm/", "\n".join(re.findall(r"(?m)^  .*", (TOP / "tests/suites.txt").read_text())))
+        for path in re.findall(r"(?<= )(?:tests|packaging)/[\w./-]+", text):
+            self.assertTrue(os.access(TOP / path, os.X_OK), path)
 
     def test_the_summary_names_the_cause_of_each_failure(self):
         log = "seq -f '      alpha| event %g' 40"
@@ -104,7 +136,7 @@ class Run(unittest.TestCase):
         summary = self.run_script("--quick", "--keep-going").stdout.split("== Summary")[1]
         for text in ("| cut | 1 | FAIL", "wrong: two owners", "alpha| event 40", "Value of: joined", "    500\n"):
             self.assertIn(text, summary)
-        self.assertLess(len(summary.splitlines()), 3 * 26)
+        self.assertLess(len(summary.splitlines()), 3 * 28)
         self.assertNotIn("0" * 301, summary)
 
     def test_a_missing_test_program_is_a_failure_and_not_a_skip(self):

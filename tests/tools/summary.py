@@ -66,6 +66,12 @@ def outcomes(report: pathlib.Path) -> Iterator[Outcome]:
             yield Outcome(name, "failed", message, case.findtext("system-out", ""))
 
 
+def slowest(reports: list[pathlib.Path]) -> str:
+    cases = [case for report in reports for case in ElementTree.parse(report).iter("testcase")]
+    times = sorted(((float(case.get("time", 0)), case.get("name")) for case in cases), reverse=True)
+    return ", ".join(f"{name} {seconds:.0f} s" for seconds, name in times[:10])
+
+
 def expected_skips(path: pathlib.Path) -> dict[str, str]:
     """Maps each pattern to the comment above it, which is the reason for a disabled test."""
     patterns, comment = {}, ""
@@ -94,6 +100,7 @@ def main() -> int:
     failed = [each for each in results if each.state == "failed"]
     unexpected = [each for each in skipped if why_expected(each.name, patterns) is None]
 
+    print(f"Slowest: {slowest(arguments.reports)}")
     for each in skipped:
         reason = each.reason or why_expected(each.name, patterns) or "the test is disabled"
         print(f"Skipped{' unexpectedly' if each in unexpected else ''}: {each.name}: {reason}")
