@@ -54,7 +54,7 @@ Impact impact_of(Findings const& found) {
     if (found.has(Cause::starting)) return Impact::starting;
     if (!holds_permit(found.status)) return Impact::no_permit;
     if (std::ranges::any_of(groups, is_amiss)) return Impact::groups_offline;
-    if (found.has(Cause::resource_waiting)) return Impact::waiting;
+    if (found.has(Cause::resource_waiting) || found.has(Cause::commits_blocked)) return Impact::waiting;
     bool const cannot_decide =
         found.has(Cause::sync_blocked) || found.has(Cause::mtu_mismatch) || found.has(Cause::peer_not_storing);
     if (std::ranges::any_of(groups, is_changing) && !cannot_decide) return Impact::changing;
@@ -71,12 +71,13 @@ bool explains_offline_group(Findings const& found, StatusFinding const& finding)
                                    [&](GroupStatus const& group) { return group.name == finding.group && is_amiss(group); });
     }
     if (finding.cause == Cause::outdated_replica) return finding.severity == Severity::error;
-    if (finding.cause == Cause::no_current_copy) return true;
+    if (finding.cause >= Cause::foreign_server && finding.cause <= Cause::no_current_copy) return true;
     if (!prevents_failover(finding.cause)) return false;
     bool const about_peer =
         finding.cause == Cause::peer_down || finding.cause == Cause::peer_stopped || finding.cause == Cause::split;
     auto const owned_by_peer = [&](GroupStatus const& group) { return is_amiss(group) && group.owner != found.status.self; };
-    bool const lacks_data = found.has(Cause::outdated_replica) || found.has(Cause::no_current_copy);
+    bool const lacks_data =
+        found.has(Cause::outdated_replica) || found.has(Cause::no_current_copy) || found.has(Cause::copy_unknown);
     return !about_peer || (std::ranges::any_of(groups, owned_by_peer) && !lacks_data);
 }
 
@@ -87,7 +88,7 @@ bool explains(Findings const& found, Impact impact, StatusFinding const& finding
         case Impact::groups_offline:
             return explains_offline_group(found, finding);
         case Impact::waiting:
-            return finding.cause == Cause::resource_waiting;
+            return finding.cause == Cause::resource_waiting || finding.cause == Cause::commits_blocked;
         case Impact::no_failover:
             return prevents_failover(finding.cause);
         default:

@@ -18,13 +18,21 @@ public:
     // Returns true if a finding explains why the resource is not online.
     bool examine() {
         auto const primary = primary_of(replication_);
+        bool asks = false;
         for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
             CopyStatus const& copy = replication_.copies[at(node)];
-            if (copy.kept)
+            report_risks(node);
+            asks = asks || (!primary && (copy.undecided || copy.state.foreign_server));
+            if (copy.state.foreign_server)
+                report_foreign_server(node);
+            else if (copy.undecided)
+                report_unknown(node);
+            else if (copy.kept)
                 report_kept(node);
             else if (primary == other(node) && !copy.current)
                 report_not_current(node);
         }
+        if (asks) return true;
         auto const refusal = text_.refusal();
         if (refusal) add(Cause::no_current_copy, resource_ + " has no copy that may be promoted", refusal->cause, refusal->next);
         return refusal.has_value();
@@ -54,14 +62,65 @@ private:
         if (blocks) finding.severity = Severity::error;
     }
 
+    void report_risks(NodeIndex node) {
+        CopyState const& state = replication_.copies[at(node)].state;
+        auto const report = [&](Cause cause, std::string summary, std::string message, std::string next) {
+            add(cause, std::move(summary), std::move(message), std::move(next)).node = name(node);
+        };
+        if (state.commits_blocked)
+            report(Cause::commits_blocked, fmt::format("the commits of {} are blocked", resource_),
+                   fmt::format("The primary of {} on {} waits for a replica that is gone, and clusterd cannot end the wait: {}",
+                               resource_, name(node), state.message),
+                   "Fix that cause. clusterd keeps trying.");
+        if (!state.warning.empty())
+            report(Cause::server_warning, fmt::format("the server of {} on {} needs attention", resource_, name(node)),
+                   fmt::format("{} on {}: {}", resource_, name(node), state.warning), "");
+        if (state.unverified && replication_.copies[0].current && replication_.copies[1].current)
+            report(Cause::copy_unverified, fmt::format("the copies of {} may differ", resource_),
+                   fmt::format("The copy of {} on {} may have been built from a logical dump, which can change values.", resource_,
+                               name(node)),
+                   "Compare the copies: clusterctl copy verify " + resource_);
+    }
+
+    void report_foreign_server(NodeIndex node) {
+        std::string message =
+            fmt::format("A server that clusterd did not start is running on the copy of {} on {}. ", resource_, name(node));
+        std::string next = "Stop that server. If the group is online and not in maintenance, clusterd stops it.";
+        if (replication_.last_primary) {
+            message += "Its writes are not replicated.";
+        } else {
+            message += "It may be in production, so clusterd leaves it running and promotes nothing.";
+            next = fmt::format("If {1} has the right data, restart the database under clusterd: clusterctl copy use {0} --node {1}",
+                               resource_, name(node));
+        }
+        add(Cause::foreign_server, fmt::format("a server of {} on {} runs outside clusterd", resource_, name(node)), message, next)
+            .node = name(node);
+    }
+
+    void report_unknown(NodeIndex node) {
+        add(Cause::copy_unknown, fmt::format("choose the right copy of {}", resource_),
+            fmt::format(
+                "The copy of {} on {} has data that clusterd did not write, for example a restored backup. Nothing is promoted "
+                "until you choose a copy. The other copy is then preserved.",
+                resource_, name(node)),
+            text_.choice_between(node))
+            .node = name(node);
+    }
+
     void report_kept(NodeIndex node) {
+        bool const foreign = replication_.copies[at(node)].state.foreign;
+        std::string const cause = foreign ? "has data that clusterd did not write"
+                                          : fmt::format("may have data that the copy on {} lacks", name(other(node)));
+        std::string const alternative =
+            foreign ? fmt::format("If that copy is the right one: clusterctl copy use {} --node {}. Otherwise, save", resource_,
+                                  name(node))
+                    : "Save";
         add_about_replica(
             Cause::copy_kept, node, fmt::format("the copy of {} on {} does not replicate", resource_, name(node)),
-            fmt::format("The copy of {} on {} may have data that the copy on {} lacks, so clusterd preserves the copy. "
-                        "{} has no replica and cannot fail over.",
-                        resource_, name(node), name(other(node)), resource_),
-            fmt::format("Save what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
-                        name(node), resource_));
+            fmt::format("The copy of {0} on {1} {2}, so clusterd preserves the copy. {0} has no replica and cannot fail over.",
+                        resource_, name(node), cause),
+            fmt::format("{2} what you need from the copy on {0}. Then overwrite the copy: clusterctl copy discard {1} --node {0}",
+                        name(node), resource_, alternative));
     }
 
     std::string advice_for(NodeIndex node) const {

@@ -14,6 +14,10 @@ constexpr auto copy_state_flags = std::to_array<std::pair<std::string_view, bool
     {"streaming", &CopyState::streaming},
     {"needs_rebuild", &CopyState::needs_rebuild},
     {"cannot_start", &CopyState::cannot_start},
+    {"foreign", &CopyState::foreign},
+    {"foreign_server", &CopyState::foreign_server},
+    {"unverified", &CopyState::unverified},
+    {"commits_blocked", &CopyState::commits_blocked},
 });
 
 boost::json::object copy_status_json(std::string const& node, CopyStatus const& copy) {
@@ -22,6 +26,9 @@ boost::json::object copy_status_json(std::string const& node, CopyStatus const& 
                             {"role", spell(copy.state.role)},
                             {"current", copy.current},
                             {"kept", copy.kept},
+                            {"undecided", copy.undecided},
+                            {"chosen", copy.chosen},
+                            {"warning", copy.state.warning},
                             {"outdated_since", copy.outdated_since_ms == 0 ? value() : value(rfc3339(copy.outdated_since_ms))},
                             {"lag_bytes", copy.lag_bytes < 0 ? value() : value(copy.lag_bytes)},
                             {"progress", copy.state.message},
@@ -53,6 +60,9 @@ CopyStatus read_copy_status(json_fields::Fields const& in) {
     for (auto const& [name, member] : copy_state_flags) copy.state.*member = in.has(name) && in.flag(name);
     copy.current = in.flag("current");
     copy.kept = in.flag("kept");
+    copy.undecided = in.has("undecided") && in.flag("undecided");
+    copy.chosen = in.has("chosen") && in.flag("chosen");
+    if (in.has("warning")) copy.state.warning = in.text("warning");
     copy.outdated_since_ms = parse_rfc3339(in.text_or_null("outdated_since")).value_or(0);
     if (in.has("lag_bytes")) copy.lag_bytes = in.integer("lag_bytes");
     return copy;

@@ -56,6 +56,7 @@ bool ReplicationText::is_wanted() const {
 std::string ReplicationText::activity_of(NodeIndex node) const {
     CopyState const& state = copy(node).state;
     if (!reports(node)) return "not reporting";
+    if (state.foreign_server) return "in use";
     if (state.role != CopyRole::replica) return state.cannot_start ? "cannot start" : std::string(spell(state.role));
     if (copy(node).kept || !primary_of(replication_)) return "read-only";
     if (replication_.by_agent) return "running";
@@ -69,6 +70,10 @@ std::string ReplicationText::condition_of(NodeIndex node) const {
     std::string standing = "not current";
     if (replication_.by_agent)
         standing = shown.current ? "promotable" : "not promotable";
+    else if (shown.chosen)
+        standing = "chosen";
+    else if (shown.undecided)
+        standing = "changed outside clusterd";
     else if (shown.kept)
         standing = "preserved";
     else if (shown.current)
@@ -98,6 +103,9 @@ std::string ReplicationText::loss_on(NodeIndex node) const {
     std::string const& peer = name(other(node));
     if (reports(node) && !copy(node).state.has_data)
         return fmt::format("The copy on {} is empty, so clients would lose all data that {} has.", name(node), peer);
+    if (copy(node).state.foreign && replication_.last_primary)
+        return fmt::format("Clients will not see any data that only the copy on {} has.", peer);
+    if (copy(node).current) return fmt::format("The copy on {} has every write that clusterd's primary acknowledged.", name(node));
     if (!replication_.last_primary) return fmt::format("With the copy on {}, clients would lose the data on {}.", name(node), peer);
     if (copy(node).outdated_since_ms != 0)
         return fmt::format("With the copy on {}, clients would lose what was written on {} since about {}.", name(node), peer,
@@ -112,15 +120,27 @@ std::string ReplicationText::accept_command(NodeIndex node) const {
     return fmt::format("clusterctl copy accept-loss {}{}", resource_, node == status_.self ? "" : " --node " + name(node));
 }
 
+std::string ReplicationText::choice_between(NodeIndex first) const {
+    auto const choice = [this](NodeIndex node) {
+        if (!reports(node)) return fmt::format("To choose the data on {0}, first start {0}", name(node));
+        return fmt::format("To choose the data on {0}: clusterctl copy use {1} --node {0}", name(node), resource_);
+    };
+    return choice(first) + ". " + choice(other(first));
+}
+
 std::optional<PromotionRefusal> ReplicationText::refusal_at_first_start() const {
     NodeIndex const self = status_.self;
-    if (copy(self).state.has_data && copy(other(self)).state.has_data)
+    // Only a running server can say that the files of a new installation contain no data.
+    auto const has_data = [this](NodeIndex node) {
+        CopyState const& state = copy(node).state;
+        return state.has_data && (state.role == CopyRole::replica || state.cannot_start || state.needs_rebuild);
+    };
+    if (has_data(self) && has_data(other(self)))
         return PromotionRefusal{
             fmt::format("This is the first start of {}, and both nodes have data. clusterd cannot know which data is right. "
                         "Clients will see only the copy that you choose. The other copy is preserved until you discard it.",
                         resource_),
-            fmt::format("To choose the data on {}: {}. To choose the data on {}: {}", name(self), accept_command(self),
-                        name(other(self)), accept_command(other(self)))};
+            choice_between(self)};
     if (status_.role == Role::joined || copy(self).state.role != CopyRole::replica) return std::nullopt;
     return PromotionRefusal{
         fmt::format("This is the first start of {}, and {} may have the data. {}", resource_, name(other(self)), loss_on(self)),
@@ -132,6 +152,10 @@ std::optional<PromotionRefusal> ReplicationText::refusal() const {
     NodeIndex const peer = other(self);
     if (!is_wanted() || primary_of(replication_) || !reports(self) || copy(self).current) return std::nullopt;
     if (!replication_.last_primary) return refusal_at_first_start();
+    if (NodeIndex const chosen = *replication_.last_primary; copy(chosen).chosen && reports(chosen))
+        return PromotionRefusal{fmt::format("The copy of {} on {} is promoted when its server has started. Its state: {}.",
+                                            resource_, name(chosen), condition_of(chosen)),
+                                "If the server cannot start, fix the cause or choose the other copy with 'clusterctl copy use'."};
     // A peer that has just joined reports its copy in a moment.
     if (status_.role == Role::joined && (copy(peer).current || !reports(peer))) return std::nullopt;
     if (replication_.by_agent) {

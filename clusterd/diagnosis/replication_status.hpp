@@ -33,6 +33,8 @@ public:
     // A sentence that says what is lost if the copy on `node` is promoted although the copy is not current.
     std::string loss_on(NodeIndex node) const;
     std::optional<PromotionRefusal> refusal() const;
+    // The commands that choose each of the copies.
+    std::string choice_between(NodeIndex first) const;
 
 private:
     CopyStatus const& copy(NodeIndex node) const { return replication_.copies[at(node)]; }

@@ -344,7 +344,7 @@ struct Perform {
     }
     void operator()(effect::Fence const& e) const { c.fence(m, e); }
     void operator()(effect::CopyAccess const& e) const { c.services.at(e.resource)->set_access(m.self, e); }
-    void operator()(effect::ShowCopyView const&) const {}
+    void operator()(effect::ShowCopyView const& e) const { c.services.at(e.resource)->set_view(m.self, e.view); }
     void operator()(effect::Left const&) const {
         m.left = true;
         c.probe("clean leave");

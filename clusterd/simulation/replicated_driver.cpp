@@ -6,10 +6,22 @@
 
 namespace clusterd::sim {
 
+CopyState ReplicatedService::look(NodeIndex node) {
+    CopyState state = servers[at(node)].state();
+    DriverOrders const& orders = driver_orders_[at(node)];
+    replacements_[at(node)].complete(orders.replace, state);
+    if (orders.comparison.empty()) return state;
+    bool const equal = servers[0].is_prefix_of(servers[1]) || servers[1].is_prefix_of(servers[0]);
+    using Verdict = ComparisonState::Verdict;
+    ComparisonState{orders.comparison, equal && !behaviour.copies_differ ? Verdict::equal : Verdict::different}.write(
+        state.attributes);
+    return state;
+}
+
 void ReplicatedService::observe(NodeIndex node) {
     Machine& machine = cluster_.machine(node);
     if (!machine.node || machine.paused || machine.emergency) return;
-    observed_[at(node)] = servers[at(node)].state();
+    observed_[at(node)] = look(node);
     cluster_.deliver(machine, event::CopyObserved{name_, cluster_.clock(node), observed_[at(node)]});
 }
 
@@ -92,7 +104,9 @@ bool ReplicatedService::copy_call(NodeIndex node, ActionKind kind) {
     if (kind == ActionKind::follow || kind == ActionKind::rejoin) server.final_position.reset();
     if (kind == ActionKind::start_copy && server.role == CopyRole::stopped) start_server(node);
     if (kind == ActionKind::stop_copy) server.end_process();
-    if (kind == ActionKind::rejoin) rebuild(node);
+    if (kind == ActionKind::rejoin) return rebuild(node);
+    if (kind == ActionKind::follow && !replacements_[at(node)].may_follow(driver_orders_[at(node)].replace, server.state()))
+        return true;
     if (kind != ActionKind::follow && kind != ActionKind::unfollow) return true;
     server.following = kind == ActionKind::follow && server.role == CopyRole::replica;
     server.streaming = false;
@@ -102,6 +116,7 @@ bool ReplicatedService::copy_call(NodeIndex node, ActionKind kind) {
 void ReplicatedService::start_server(NodeIndex node) {
     SimulatedServer& server = servers[at(node)];
     bool const starts_writable = behaviour.broken == BrokenPromise::starts_writable && !server.history.empty();
+    server.foreign_server = false;
     server.role = CopyRole::starting;
     cluster_.after(cluster_.draw(behaviour.start), [this, node, &server, starts_writable, life = server.life] {
         if (server.life != life) return;
@@ -112,9 +127,14 @@ void ReplicatedService::start_server(NodeIndex node) {
     });
 }
 
-void ReplicatedService::rebuild(NodeIndex node) {
-    cluster_.probe("a replica was rebuilt");
+bool ReplicatedService::rebuild(NodeIndex node) {
     SimulatedServer& server = servers[at(node)];
+    ReplaceOrder const& order = driver_orders_[at(node)].replace;
+    if (replacements_[at(node)].way_to_rebuild(order, server.state()) == Replacement::Way::forbidden) return false;
+    replacements_[at(node)].began(order);
+    cluster_.probe("a replica was rebuilt");
+    check_overwrite(node);
+    server.foreign = false;
     bool const keeps_id = behaviour.broken == BrokenPromise::keeps_id_in_rebuild;
     server.end_process();
     server.role = CopyRole::rebuilding;
@@ -131,6 +151,7 @@ void ReplicatedService::rebuild(NodeIndex node) {
         server.log.resize(server.log.size() - random_.below(std::min<std::size_t>(server.log.size(), 20) + 1));
         server.needs_rebuild = false;
     });
+    return true;
 }
 
 // The order takes effect even if its agent host dies meanwhile.
@@ -150,6 +171,7 @@ void ReplicatedService::crash_host(NodeIndex node) {
     cluster_.note(std::string(name_of(node)) + ": the agent host crashes");
     owed_by_move_.reset();
     servers[at(node)].final_position.reset();
+    replacements_[at(node)] = {};
     auto lost = std::exchange(resource.queue, {});
     if (resource.busy) lost.push_front(resource.current);
     ++resource.serial;

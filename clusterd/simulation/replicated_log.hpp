@@ -35,6 +35,8 @@ struct SimulatedServer {
     bool following = false;
     bool streaming = false;
     bool needs_rebuild = false;
+    bool foreign = false;
+    bool foreign_server = false;
     bool accepts_writes = false;  // A primary that is being demoted does not.
     bool waits = false;           // Commits wait for the replica.
     std::optional<LogPosition> final_position;
@@ -61,6 +63,8 @@ struct SimulatedServer {
         state.following = following;
         state.streaming = streaming;
         state.needs_rebuild = needs_rebuild;
+        state.foreign = foreign;
+        state.foreign_server = foreign_server;
         state.final_position = final_position;
         state.acknowledged = acknowledged;
         return state;

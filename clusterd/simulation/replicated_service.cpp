@@ -28,7 +28,7 @@ void ReplicatedService::tick() {
     for (NodeIndex const node : both_servers) replicate(node);
     for (NodeIndex const node : both_servers) {
         SimulatedServer const& server = servers[at(node)];
-        bool const news = server.role == CopyRole::primary || server.state() != observed_[at(node)];
+        bool const news = server.role == CopyRole::primary || look(node) != observed_[at(node)];
         if (news && !running(node).busy && random_.chance(0.8)) observe(node);
     }
 }
@@ -40,6 +40,7 @@ void ReplicatedService::replicate(NodeIndex replica_node) {
     bool const paused = cluster_.machine(NodeIndex::a).paused || cluster_.machine(NodeIndex::b).paused;
     bool const connected = replica.role == CopyRole::replica && replica.following && primary.role == CopyRole::primary &&
                            cluster_.now >= cut_until && !paused;
+    if (connected) check_overwrite(replica_node);
     if (connected && !replica.is_prefix_of(primary)) {
         if (behaviour.resynchronises_itself) {
             replica.log = primary.log;
@@ -94,6 +95,7 @@ void ReplicatedService::check_primary(NodeIndex node) {
 void ReplicatedService::become_primary(NodeIndex node) {
     SimulatedServer& server = servers[at(node)];
     server.role = CopyRole::primary;
+    server.foreign = restored_[at(node)] = false;
     server.history = std::to_string(++last_number_);
     server.streaming = false;
     server.accepts_writes = true;
@@ -112,7 +114,7 @@ void ReplicatedService::kill_server(NodeIndex node) {
     if (server.role == CopyRole::stopped) return;
     if (!behaviour.id_survives_crash && !traits_.agent_replicates) {
         server.id = 0;
-        server.log.resize(random_.below(server.log.size() + 1));
+        if (!server.foreign) server.log.resize(random_.below(server.log.size() + 1));
     }
     server.end_process();
     owed_by_move_.reset();
@@ -126,6 +128,7 @@ void ReplicatedService::service_ended(NodeIndex node) {
     kill_server(node);
     servers[at(node)].final_position.reset();
     admit_until_[at(node)] = forever;
+    replacements_[at(node)] = {};
 }
 
 // A new worker does not know how far the replica was behind, so the bound on the loss begins again.
@@ -134,6 +137,24 @@ void ReplicatedService::worker_started() {
     for (SimulatedServer& server : servers)
         for (std::size_t index = acknowledged.length; index < server.log.size(); ++index)
             server.log[index].accepted_at = cluster_.now;
+}
+
+void ReplicatedService::check_overwrite(NodeIndex node) const {
+    if (restored_[at(node)]) throw Violation("replication", "restored data on " + std::string(name_of(node)) + " was overwritten");
+}
+
+void ReplicatedService::restore(NodeIndex node) {
+    if (cluster_.machine(node).paused) return;
+    cluster_.note(std::string(name_of(node)) + ": a backup is restored");
+    SimulatedServer& server = servers[at(node)];
+    kill_server(node);
+    owed_by_move_.reset();
+    server.log = {{++last_number_, cluster_.now}};
+    server.id = ++last_number_;
+    server.history.clear();
+    server.needs_rebuild = false;
+    server.foreign = restored_[at(node)] = true;
+    crash_server(node, false);
 }
 
 void ReplicatedService::crash_server(NodeIndex node, bool loses_data) {
@@ -146,7 +167,7 @@ void ReplicatedService::crash_server(NodeIndex node, bool loses_data) {
         owed_by_move_.reset();
         server.log.clear();
         server.id = 0;
-        server.needs_rebuild = false;
+        server.needs_rebuild = server.foreign = restored_[at(node)] = false;
     }
     Running& resource = running(node);
     if (resource.busy || resource.truth != Truth::on) return;

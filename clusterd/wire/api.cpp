@@ -57,7 +57,7 @@ Command read_command(Fields const& in) {
     Command c;
     std::string const verb = in.text("verb");
     auto const found = parse_verb(verb);
-    if (!found) throw Bad("verb: '" + verb + "' is not one of online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept-loss, discard");
+    if (!found) throw Bad("verb: '" + verb + "' is not one of online, offline, move, fail, reset, pause, resume, apply, maintenance, confirm, outdate, accept-loss, discard, use, rebuild, verify");
     c.verb = *found;
     bool const may_have_none = c.verb == Verb::apply || c.verb == Verb::maintenance || c.verb == Verb::confirm;
     if (!may_have_none || in.has("target")) c.target = name_of(in, "target");
@@ -67,7 +67,7 @@ Command read_command(Fields const& in) {
     if (in.has("reason")) c.reason = name_of(in, "reason");
     if (in.has("drain")) c.drain = in.flag("drain");
     if (in.has("failback")) c.failback = in.flag("failback");
-    if (!c.to.empty() && c.verb != Verb::move && c.verb < Verb::outdate) throw Bad("to: only `move`, `outdate`, `accept-loss` and `discard` take this field");
+    if (!c.to.empty() && c.verb != Verb::move && c.verb < Verb::outdate) throw Bad("to: only `move`, `outdate` and the commands about a copy take this field");
     if (c.drain && c.verb != Verb::pause) throw Bad("drain: only `pause` takes this field");
     if (c.failback && c.verb != Verb::resume) throw Bad("failback: only `resume` takes this field");
     if (((in.has("on") && c.verb != Verb::outdate) || in.has("for_ms")) && c.verb != Verb::maintenance) throw Bad("on, for_ms: only `maintenance` takes these fields");

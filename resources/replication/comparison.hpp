@@ -11,7 +11,7 @@
 namespace clusterd {
 
 // Connects the jobs on the two nodes, so that they can agree on the moment that they compare. Messages arrive in order. They
-// travel in the nodes' reports, at roughly a megabyte a second, so they are for positions and digests, and not for data.
+// travel in the nodes' reports, 16 KiB at a time, so they are for positions and digests, and not for data.
 class ComparisonLink {
 public:
     static constexpr std::size_t max_message = std::size_t{16} << 20U;

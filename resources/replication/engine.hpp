@@ -58,6 +58,8 @@ public:
 
     // A server that somebody else has started on the data. This is called only while the resource's own server is stopped.
     virtual ForeignServer foreign_server() { return {}; }
+    // That server is about to be shut down, and must not lose data by that. After an error, it is left running.
+    virtual Result<Done> before_foreign_stop(Instant /*deadline*/) { return Done{}; }
     // That server has been stopped, and may have changed the data. Returns sentences for the operator about those changes.
     virtual Result<std::string> after_foreign_server() { return std::string(); }
     // Somebody else made the server writable, and the server has been killed. The copy must lose its id, and become foreign.

@@ -1,8 +1,10 @@
 #include "resources/replication/replicated_driver.hpp"
 
+#include "clusterd/core/model/replacement.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
 #include "resources/common/status_watch.hpp"
+#include "resources/replication/comparison_run.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/server_process.hpp"
 
@@ -43,6 +45,7 @@ public:
         ending_ = true;
         wake_watcher();
         watcher_.join();
+        comparison_.reset();
     }
 
     DriverOutcome probe(Instant /*deadline*/) override {
@@ -58,6 +61,7 @@ public:
     DriverOutcome start(Instant deadline) override {
         std::lock_guard const lock(engine_mutex_);
         if (auto const known = adopt_server(); !known) return {ResourceState::failed, known.error()};
+        if (auto const claimed = claim_copy(); !claimed) return {ResourceState::failed, claimed.error()};
         if (auto const armed = context_.guard.set_armed(name_, true); !armed) return {ResourceState::failed, armed.error()};
         armed_ = true;
         final_position_.reset();
@@ -74,6 +78,7 @@ public:
         std::lock_guard const lock(engine_mutex_);
         if (auto const known = adopt_server(); !known) return {ResourceState::failed, known.error()};
         serving_ = false;
+        if (comparison_) comparison_->cancel();
         if (!armed_) return {ResourceState::offline, {}};
         if (state_.role == CopyRole::stopped) return kill_server();
         auto const demoted = engine_->demote(engine_deadline(deadline));
@@ -97,6 +102,7 @@ public:
         bool const may_be_slow = kind == ActionKind::start_copy || kind == ActionKind::stop_copy || kind == ActionKind::rejoin;
         auto const done = perform(kind, std::min(engine_deadline(deadline), may_be_slow ? forever : boot_now() + hang_timeout_));
         if (!done && kind == ActionKind::stop_copy) kill_server();
+        if (kind == ActionKind::wait_off) release_failure_ = done ? "" : done.error();
         start_failure_ = kind == ActionKind::start_copy && !done ? done.error() : "";
         auto const looked = look(true);
         return done ? looked : done;
@@ -117,13 +123,15 @@ private:
 
     Result<Done> perform(ActionKind kind, Instant deadline) {
         if (kind == ActionKind::follow || kind == ActionKind::rejoin) final_position_.reset();
-        if (kind == ActionKind::start_copy || kind == ActionKind::stop_copy) cannot_start_ = false;
+        if (kind == ActionKind::start_copy || kind == ActionKind::stop_copy || kind == ActionKind::rejoin) cannot_start_ = false;
         bool const sets_waiting = kind == ActionKind::wait_on || kind == ActionKind::wait_off;
         if (sets_waiting && mode_ != ReplicationMode::async) return engine_->set_waiting(kind == ActionKind::wait_on, deadline);
         if (sets_waiting || kind == ActionKind::look_at_copy) return Done{};
         // The core's view is a moment old, and a new worker may not know of a promotion yet.
         if (armed_) return Error{"the server may be the primary"};
-        if (kind == ActionKind::follow) return engine_->follow(deadline);
+        if (comparison_) comparison_->cancel();
+        if (kind == ActionKind::follow)
+            return replacement_.may_follow(orders().replace, state_) ? engine_->follow(deadline) : Done{};
         if (kind == ActionKind::unfollow) return engine_->unfollow(deadline);
         if (kind == ActionKind::rejoin) return rejoin(deadline);
         if (kind == ActionKind::stop_copy) {
@@ -141,14 +149,44 @@ private:
     }
 
     Result<Done> rejoin(Instant deadline) {
-        auto const reclaimed = reclaim_data(deadline);
-        return reclaimed ? engine_->rejoin(deadline) : reclaimed;
+        if (auto const reclaimed = reclaim_data(deadline); !reclaimed) return reclaimed.failure();
+        auto const fresh = engine_->look(boot_now() + copy_look_timeout);
+        if (!fresh) return fresh.failure();
+        ReplaceOrder const order = orders().replace;
+        Replacement::Way const way = replacement_.way_to_rebuild(order, *fresh);
+        if (way == Replacement::Way::forbidden) return Error{"the copy has data that clusterd did not write"};
+        if (way == Replacement::Way::rejoin) return engine_->rejoin(deadline);
+        Result<Done> done = fresh->following ? engine_->unfollow(deadline) : Done{};
+        if (done && fresh->foreign) done = engine_->claim_copy();
+        if (done) done = engine_->replace(deadline);
+        if (done) replacement_.began(order);
+        return done;
     }
 
-    // A server that was there before the resource's own one may be in production. The engine refuses to start beside that server.
+    Result<Done> claim_copy() { return state_.foreign ? engine_->claim_copy() : Done{}; }
+    CopyView view() const { return context_.copy_view ? context_.copy_view() : CopyView{}; }
+    DriverOrders orders() const { return DriverOrders::read(view().properties); }
+
+    void advance_comparison(CopyState& state) {
+        CopyView const seen = view();
+        DriverOrders const given = DriverOrders::read(seen.properties);
+        if (comparison_ && comparison_->name() != given.comparison) {
+            if (!comparison_->cancel()) return;
+            comparison_.reset();
+        }
+        bool const primary = state.role == CopyRole::primary;
+        if (given.comparison.empty() || (!primary && state.role != CopyRole::replica)) return;
+        if (!comparison_) comparison_.emplace(given, primary, engine_->digest_job(), [this] { wake_watcher(); });
+        auto const verdict = comparison_->exchange(seen.peer ? seen.peer->attributes : CopyProperties{}, state.attributes);
+        if (verdict == ComparisonState::Verdict::equal && std::exchange(state.unverified, false)) engine_->note_verified();
+    }
+
+    // A server that was there before the first choice of a copy may be in production. The engine refuses to start beside it.
     Result<Done> reclaim_data(Instant deadline) {
-        ForeignServer const server = managed_ && state_.role == CopyRole::stopped ? engine_->foreign_server() : ForeignServer{};
+        ForeignServer const server =
+            orders().adopted && state_.role == CopyRole::stopped ? engine_->foreign_server() : ForeignServer{};
         if (server.pid == 0) return Done{};
+        if (auto const ready = engine_->before_foreign_stop(deadline); !ready) return ready.failure();
         auto const stopped = stop_foreign_server(server, deadline);
         if (!stopped) return Error{foreign_server_text(server) + " " + stopped.error()};
         auto const advice = engine_->after_foreign_server();
@@ -158,9 +196,12 @@ private:
     }
 
     void explain_stop(CopyState& state) {
+        ForeignServer const server = engine_->foreign_server();
+        state.foreign_server = server.pid != 0;
+        state.has_data = state.has_data || state.foreign_server;
         if (!start_failure_.empty())
             state.message = start_failure_;
-        else if (ForeignServer const server = engine_->foreign_server(); server.pid != 0)
+        else if (state.foreign_server)
             state.message = foreign_server_text(server) + " is running on the data, and its writes are not replicated";
     }
 
@@ -210,10 +251,14 @@ private:
         if (!found) return found.failure();
         if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
         if (found->role == CopyRole::stopped) explain_stop(*found);
-        managed_ = managed_ || found->role == CopyRole::primary || found->role == CopyRole::replica;
         found->cannot_start = cannot_start_ && found->role == CopyRole::stopped;
         found->final_position = final_position_;
-        if (always_report) quick_until_ = sampled + std::chrono::seconds(1);
+        if (found->role != CopyRole::primary) release_failure_.clear();
+        found->commits_blocked = !release_failure_.empty() && !found->acknowledged;
+        if (found->commits_blocked) found->message = release_failure_;
+        replacement_.complete(orders().replace, *found);
+        advance_comparison(*found);
+        if (always_report || comparison_) quick_until_ = sampled + std::chrono::seconds(1);
         bool const news = std::exchange(state_, *found) != *found;
         // The core measures the replica's lag by the primary's samples, so it gets all of them.
         bool const primary = state_.role == CopyRole::primary;
@@ -261,11 +306,13 @@ private:
     CopyState state_;
     std::optional<LogPosition> final_position_;
     bool adopted_ = false;
-    bool managed_ = false;  // This driver has seen the resource's own server run.
     bool armed_ = false;
     bool serving_ = false;  // The core was told that the resource is online.
     bool cannot_start_ = false;
     std::string start_failure_;
+    std::string release_failure_;  // Why the commits could not be told to stop waiting for the replica.
+    Replacement replacement_;
+    std::optional<ComparisonRun> comparison_;
     Instant silent_since_ = forever;
     Instant quick_until_ = long_ago;
 

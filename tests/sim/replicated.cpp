@@ -49,6 +49,7 @@ public:
             pair_.run_until([this] { return pair_.is_in_sync(); });
             while (pair_.cluster.now < 60'000 * ms) {
                 inject_fault();
+                if (restores() && random_.chance(0.3)) handle_a_copy();
                 pair_.run(random_.between(0, longest_pause_));
                 if (random_.chance(0.3)) act_as_operator();
             }
@@ -135,6 +136,24 @@ private:
         }
     }
 
+    bool restores() const { return pair_.cluster.setup.seed >= first_seed_with_restores; }
+
+    void give_copy_command(Verb verb, NodeIndex node) {
+        if (verb == Verb::use) pair_.service.accept_loss();
+        if (verb == Verb::discard || verb == Verb::rebuild) pair_.service.give_up_restored(node);
+        pair_.give(NodeIndex::a, verb, "store", clusterd::name_of(pair_.cluster.spec(), node));
+        last_command_ = pair_.cluster.now;
+    }
+
+    // An operator does not restore a backup while a command to overwrite that copy is on its way.
+    void handle_a_copy() {
+        NodeIndex const node = random_.chance(0.5) ? NodeIndex::a : NodeIndex::b;
+        if (random_.chance(0.5))
+            give_copy_command(random_.pick<Verb>({Verb::use, Verb::rebuild, Verb::verify}), node);
+        else if (pair_.cluster.now > last_command_ + 10'000 * ms)
+            pair_.service.restore(node);
+    }
+
     // The operator accepts a loss only if both nodes are there and neither has a current copy.
     void act_as_operator() {
         Machine const& machine = pair_.cluster.machine(NodeIndex::a);
@@ -142,7 +161,9 @@ private:
         if (!decision || !decision->copies.contains("store")) return;
         CopyRecord const& record = decision->copies.at("store");
         Spec const& spec = pair_.cluster.spec();
-        if (record.kept) pair_.give(NodeIndex::a, Verb::discard, "store", clusterd::name_of(spec, *record.kept));
+        if (record.kept) give_copy_command(Verb::discard, *record.kept);
+        if (CopyOrders const open = CopyOrders::read(record.properties); open.undecided[0] || open.undecided[1])
+            return give_copy_command(Verb::use, random_.chance(0.5) ? NodeIndex::a : NodeIndex::b);
         if (record.is_current(NodeIndex::a) || record.is_current(NodeIndex::b)) return;
         pair_.service.accept_loss();
         pair_.give(NodeIndex::a, Verb::accept_loss, "store",
@@ -165,6 +186,7 @@ private:
     ReplicatedPair pair_;
     std::array<double, static_cast<std::size_t>(Fault::count)> weights_{};
     Ns longest_pause_ = 0;
+    Ns last_command_ = 0;
 };
 
 }  // namespace

@@ -79,11 +79,15 @@ void CopyControl::update_access(CopySituation const& situation, Effects& out) {
 }
 
 void CopyControl::update_view(CopySituation const& situation, Effects& out) {
-    if (!resource_->traits.agent_replicates) return;
     CopyView next;
     next.owner = situation.owns;
-    if (situation.peer != nullptr) next.peer = *situation.peer;
-    if (situation.record != nullptr) next.properties = situation.record->properties;
+    if (resource_->traits.agent_replicates) {
+        if (situation.peer != nullptr) next.peer = *situation.peer;
+        if (situation.record != nullptr) next.properties = situation.record->properties;
+    } else {
+        if (situation.peer != nullptr) next.peer.emplace().attributes = situation.peer->attributes;
+        DriverOrders::of(situation.record, situation.self).write(next.properties);
+    }
     if (std::exchange(view_, next) != next) out.push_back(effect::ShowCopyView{resource_->name, std::move(next)});
 }
 
@@ -98,6 +102,8 @@ Reason CopyControl::hold() const {
     switch (promotion_.step()) {
         case Promotion::Step::ready:
             return {};
+        case Promotion::Step::needs_choice:
+            return reasons::promotion_needs_choice();
         case Promotion::Step::needs_current_copy:
             return reasons::promotion_needs_current_copy();
         case Promotion::Step::needs_server:

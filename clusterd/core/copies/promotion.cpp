@@ -30,6 +30,7 @@ void Promotion::advance(CopySituation const& situation, bool call_in_progress, M
 
 Promotion::Step Promotion::step_before_mark(CopySituation const& s, bool call_in_progress) {
     if (!s.promotion_due || !s.may_start || !s.owns) return Step::idle;
+    if (s.awaits_adoption() || s.peer_is_undecided()) return Step::needs_choice;
     if (s.own.role != CopyRole::replica) return Step::needs_server;
     if (!own_copy_is_current(s)) return Step::needs_current_copy;
     // A report from before the demotion does not have the final position yet.

@@ -32,6 +32,7 @@ class Promotion {
 public:
     enum class Step : std::uint8_t {
         idle,
+        needs_choice,
         needs_current_copy,
         needs_server,
         needs_final_position,

@@ -12,7 +12,7 @@ constexpr Duration stable_server_after = std::chrono::seconds(3);
 constexpr int most_stop_attempts = 3;
 
 bool may_follow_peer(CopySituation const& s) {
-    return s.may_start && s.peer_owns && s.peer_is_primary() && s.record != nullptr && !s.is_kept();
+    return s.may_start && s.peer_owns && s.peer_is_primary() && s.record != nullptr && !s.is_kept() && !s.is_unknown();
 }
 
 // A replica that follows a peer which is no longer the primary could later receive the data of an emptied server.
@@ -32,6 +32,8 @@ std::optional<ActionKind> call_to_join_primary(CopySituation const& s) {
     if (!s.wanted || role == CopyRole::starting || role == CopyRole::rebuilding) return std::nullopt;
     // In maintenance mode an operator may have stopped the server, or may be working on its data.
     if (s.maintenance && (role == CopyRole::stopped || s.own.needs_rebuild)) return std::nullopt;
+    if (s.awaits_adoption()) return std::nullopt;
+    if (s.own.foreign_server) return ActionKind::start_copy;  // The driver first stops that server.
     bool const replaceable = s.is_marked() || s.resource.traits.agent_replicates;
     if (s.own.needs_rebuild && replaceable && may_follow_peer(s)) return ActionKind::rejoin;
     if (role == CopyRole::stopped) {
@@ -59,6 +61,7 @@ std::optional<ActionKind> due_replica_call(CopySituation const& s, bool before_p
 
 std::optional<ActionKind> ReplicaSteps::next_call(CopySituation const& situation, bool before_promotion) {
     held_until_ = forever;
+    if (!situation.wanted) attempts_.erase(ActionKind::start_copy);
     std::optional<ActionKind> const call = due_replica_call(situation, before_promotion);
     if (!call) return std::nullopt;
     Attempts& attempts = attempts_[*call];

@@ -1,6 +1,7 @@
 // Everything that the steps for one replicated resource depend on, collected anew for each round of a step.
 #pragma once
 
+#include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/decision.hpp"
 #include "clusterd/core/model/report.hpp"
 
@@ -31,6 +32,10 @@ struct CopySituation {
     bool peer_is_marked() const { return mark != nullptr && mark->node != self; }
     bool is_marked() const { return mark != nullptr && mark->node == self; }
     bool is_kept() const { return record != nullptr && record->kept == self; }
+    bool is_unknown() const { return record != nullptr && has_unknown_data(*record, self, own); }
+    // A server that was there before the first choice of a copy may be in production.
+    bool awaits_adoption() const { return record == nullptr && own.foreign_server; }
+    bool peer_is_undecided() const { return record != nullptr && CopyOrders::read(record->properties).undecided[at(other(self))]; }
     // The peer was the primary and has been demoted, and this replica does not have the end of its log yet.
     bool lacks_final_position() const {
         if (peer == nullptr || !peer->final_position || record == nullptr || record->last_primary == self) return false;

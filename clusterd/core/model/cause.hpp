@@ -41,7 +41,10 @@ enum class Cause : std::uint8_t {
     peer_not_storing,
     // Groups and resources.
     outdated_replica,
+    foreign_server,
+    copy_unknown,
     no_current_copy,
+    commits_blocked,
     network_down,
     resource_waiting,
     resource_failed,
@@ -58,6 +61,8 @@ enum class Cause : std::uint8_t {
     // The service runs, but it is at risk.
     replica_not_current,
     copy_kept,
+    copy_unverified,
+    server_warning,
     link_down,
     only_vote,
     group_held,

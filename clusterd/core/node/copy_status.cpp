@@ -1,5 +1,6 @@
 #include "clusterd/core/node/copy_status.hpp"
 
+#include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
@@ -13,6 +14,9 @@ CopyStatus status_of_copy(NodeIndex node, Report const* report, std::string cons
     if (report != nullptr && report->copies.contains(resource)) copy.state = report->copies.at(resource).state;
     copy.current = decided.record && decided.record->is_current(node);
     copy.kept = decided.record && decided.record->kept == node;
+    CopyOrders const orders = decided.record ? CopyOrders::read(decided.record->properties) : CopyOrders{};
+    copy.undecided = orders.undecided[at(node)];
+    copy.chosen = orders.chosen[at(node)];
     if (decided.mark && decided.mark->node == node) copy.outdated_since_ms = decided.mark->since_wall_ms;
     return copy;
 }

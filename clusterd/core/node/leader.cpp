@@ -6,6 +6,7 @@
 #include "clusterd/core/node/operator_events.hpp"
 #include "clusterd/core/node/tiebreak_watch.hpp"
 #include "clusterd/core/node/vote_list.hpp"
+#include "clusterd/core/placement/copy_commands.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
 #include <utility>
@@ -60,6 +61,8 @@ void Leader::route_commands(Effects& out) {
         QueuedCommand request{command, false};
         if (node_.membership.role() == Role::seeking || !replication_.acting()) {
             send(answer_to(request, false, reasons::command_without_quorum(node_.membership.last_change())), out);
+        } else if (Reason const refusal = refusal_by_older_driver(node_.spec(), node_.known_reports(), node_.joined(), command)) {
+            send(answer_to(request, false, refusal), out);
         } else if (node_.membership.leads()) {
             queue_.push_back(std::move(request));
             operations_.sent(command.id);

@@ -17,7 +17,10 @@ Reason command_event(Command const& command) {
                           : reasons::replica_mark_cleared(command.target, user, comment);
     }
     if (command.verb == Verb::accept_loss) return reasons::operator_accepted_loss(user, command.target, command.to, comment);
-    if (command.verb == Verb::discard) return reasons::operator_gave_command(user, "copy discard " + command.target, comment);
+    if (is_copy_verb(command.verb)) {
+        std::string const typed = "copy " + std::string(word(command.verb)) + " " + command.target;
+        return reasons::operator_gave_command(user, command.to.empty() ? typed : typed + " --node " + command.to, comment);
+    }
     std::string const arguments = command.target + (command.to.empty() ? "" : " to " + command.to);
     if (command.verb == Verb::move) return reasons::operator_moved_group(user, arguments, comment);
     std::string verb(word(command.verb));

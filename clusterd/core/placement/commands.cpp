@@ -7,7 +7,7 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
-#include "clusterd/core/placement/copy_rules.hpp"
+#include "clusterd/core/placement/copy_commands.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 
 namespace clusterd {
@@ -27,7 +27,7 @@ public:
         if (c_.verb == Verb::maintenance) return maintenance();
         if (c_.verb == Verb::confirm) return confirm();
         if (c_.verb == Verb::outdate) return outdate();
-        if (c_.verb == Verb::accept_loss || c_.verb == Verb::discard) return apply_copy_command(view_, c_, d_);
+        if (is_copy_verb(c_.verb)) return apply_copy_command(view_, c_, d_);
         Found const f = find_by_name(view_.spec, c_.target);
         if (!f.group) return refuse(reasons::no_such_group_or_resource(c_.target));
         auto const it = d_.groups.find(f.group->name);

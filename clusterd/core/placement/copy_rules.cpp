@@ -2,6 +2,8 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/core/placement/copy_draft.hpp"
+#include "clusterd/core/placement/copy_questions.hpp"
 
 namespace clusterd {
 namespace {
@@ -9,33 +11,6 @@ namespace {
 // A peer whose copy may be current gets this long to return before the cluster accepts a loss.
 constexpr Duration wait_for_current_peer = std::chrono::seconds(10);
 constexpr std::array<CopyId, 2> agent_ids{1, 1};  // No real id is 1.
-constexpr std::array<NodeIndex, 2> both_copy_nodes{NodeIndex::a, NodeIndex::b};
-
-CopyReport const* copy_report_in(Report const* report, std::string const& resource) {
-    if (report == nullptr) return nullptr;
-    auto const found = report->copies.find(resource);
-    return found == report->copies.end() || found->second.state.role == CopyRole::unknown ? nullptr : &found->second;
-}
-
-bool can_become_current(CopyReport const* copy) {
-    return copy != nullptr && copy->state.role == CopyRole::replica && copy->state.id != 0;
-}
-
-// Makes the copy on `node` the only current one.
-void make_only_current(CopyEntries& entries, NodeIndex node, CopyId id, std::string mark, std::int64_t wall_ms) {
-    CopyRecord& record = entries.record ? *entries.record : entries.record.emplace();
-    record.ids = {};
-    record.ids[at(node)] = id;
-    record.missing = {};
-    if (record.kept == node) record.kept.reset();
-    bool const was_marked = entries.mark && entries.mark->node == other(node);
-    entries.mark = OldCopy{other(node), was_marked ? entries.mark->since_wall_ms : wall_ms, std::move(mark)};
-}
-
-void keep_copy(CopyRecord& record, NodeIndex node, CopyId only_with_id = 0) {
-    record.kept = node;
-    record.kept_id = only_with_id;
-}
 
 Reason reason_to_mark(MarkCause cause) {
     switch (cause) {
@@ -55,16 +30,9 @@ Reason reason_to_mark(MarkCause cause) {
     return reasons::mark_for_unknown_setting();
 }
 
-class CopyPlanning {
+class CopyPlanning : CopyDraft {
 public:
-    CopyPlanning(PlanView const& view, Decision const& decision, GroupSpec const& group, ResourceSpec const& resource,
-                 std::vector<PlannedEvent>& events)
-        : view_(view),
-          decision_(decision),
-          group_(group),
-          resource_(resource),
-          events_(events),
-          entries_(copy_entries(decision, resource.name)) {}
+    using CopyDraft::CopyDraft;
 
     CopyEntries run() {
         // The entries of a resource that had another type under the same name say nothing about this one.
@@ -76,25 +44,21 @@ public:
         if (!entries_.record) choose_first_copy();
         if (!entries_.record) return entries_;
         compare_ids();
-        take_owner_requests();
         release_kept_copy();
+        entries_ = plan_copy_questions(*this);
+        take_owner_requests();
         if (resource_.replication.accepts_loss) accept_loss();
         return entries_;
     }
 
 private:
-    // A report from an earlier term may be older than the ids that another leader has recorded since.
-    CopyReport const* copy(NodeIndex node) const {
-        Report const* const report = view_.reports[at(node)];
-        if (node != view_.self && report != nullptr && report->under.term != decision_.id.term) return nullptr;
-        return copy_report_in(report, resource_.name);
-    }
     // The node's server has finished starting, or has failed to start.
     bool has_settled(NodeIndex node) const {
         if (!resource_.possible[at(node)]) return true;
         CopyReport const* const report = copy(node);
         if (report == nullptr) return false;
         CopyState const& state = report->state;
+        if (state.foreign_server) return false;
         return state.role == CopyRole::replica || (state.role == CopyRole::stopped && (state.needs_rebuild || state.cannot_start));
     }
     bool has_data(NodeIndex node) const { return copy(node) != nullptr && copy(node)->state.has_data; }
@@ -103,15 +67,6 @@ private:
         return copy(node) != nullptr && copy(node)->state.role == CopyRole::replica && !has_data(node);
     }
     NodeIndex owner() const { return decision_.groups.at(group_.name).owner; }
-    std::string const& name(NodeIndex node) const { return name_of(view_.spec, node); }
-    std::string own_mark() const { return std::to_string(decision_.id.term) + "/" + std::to_string(decision_.id.index); }
-    void explain(Severity severity, EventKind kind, Reason const& reason) {
-        events_.push_back({severity, group_.name, text_of(reason), kind, {}, false, reason.code});
-    }
-    void choose(NodeIndex node) {
-        make_only_current(entries_, node, copy(node)->state.id, own_mark(), view_.now.wall_ms);
-        entries_.record->last_primary = node;
-    }
 
     // The agent reports the id 1 while it allows a promotion.
     void follow_agent() {
@@ -148,7 +103,7 @@ private:
         }
         if (!can_become_current(copy(chosen))) return;
         choose(chosen);
-        if (!is_known_to_be_empty(other(chosen))) keep_copy(*entries_.record, other(chosen));
+        if (!is_known_to_be_empty(other(chosen))) keep(other(chosen));
         explain(Severity::info, EventKind::copy_current, reasons::first_copy_chosen(resource_.name, name(chosen)));
     }
 
@@ -175,8 +130,9 @@ private:
 
     void mark_peer(MarkRequest const& request) {
         if (entries_.mark && entries_.mark->mark == request.mark) return;
+        if (request.cause == MarkCause::promotion && orders().undecided[at(other(owner()))]) return;
         bool const news = !entries_.mark;
-        make_only_current(entries_, owner(), copy(owner())->state.id, request.mark, view_.now.wall_ms);
+        make_only_current(owner(), copy(owner())->state.id, request.mark);
         entries_.record->last_primary = owner();
         if (!news) return;
         explain(request.cause == MarkCause::promotion ? Severity::info : Severity::warning, EventKind::copy_outdated,
@@ -186,6 +142,7 @@ private:
     void withdraw_mark(SyncTarget const& target) {
         NodeIndex const standby = other(owner());
         if (!entries_.mark || entries_.mark->mark != target.mark || !can_become_current(copy(standby))) return;
+        if (entries_.record->kept == standby || orders().replace[at(standby)]) return;
         CopyState const& replica = copy(standby)->state;
         if (replica.id != target.replica || !replica.position.reaches(target.position)) return;
         entries_.mark.reset();
@@ -198,7 +155,7 @@ private:
     void give_back() {
         NodeIndex const previous = other(owner());
         if (!entries_.record->is_current(previous)) return;
-        make_only_current(entries_, previous, entries_.record->ids[at(previous)], own_mark(), view_.now.wall_ms);
+        make_only_current(previous, entries_.record->ids[at(previous)], own_mark());
         explain(Severity::warning, EventKind::copy_outdated,
                 reasons::copy_marked_outdated(resource_.name, name(owner()), reasons::mark_for_short_replica()));
     }
@@ -213,6 +170,8 @@ private:
     // The last primary has the newest data, unless it has lost everything.
     void accept_loss() {
         CopyRecord const& record = *entries_.record;
+        CopyOrders const open = orders();
+        if (open.undecided[0] || open.undecided[1] || open.chosen[0] || open.chosen[1]) return;
         NodeIndex chosen = record.last_primary;
         if (view_.joined) {
             if (record.is_current(NodeIndex::a) || record.is_current(NodeIndex::b)) return;
@@ -224,37 +183,13 @@ private:
         }
         if (!can_become_current(copy(chosen))) return;
         // An absent copy that turns out to have been current is the only one with every acknowledged write.
-        if (view_.forced || record.is_current(other(chosen)))
-            keep_copy(*entries_.record, other(chosen), record.ids[at(other(chosen))]);
+        if (record.kept != other(chosen) && (view_.forced || record.is_current(other(chosen))))
+            keep(other(chosen), record.ids[at(other(chosen))]);
+        if (!has_data(chosen) && !is_known_to_be_empty(other(chosen))) keep(other(chosen));
         choose(chosen);
         explain(Severity::critical, EventKind::loss_accepted, reasons::loss_accepted_automatically(resource_.name, name(chosen)));
     }
-
-    PlanView const& view_;
-    Decision const& decision_;
-    GroupSpec const& group_;
-    ResourceSpec const& resource_;
-    std::vector<PlannedEvent>& events_;
-    CopyEntries entries_;
 };
-
-CommandVerdict copy_refusal(Reason const& why) {
-    return {false, false, text_of(why), why.code};
-}
-
-CommandVerdict accept_loss_on(PlanView const& view, Command const& command, NodeIndex node, CopyEntries& entries) {
-    std::string const& peer = name_of(view.spec, other(node));
-    if (entries.record && entries.record->is_current(node))
-        return copy_refusal(reasons::copy_is_current(command.target, command.to));
-    if (entries.record && entries.record->is_current(other(node)) && view.member(other(node)))
-        return copy_refusal(reasons::copy_is_current(command.target, peer));
-    CopyReport const* const copy = copy_report_in(view.reports[at(node)], command.target);
-    if (!can_become_current(copy)) return copy_refusal(reasons::copy_is_not_usable(command.target, command.to));
-    make_only_current(entries, node, copy->state.id, command.id, view.now.wall_ms);
-    entries.record->last_primary = node;
-    keep_copy(*entries.record, other(node));
-    return {true, true, {}};
-}
 
 }  // namespace
 
@@ -286,30 +221,14 @@ bool forget_current_copies(Spec const& spec, Decision& decision) {
     for (auto& [name, record] : decision.copies) {
         ResourceSpec const* const resource = find_by_name(spec, name).resource;
         if (resource != nullptr && resource->traits.agent_replicates) continue;
-        changed = changed || record.ids != std::array<CopyId, 2>{};
+        // A lost decision may have carried out or withdrawn an order.
+        CopyProperties const before = record.properties;
+        CopyOrders{.undecided = CopyOrders::read(before).undecided}.write(record.properties);
+        changed = changed || record.ids != std::array<CopyId, 2>{} || record.properties != before;
         record.ids = {};
         record.missing = {};
     }
     return changed;
-}
-
-CommandVerdict apply_copy_command(PlanView const& view, Command const& command, Decision& decision) {
-    ResourceSpec const* const resource = find_by_name(view.spec, command.target).resource;
-    if (resource == nullptr || !resource->traits.replicated || resource->traits.agent_replicates)
-        return copy_refusal(reasons::no_such_replicated_resource(command.target));
-    std::optional<NodeIndex> const node = find_node(view.spec, command.to);
-    if (!node)
-        return copy_refusal(reasons::no_such_node(command.to, name_of(view.spec, NodeIndex::a), name_of(view.spec, NodeIndex::b)));
-    CopyEntries entries = copy_entries(decision, command.target);
-    if (command.verb == Verb::accept_loss) {
-        if (CommandVerdict verdict = accept_loss_on(view, command, *node, entries); !verdict.accepted) return verdict;
-    } else {
-        if (!entries.record || entries.record->kept != node)
-            return copy_refusal(reasons::copy_is_not_kept(command.target, command.to));
-        entries.record->kept.reset();
-    }
-    set_copy_entries(decision, command.target, std::move(entries));
-    return {true, true, {}};
 }
 
 }  // namespace clusterd

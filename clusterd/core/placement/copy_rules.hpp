@@ -23,7 +23,4 @@ void set_copy_entries(Decision& decision, std::string const& resource, CopyEntri
 // Forced quorum may have lost marks, so no copy is known to be current. It returns true if the decision has changed.
 bool forget_current_copies(Spec const& spec, Decision& decision);
 
-// The commands `accept-loss` and `discard`.
-[[nodiscard]] CommandVerdict apply_copy_command(PlanView const& view, Command const& command, Decision& decision);
-
 }  // namespace clusterd

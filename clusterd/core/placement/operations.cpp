@@ -3,6 +3,8 @@
 #include "clusterd/core/placement/failover_policy.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_orders.hpp"
+#include "clusterd/core/placement/copy_commands.hpp"
 #include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -80,23 +82,19 @@ CopyState const* copy_state_on(Operations::View const& v, ResourceSpec const& re
     return report && report->copies.contains(resource.name) ? &report->copies.at(resource.name).state : nullptr;
 }
 
-// With accept-loss="auto", the leader chooses a copy as soon as both servers have started.
+// With accept-loss="auto", the leader chooses a copy as soon as both servers have started. After `copy use`, one is enough.
 bool copy_will_be_chosen(Operations::View const& v, GroupSpec const& group) {
     ResourceSpec const* const replicated = replicated_resource(group);
+    if (replicated && v.acting->copies.contains(replicated->name)) {
+        CopyRecord const& record = v.acting->copies.at(replicated->name);
+        CopyState const* const state = copy_state_on(v, *replicated, record.last_primary);
+        if (CopyOrders::read(record.properties).chosen[at(record.last_primary)]) return state && !state->cannot_start;
+    }
     return replicated && replicated->replication.accepts_loss && std::ranges::all_of(std::array{NodeIndex::a, NodeIndex::b}, [&](NodeIndex node) {
         CopyState const* const state = copy_state_on(v, *replicated, node);
         auto const record = v.acting->copies.find(replicated->name);
         if (!state || record == v.acting->copies.end() || record->second.is_current(node)) return false;
         return !state->cannot_start || node != record->second.last_primary;
-    });
-}
-
-// If both nodes have data at the first start, only an operator can choose the copy.
-bool awaits_first_choice(Operations::View const& v, ResourceSpec const& replicated) {
-    if (replicated.traits.agent_replicates || v.acting->copies.contains(replicated.name)) return false;
-    return std::ranges::all_of(std::array{NodeIndex::a, NodeIndex::b}, [&](NodeIndex node) {
-        CopyState const* const state = copy_state_on(v, replicated, node);
-        return state && state->role == CopyRole::replica && state->has_data;
     });
 }
 
@@ -119,8 +117,9 @@ Looked look(Operations::View const& v, Found const& f) {
     }
     if (std::string const* const mirror = old_copy(*f.group, *v.acting, it->second.owner); mirror && !l.could_move && !copy_may_return(*f.group, l.report) && !copy_will_be_chosen(v, *f.group))
         l.held_back = reasons::command_replica_outdated(f.group->name, *mirror, name_of(v.spec, it->second.owner), name_of(v.spec, elsewhere));
-    if (ResourceSpec const* const replicated = replicated_resource(*f.group); replicated && awaits_first_choice(v, *replicated)) {
-        if (!f.resource || with_dependencies(*f.group, f.resource->name).contains(replicated->name)) l.held_back = reasons::command_first_copy_unchosen(replicated->name);
+    if (ResourceSpec const* const replicated = replicated_resource(*f.group); replicated) {
+        Reason const choice = awaited_copy_choice(v, *replicated);
+        if (choice && (!f.resource || with_dependencies(*f.group, f.resource->name).contains(replicated->name))) l.held_back = choice;
     }
     return l;
 }
@@ -317,8 +316,14 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
     case Verb::resume: return judge_drained(view, o);
     case Verb::apply: return judge_applied(view, o);
     case Verb::confirm: return {Outcome::done, reasons::confirm_done()};
-    case Verb::accept_loss: return {Outcome::done, reasons::accept_loss_done(o.command.target, o.command.to)};
-    case Verb::discard: return {Outcome::done, reasons::discard_done(o.command.target, o.command.to)};
+    case Verb::accept_loss:
+    case Verb::discard:
+    case Verb::use:
+    case Verb::rebuild:
+    case Verb::verify: {
+        auto const [outcome, reason] = copy_command_outcome(view, o.command);
+        return {outcome, reason};
+    }
     case Verb::outdate:
         if (o.command.on) return {Outcome::done, reasons::outdate_done(o.command.target, o.command.to)};
         return {Outcome::done, reasons::outdate_clear_done(o.command.target)};
@@ -332,7 +337,7 @@ Operations::Verdict Operations::judge(View const& view, Open& o) const {
 
 void Operations::tell_progress(View const& view, Open& o, Effects& out) const {
     Verb const verb = o.command.verb;
-    if (verb == Verb::apply || verb == Verb::confirm || verb == Verb::outdate || verb == Verb::accept_loss || verb == Verb::discard || verb == Verb::pause || verb == Verb::resume) return;  // of no group or resource
+    if (verb == Verb::apply || verb == Verb::confirm || verb == Verb::outdate || is_copy_verb(verb) || verb == Verb::pause || verb == Verb::resume) return;  // of no group or resource
     Looked const l = look(view, o.command.target);
     if (!l.group || !l.decision) return;
     for (auto n : {NodeIndex::a, NodeIndex::b}) {

@@ -9,6 +9,7 @@ SYNCHRONY = "synchrony.cpp"
 REPLICA = "replica_steps.cpp"
 CONTROL = "copy_control.cpp"
 LEADER = "copy_rules.cpp"
+QUESTIONS = "copy_questions.cpp"
 
 mutant("replica-follows-any-peer", "A replica follows the peer even while the replica's own node owns the group.",
        (REPLICA, "if (!s.own.following && !s.own.needs_rebuild && «may_follow_peer(s)») return ActionKind::follow;", "true"),
@@ -16,7 +17,7 @@ mutant("replica-follows-any-peer", "A replica follows the peer even while the re
 mutant("promoted-while-following", "A replica is promoted while it still follows the old primary.",
        (PROMOTION, "return «s.own.following || call_in_progress» ? Step::needs_unfollow", "false"))
 mutant("outdated-copy-promoted", "A copy that is marked as outdated keeps its id in the decision, and is promoted.",
-       (LEADER, "    «record.ids = {};» record.ids[at(node)] = id;", ";"),
+       ("copy_draft.cpp", "    «record.ids = {};» record.ids[at(node)] = id;", ";"),
        (PROMOTION, "if (s.record == nullptr || «s.is_marked()») return false;", "false"))
 mutant("copy-with-another-id-promoted", "A copy is promoted although its id differs from the id in the decision.",
        (PROMOTION, "return s.own.id != 0 && «s.own.id == s.record->ids[at(s.self)]»;", "true"),
@@ -56,3 +57,23 @@ mutant("kept-copy-overwritten", "A copy that may have newer data is overwritten 
        ("situation.hpp", "return record != nullptr && «record->kept == self»;", "false"))
 mutant("loss-without-bound", "An asynchronous primary admits clients regardless of how far the current replica is behind.",
        (SYNCHRONY, "if («!has_bounded_loss(resource)» || (peer_is_outdated && !strict)) return forever;", "true"))
+mutant("unknown-copy-passed-over", "A copy is promoted although the other copy has data that clusterd did not write.",
+       (QUESTIONS, "(state.foreign_server || («unknown» && record.kept != node))", "false"))
+mutant("unknown-copy-overwritten", "A rebuild that was ordered before a restore overwrites the restored data.",
+       ("replacement.cpp", "if («state.foreign && state.has_data && !order.covers(state)») return", "false"))
+mutant("order-covers-any-copy", "An order to replace a copy also covers data that appeared later.",
+       ("copy_orders.hpp", "return !name.empty() && «id == state.id»;", "true"))
+mutant("unknown-copy-chosen-automatically", "A loss is accepted automatically although a copy has unknown data.",
+       (LEADER, "if («open.undecided[0] || open.undecided[1]» ||", "false"))
+mutant("empty-copy-replaces-unseen", "An empty copy is chosen, and a copy whose server cannot start is not kept.",
+       (LEADER, "if («!has_data(chosen)» && !is_known_to_be_empty(other(chosen)))", "false"))
+mutant("continued-log-ignored", "The replica stays current although another server has continued the primary's log.",
+       (QUESTIONS, "if («state.foreign» && record.last_primary == node", "false"))
+mutant("production-server-stopped", "A running server is stopped before an operator has adopted it.",
+       (REPLICA, "if («s.awaits_adoption()») return", "false"))
+mutant("copy-chosen-beside-a-primary", "`copy use` is accepted while the other node has the primary.",
+       ("copy_commands.cpp", "if («may_be_primary(other(node))»)", "false"))
+mutant("given-up-copy-current", "A copy that is kept or awaits its replacement becomes current.",
+       (LEADER, "if («entries_.record->kept == standby || orders().replace[at(standby)]») return;", "false"))
+mutant("different-copy-current", "A replica stays current although it differs from the primary.",
+       (QUESTIONS, "if («result.verdict != Verdict::different») return;", "true"))

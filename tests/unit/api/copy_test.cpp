@@ -139,7 +139,7 @@ TEST_F(ReplicatedDatabase, FirstStartWithTwoCopiesOffersBoth) {
     replication.last_primary.reset();
     alpha.current = beta.current = false;
     EXPECT_EQ(root_cause(), "no-current-copy");
-    EXPECT_THAT(clusterctl({"status"}).out, AllOf(HasSubstr("both nodes have data"), HasSubstr("accept-loss pg --node beta")));
+    EXPECT_THAT(clusterctl({"status"}).out, AllOf(HasSubstr("both nodes have data"), HasSubstr("copy use pg --node beta")));
     beta.state.has_data = false;
     EXPECT_NE(root_cause(), "no-current-copy");
 }
@@ -168,6 +168,32 @@ TEST_F(ReplicatedDatabase, OnlyAKeptCopyIsDiscarded) {
     ASSERT_EQ(given.size(), 1U);
     EXPECT_EQ(given[0].verb, Verb::discard);
     EXPECT_EQ(given[0].to, "beta");
+}
+
+TEST_F(ReplicatedDatabase, RestoredCopyAsksWhichIsRight) {
+    end_primary();
+    alpha.current = false;
+    alpha.undecided = alpha.state.foreign = true;
+    EXPECT_EQ(root_cause(), "copy-unknown");
+    EXPECT_THAT(clusterctl({"status"}).out, AllOf(HasSubstr("copy use pg --node alpha"), HasSubstr("copy use pg --node beta")));
+    EXPECT_EQ(clusterctl({"copy", "use", "pg"}, "pg\n").code, 0);
+    ASSERT_EQ(given.size(), 1U);
+    EXPECT_EQ(given[0].verb, Verb::use);
+}
+
+TEST_F(ReplicatedDatabase, ThePrimaryIsNeverRebuilt) {
+    EXPECT_EQ(clusterctl({"copy", "rebuild", "pg"}, "pg\n").code, 5);
+    EXPECT_EQ(clusterctl({"copy", "rebuild", "pg", "--node", "beta"}, "pg\n").code, 0);
+}
+
+TEST_F(ReplicatedDatabase, RisksOfAServerAreFindings) {
+    beta.state.warning = "This version is not tested.";
+    EXPECT_EQ(root_cause(), "server-warning");
+    beta.state.unverified = true;
+    EXPECT_EQ(root_cause(), "copy-unverified");
+    outdate(beta);
+    alpha.state.commits_blocked = true;
+    EXPECT_EQ(root_cause(), "commits-blocked");
 }
 
 TEST_F(ReplicatedDatabase, FailedCloneIsShown) {

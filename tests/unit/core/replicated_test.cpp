@@ -1,7 +1,6 @@
 // Replicated resources in the simulator: what an administrator is promised, and random faults.
-#include "tests/sim/replicated.hpp"
-
 #include "clusterd/core/placement/copy_rules.hpp"
+#include "tests/unit/core/synced_pair.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,37 +8,6 @@
 
 namespace clusterd::sim::replicated_tests {
 namespace {
-
-constexpr NodeIndex alpha = NodeIndex::a;
-constexpr NodeIndex beta = NodeIndex::b;
-constexpr Ns second = 1000 * ms;
-
-struct SyncedPair : ReplicatedPair {
-    explicit SyncedPair(ReplicationSpec const& replication = {}, bool acknowledges_early = false, bool with_reader = false)
-        : ReplicatedPair(replicated_config(replication, acknowledges_early, with_reader)) {
-        start();
-        EXPECT_TRUE(becomes_synced());
-        run(2 * second);
-        EXPECT_TRUE(is_primary(alpha));
-        EXPECT_GT(service.acknowledged.length, 0U);
-    }
-    bool becomes_synced() {
-        return run_until([this] { return is_in_sync(); });
-    }
-    bool becomes_primary(NodeIndex node, Ns limit = 30 * second) {
-        return run_until([this, node] { return is_primary(node); }, limit);
-    }
-    bool acknowledges_within(Ns limit) {
-        std::size_t const before = service.acknowledged.length;
-        return run_until([&] { return service.acknowledged.length > before; }, limit);
-    }
-    // Alpha continues without beta, acknowledges writes, and is then lost.
-    void lose_both_with_beta_outdated() {
-        cluster.power_cut(beta);
-        run(5 * second);
-        cluster.power_cut(alpha);
-    }
-};
 
 TEST(Replicated, FailsOverJustAfterThePermitAndRejoinsTheOldPrimary) {
     SyncedPair pair;
@@ -350,6 +318,25 @@ TEST_F(ReplicaTarget, ACopyWhoseServerCannotStartIsKeptAtTheFirstStart) {
     decision.copies.clear();
     decision.old_copies.clear();
     primary = {.state = {.role = CopyRole::replica, .id = 10}};
+    replica.state = {.role = CopyRole::stopped, .cannot_start = true};
+    EXPECT_EQ(planned_record().kept, beta);
+}
+
+TEST_F(ReplicaTarget, DoesNotCountForACopyThatIsKeptOrGivenUp) {
+    replica.state.has_data = replica.state.takes_orders = true;
+    CopyRecord& record = decision.copies["store"];
+    record.kept = beta;
+    EXPECT_FALSE(replica_becomes_current());
+    record.kept.reset();
+    CopyOrders orders;
+    orders.replace[at(beta)] = {"order", 20};
+    orders.write(record.properties);
+    EXPECT_FALSE(replica_becomes_current());
+}
+
+TEST_F(ReplicaTarget, AnEmptyCopyDoesNotReplaceOneThatCannotStart) {
+    config = replicated_config({.accepts_loss = true}, false);
+    primary = {.state = {.role = CopyRole::replica, .id = 11}};
     replica.state = {.role = CopyRole::stopped, .cannot_start = true};
     EXPECT_EQ(planned_record().kept, beta);
 }

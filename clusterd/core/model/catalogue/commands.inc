@@ -222,7 +222,7 @@ REASON(command_resource_waiting, "resource node obstacle",
 
 REASON(command_first_copy_unchosen, "resource",
        "{resource} cannot start until you choose a copy, because both nodes have data. On the node with the right data, run: "
-       "clusterctl copy accept-loss {resource}",
+       "clusterctl copy use {resource}",
        "This is the first start of a replicated resource with this name, so clusterd cannot know which node's data is right.",
        "Choose a copy. The other copy is preserved until you run `clusterctl copy discard RESOURCE`.")
 

@@ -171,8 +171,8 @@ REASON(copy_is_not_usable, "resource node",
        "Bring the group online, wait until `clusterctl status` shows the replica, and run the command again.")
 
 REASON(copy_is_not_kept, "resource node",
-       "there is nothing to discard: this command removes only data that was set aside after an accepted data loss, and {node} "
-       "has no such data of {resource}",
+       "there is nothing to discard: the copy of {resource} on {node} is not a preserved copy. To replace a replica, run "
+       "'clusterctl copy rebuild'",
        "The cluster preserves a copy only if the other copy was chosen although this copy may have newer data.",
        "Run `clusterctl status` to see the state of both copies.")
 
@@ -191,3 +191,86 @@ REASON(operator_accepted_loss, "user resource node comment",
        "{user} chose the copy of {resource} on {node} as the new primary, although that copy may lack the latest writes{comment}",
        "Writes that only the other copy has are lost to clients. The other copy is preserved until an operator discards it.",
        "Save what you need from the other copy, then run `clusterctl copy discard RESOURCE` on the other node.")
+
+// Data that clusterd did not write, and the commands that settle it.
+
+REASON(promotion_needs_choice, "",
+       "the server is not promoted, because something other than clusterd has used one of the copies; see 'clusterctl status'",
+       "A backup was restored, or a server was started by other means.",
+       "Run `clusterctl copy use RESOURCE --node NODE` for the right copy.")
+
+REASON(copy_needs_choice, "resource node",
+       "the copy of {resource} on {node} has data that clusterd did not write, so no copy is promoted. To choose the right copy,"
+       " run: clusterctl copy use {resource} --node NODE",
+       "A backup was restored, or a server was started by other means.",
+       "Choose a copy. The other copy is preserved.")
+
+REASON(server_needs_adoption, "resource node",
+       "a server that clusterd did not start is running on the data of {resource} on {node}. To restart it under clusterd, run "
+       "'clusterctl copy use {resource}' on the node with the right data",
+       "The server was running before the resource was added, so clusterd leaves it alone and promotes nothing.",
+       "Choose a copy when a restart of the database is acceptable.")
+
+REASON(unknown_copy_preserved, "resource node",
+       "the copy of {resource} on {node} has data that clusterd did not write, so it is preserved and does not replicate",
+       "A backup was restored, or a server was started by other means, while the other node had the primary.",
+       "Run `clusterctl copy discard` or `clusterctl copy use` for that copy.")
+
+REASON(use_done, "resource node",
+       "{resource} uses the copy on {node}. Any data on the other node is preserved until you run 'clusterctl copy discard "
+       "{resource}' there",
+       "The chosen copy is promoted when its group is online.",
+       "Check the data, then discard the other copy so that it becomes a replica.")
+
+REASON(chosen_copy_cannot_start, "resource node cause",
+       "the copy of {resource} on {node} is chosen, but its server does not start: {cause}",
+       "clusterd tries again at growing intervals. The other copy is preserved.",
+       "Fix the cause, or choose the other copy.")
+
+REASON(other_copy_is_primary, "resource node group",
+       "the server of {resource} on {node} is the primary, or is changing its role. First run: clusterctl offline {group}",
+       "A copy can be chosen only while the other node's server is not writable.",
+       "Take the group offline, choose the copy, and bring the group online.")
+
+REASON(rebuild_needs_primary, "resource node peer",
+       "the copy of {resource} on {node} can be rebuilt only while {node} is running and the primary is on {peer}",
+       "A rebuild overwrites the replica with the primary's data.",
+       "Name the replica's node with `--node`.")
+
+REASON(copy_not_reported, "resource node",
+       "{node} has not reported its copy of {resource} yet",
+       "The node has just joined, or its resource driver is restarting.",
+       "Run the command again.")
+
+REASON(copy_command_needs_upgrade, "node",
+       "{node} uses the resource drivers of version 0.2.0, which do not know this command. Upgrade {node}, and run 'systemctl "
+       "restart clusterd' there",
+       "The drivers of the previous version keep running after an upgrade in place.",
+       "Upgrade and restart one node at a time.")
+
+REASON(comparison_needs_both_servers, "resource",
+       "the copies of {resource} can be compared only while the primary runs and the other copy is a current or preserved "
+       "replica",
+       "Both servers take part in a comparison.",
+       "Wait until `clusterctl status` shows both servers.")
+
+REASON(comparison_interrupted, "",
+       "a server or node changed its role, or another comparison began",
+       "A comparison needs both servers from start to end.",
+       "Run `clusterctl copy verify` again.")
+
+REASON(comparison_failed, "resource cause",
+       "the copies of {resource} could not be compared: {cause}",
+       "Nothing was changed, and it is not known whether the copies are equal.",
+       "Fix the cause, and run `clusterctl copy verify` again.")
+
+REASON(copies_equal, "resource details",
+       "the copies of {resource} are equal ({details})",
+       "Both servers had the same data. A preserved copy that is equal becomes a replica again.",
+       "No action is needed.")
+
+REASON(copies_differ, "resource node details",
+       "the copies of {resource} differ in {details}. The copy on {node} is preserved and does not replicate. To overwrite it, "
+       "run: clusterctl copy rebuild {resource} --node {node}",
+       "The group cannot fail over to a copy that differs from the primary.",
+       "Find out which copy is right. Then rebuild the replica, or choose it with `clusterctl copy use`.")

@@ -1,4 +1,4 @@
-// `clusterctl copy accept-loss` and `clusterctl copy discard`: an operator's decisions about the copies of a replicated resource.
+// `clusterctl copy`: an operator's decisions about the copies of a replicated resource.
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -18,24 +18,69 @@ namespace {
     throw Stop{.code = exit_refused, .message = "refused: " + printable(text_of(reason)), .reason_code = reason_name(reason.code)};
 }
 
+ReplicationText copy_text(Status const& status, std::string const& resource) {
+    return {status, resource, [](std::int64_t wall_ms) { return local_time(wall_ms, wall_now_ms()); }};
+}
+
+std::string strict_mode_warning(ReplicationStatus const& replication) {
+    return replication.spec.mode == ReplicationMode::strict
+               ? " With replication=\"strict\", commits wait until the database has a replica again."
+               : "";
+}
+
+std::string use_warning(Status const& status, std::string const& resource, NodeIndex node) {
+    ReplicationStatus const& replication = status.replicated.at(resource);
+    std::string const& name = status.nodes[at(node)].name;
+    std::string const& peer = status.nodes[at(other(node))].name;
+    CopyRole const role = replication.copies[at(node)].state.role;
+    if (role == CopyRole::unknown || role == CopyRole::rebuilding) refuse_copy_command(reasons::copy_is_not_usable(resource, name));
+    std::string text = fmt::format("The copy of {} on {} will be the primary. {} Any data on {} is preserved until you discard it.",
+                                   resource, name, copy_text(status, resource).loss_on(node), peer);
+    if (primary_of(replication) == other(node))
+        text += fmt::format(" Group {} will be stopped and started again.", replication.group);
+    for (NodeIndex const each : {node, other(node)})
+        if (replication.copies[at(each)].state.foreign_server)
+            text += fmt::format(" The server that is running on {} will be shut down, and started by clusterd.",
+                                status.nodes[at(each)].name);
+    return text + strict_mode_warning(replication);
+}
+
+std::string overwrite_warning(Status const& status, std::string const& resource, NodeIndex node) {
+    CopyState const& source = status.replicated.at(resource).copies[at(other(node))].state;
+    bool const empty = source.role != CopyRole::unknown && !source.has_data;
+    return fmt::format(
+        "The copy of {0} on {1} will be overwritten with the data on {2}{3}. Everything that exists only on {1} will be lost "
+        "permanently.",
+        resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name, empty ? ", whose copy is EMPTY" : "");
+}
+
+std::string rebuild_warning(Status const& status, std::string const& resource, NodeIndex node) {
+    ReplicationStatus const& replication = status.replicated.at(resource);
+    if (primary_of(replication) != other(node))
+        refuse_copy_command(
+            reasons::rebuild_needs_primary(resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name));
+    return overwrite_warning(status, resource, node) + " The group cannot fail over until the rebuild has finished." +
+           strict_mode_warning(replication);
+}
+
 // The leader repeats these checks. They are made here so that nobody has to confirm a command that will be refused.
 std::string loss_warning(Status const& status, std::string const& resource, NodeIndex node) {
     ReplicationStatus const& replication = status.replicated.at(resource);
     auto const name = [&status](NodeIndex each) { return status.nodes[at(each)].name; };
     CopyStatus const& chosen = replication.copies[at(node)];
     CopyStatus const& rival = replication.copies[at(other(node))];
+    if (chosen.undecided || rival.undecided) return use_warning(status, resource, node);
     if (chosen.current) refuse_copy_command(reasons::copy_is_current(resource, name(node)));
     if (rival.current && rival.state.role != CopyRole::unknown)
         refuse_copy_command(reasons::copy_is_current(resource, name(other(node))));
     if (chosen.state.role != CopyRole::replica) refuse_copy_command(reasons::copy_is_not_usable(resource, name(node)));
-    ReplicationText const text(status, resource, [](std::int64_t wall_ms) { return local_time(wall_ms, wall_now_ms()); });
     std::string const alternative =
         rival.current ? fmt::format(" The copy on {0} is current. If you can start {0} again, do that instead.", name(other(node)))
                       : "";
     return fmt::format(
         "The copy of {} on {} will become the primary. {} The copy on {} is preserved until you discard it, but "
         "clusterd cannot merge the two copies.{}",
-        resource, name(node), text.loss_on(node), name(other(node)), alternative);
+        resource, name(node), copy_text(status, resource).loss_on(node), name(other(node)), alternative);
 }
 
 std::string discard_warning(Status const& status, std::string const& resource, NodeIndex node) {
@@ -47,10 +92,7 @@ std::string discard_warning(Status const& status, std::string const& resource, N
                                              "clusterctl copy discard {0} --node {1}",
                                              resource, peer, name)};
     if (!replication.copies[at(node)].kept) refuse_copy_command(reasons::copy_is_not_kept(resource, name));
-    return fmt::format(
-        "The copy of {0} on {1} will be overwritten with the data on {2}. Everything that exists only on {1} will "
-        "be lost permanently.",
-        resource, name, peer);
+    return overwrite_warning(status, resource, node);
 }
 
 NodeIndex node_of_copy(Status const& status, std::string const& name) {
@@ -60,16 +102,37 @@ NodeIndex node_of_copy(Status const& status, std::string const& name) {
     refuse_copy_command(reasons::no_such_node(name, status.nodes[0].name, status.nodes[1].name));
 }
 
-int give_copy_command(Options const& options, Command command) {
+// A primary on the other node has to stop first. The group is brought online again even if the choice is refused.
+int use_copy(Options const& options, Status const& status, NodeIndex node, Command const& command) {
+    ReplicationStatus const& replication = status.replicated.at(command.target);
+    if (primary_of(replication) != other(node)) return give_or_stop(options, command);
+    Options step = options;
+    step.no_wait = false;
+    step.silent = true;
+    auto const give_to_group = [&](Verb verb) { return give_or_stop(step, {.verb = verb, .target = replication.group}); };
+    try {
+        give_to_group(Verb::offline);
+        give_or_stop(options, command);
+    } catch (Stop const&) {
+        interrupted = false;
+        give_to_group(Verb::online);
+        throw;
+    }
+    return give_to_group(Verb::online);
+}
+
+using CopyWarning = std::string (*)(Status const&, std::string const&, NodeIndex);
+
+int give_copy_command(Options const& options, Command command, CopyWarning warning) {
     auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
     if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
     std::string const& resource = command.target;
     auto const found = status->replicated.find(resource);
     if (found == status->replicated.end() || found->second.by_agent)
         refuse_copy_command(reasons::no_such_replicated_resource(resource));
+    if (warning == nullptr) return give_or_stop(options, command);
     NodeIndex const node = node_of_copy(*status, command.to);
     command.to = status->nodes[at(node)].name;
-    auto const warning = command.verb == Verb::accept_loss ? loss_warning : discard_warning;
     fmt::print(stderr, "{}\nTo continue, type {}: ", wrapped(warning(*status, resource, node), stdout_paint().width, 0), resource);
     std::string typed;
     std::getline(std::cin, typed);
@@ -77,27 +140,36 @@ int give_copy_command(Options const& options, Command command) {
         fmt::print(stderr, "\n");
         throw Stop{exit_refused, fmt::format("refused: you did not type '{}'; nothing was done", resource)};
     }
-    return give_or_stop(options, std::move(command));
+    return command.verb == Verb::use ? use_copy(options, *status, node, command) : give_or_stop(options, command);
 }
 
 }  // namespace
 
 void add_copy(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const family = app.add_subcommand("copy", "Choose or discard a node's copy of a replicated database");
+    auto const family = app.add_subcommand("copy", "Choose, compare or rebuild the copies of a replicated database");
     family.require_subcommand();
-    auto const add = [&](Verb verb, char const* word, char const* help) {
+    auto const add = [&](Verb verb, char const* word, CopyWarning warning, char const* help) {
         auto const command = std::make_shared<Command>();
         command->verb = verb;
         auto const syntax = family.add_subcommand(word, help);
         syntax.add_option("RESOURCE", command->target, "The name of a redis, postgres or mariadb resource").required();
-        syntax.add_option("--node", command->to, "The node that has the copy (default: this node)").type_name("NODE");
-        syntax.callback(
-            [&options, &chosen, command] { chosen = [&options, command] { return give_copy_command(options, *command); }; });
+        if (warning != nullptr)
+            syntax.add_option("--node", command->to, "The node that has the copy (default: this node)").type_name("NODE");
+        syntax.callback([&options, &chosen, command, warning] {
+            chosen = [&options, command, warning] { return give_copy_command(options, *command, warning); };
+        });
     };
-    add(Verb::accept_loss, "accept-loss",
+    add(Verb::use, "use", use_warning,
+        "Declare that this copy is the right one, after a restore or to adopt a running server. The other copy is preserved. You "
+        "must type a confirmation");
+    add(Verb::verify, "verify", nullptr,
+        "Compare the two copies while their servers run. A replica that differs is preserved, and stops replicating");
+    add(Verb::rebuild, "rebuild", rebuild_warning,
+        "Replace the replica with a new copy of the primary's data. You must type a confirmation");
+    add(Verb::accept_loss, "accept-loss", loss_warning,
         "Accept data loss: promote a copy that may lack acknowledged writes. The other copy is preserved. You must type a "
         "confirmation");
-    add(Verb::discard, "discard",
+    add(Verb::discard, "discard", discard_warning,
         "Overwrite a preserved copy with the primary's data, so that the copy becomes a replica. You must type a confirmation");
 }
 

@@ -8,6 +8,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace clusterd {
@@ -60,8 +61,13 @@ Result<Done> MixedVersions::check_live_change(Spec const& active, Spec const& ne
 }
 
 void MixedVersions::add_warnings(Status& status) const {
+    // The database drivers of version 0.2.0 do not notice foreign data.
+    bool const has_old_drivers = std::ranges::any_of(status.replicated, [this](auto const& entry) {
+        CopyState const& state = entry.second.copies[at(self_)].state;
+        return !entry.second.by_agent && state.role != CopyRole::unknown && !state.takes_orders;
+    });
     for (std::size_t node = 0; node < hosts_.size(); ++node) {
-        if (hosts_[node] == AgentHosts::current) continue;
+        if (hosts_[node] == AgentHosts::current && !(node == at(self_) && has_old_drivers)) continue;
         std::string const& name = status.nodes[node].name;
         status.warn(Cause::restart_needed,
                     name + " was upgraded in place, and still uses the resource drivers of the previous version.",

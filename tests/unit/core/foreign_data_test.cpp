@@ -1,0 +1,152 @@
+// Data that clusterd did not write, and `clusterctl copy use|rebuild|verify`, in the simulator.
+#include "clusterd/core/placement/copy_commands.hpp"
+#include "tests/unit/core/synced_pair.hpp"
+
+namespace clusterd::sim::replicated_tests {
+namespace {
+
+LogPrefix whole_log(SimulatedServer const& server) {
+    return LogPrefix::of(server.log, server.log.size());
+}
+
+void take_offline(SyncedPair& pair) {
+    EXPECT_EQ(pair.order(alpha, Verb::offline, "db"), Outcome::done);
+    pair.run(2 * second);
+}
+
+bool any_is_promoted(ReplicatedPair& pair) {
+    return pair.run_until([&] { return pair.is_primary(alpha) || pair.is_primary(beta); });
+}
+
+TEST(ForeignData, ARestoredBackupIsNeitherOverwrittenNorPassedOver) {
+    for (NodeIndex const node : {alpha, beta}) {
+        SyncedPair pair;
+        take_offline(pair);
+        pair.service.restore(node);
+        LogPrefix const backup = whole_log(pair.server(node));
+        LogPrefix const newer = whole_log(pair.server(other(node)));
+        EXPECT_EQ(pair.order(alpha, Verb::online, "db"), Outcome::failed);
+        ASSERT_FALSE(any_is_promoted(pair));
+        pair.service.accept_loss();
+        EXPECT_EQ(pair.order(beta, Verb::use, "store", node == alpha ? "alpha" : "beta"), Outcome::done);
+        EXPECT_TRUE(pair.becomes_primary(node));
+        EXPECT_FALSE(pair.becomes_synced());
+        EXPECT_TRUE(newer.is_in(pair.server(other(node)).log));
+        EXPECT_EQ(pair.order(beta, Verb::discard, "store", node == alpha ? "beta" : "alpha"), Outcome::done);
+        EXPECT_TRUE(pair.becomes_synced());
+        EXPECT_TRUE(backup.is_in(pair.server(other(node)).log));
+    }
+}
+
+TEST(ForeignData, ACopyCanBeChosenWhileTheGroupIsOffline) {
+    SyncedPair pair;
+    take_offline(pair);
+    pair.service.restore(beta);
+    pair.service.accept_loss();
+    pair.service.behaviour.start = {ms, 3 * second};
+    EXPECT_EQ(pair.order(alpha, Verb::use, "store", "beta"), Outcome::done);
+    EXPECT_EQ(pair.order(alpha, Verb::online, "db"), Outcome::done);
+    EXPECT_TRUE(pair.is_primary(beta));
+}
+
+TEST(ForeignData, TheQuestionOutlivesTheNodeWithTheBackup) {
+    SyncedPair pair;
+    take_offline(pair);
+    pair.service.restore(alpha);
+    pair.run(2 * second);
+    pair.cluster.power_cut(alpha);
+    pair.run(5 * second);
+    pair.give(beta, Verb::online, "db");
+    EXPECT_FALSE(any_is_promoted(pair));
+    EXPECT_EQ(pair.order(beta, Verb::use, "store", "beta"), Outcome::done);
+    EXPECT_TRUE(pair.becomes_primary(beta));
+}
+
+TEST(ForeignData, NoLossIsAcceptedAutomaticallyBesideIt) {
+    SyncedPair pair({.accepts_loss = true}, true);
+    for (NodeIndex const node : {alpha, beta}) pair.cluster.power_cut(node);
+    pair.service.restore(alpha);
+    pair.start();
+    EXPECT_FALSE(any_is_promoted(pair));
+}
+
+TEST(ForeignData, BesideAPrimaryItIsPreservedAndStopsNothing) {
+    SyncedPair pair;
+    pair.service.restore(beta);
+    pair.run(20 * second);
+    pair.service.crash_server(alpha, false);
+    EXPECT_TRUE(pair.becomes_primary(alpha));
+    EXPECT_EQ(pair.order(alpha, Verb::use, "store", "beta"), Outcome::refused);
+    pair.service.give_up_restored(beta);
+    EXPECT_EQ(pair.order(alpha, Verb::discard, "store", "beta"), Outcome::done);
+    EXPECT_TRUE(pair.becomes_synced());
+}
+
+TEST(ForeignData, AnOrderDoesNotCoverALaterRestore) {
+    SyncedPair pair;
+    pair.service.behaviour.call = {second, second};
+    EXPECT_EQ(pair.order(alpha, Verb::rebuild, "store", "beta"), Outcome::done);
+    pair.run(500 * ms);
+    pair.service.restore(beta);
+    EXPECT_FALSE(pair.becomes_synced());
+}
+
+TEST(ForeignData, ALastPrimaryWhoseLogContinuesIsTheOnlyCurrentCopy) {
+    SyncedPair pair;
+    take_offline(pair);
+    pair.server(alpha).log.push_back({1000001, 0});
+    pair.server(alpha).foreign = true;
+    pair.run(2 * second);
+    EXPECT_FALSE(pair.is_current(beta, beta));
+    EXPECT_EQ(pair.order(alpha, Verb::online, "db"), Outcome::done);
+    EXPECT_TRUE(pair.becomes_synced());
+}
+
+TEST(ForeignData, AServerInProductionRunsUntilItIsAdopted) {
+    for (NodeIndex const node : {alpha, beta}) {
+        ReplicatedPair pair(replicated_config({}, false));
+        pair.server(node).log = {{1000001, 0}};
+        pair.server(node).foreign_server = pair.server(alpha).foreign = pair.server(beta).foreign = true;
+        pair.start();
+        EXPECT_FALSE(any_is_promoted(pair));
+        EXPECT_EQ(pair.order(alpha, Verb::online, "db"), Outcome::failed);
+        EXPECT_TRUE(pair.server(node).foreign_server);
+        EXPECT_EQ(pair.order(alpha, Verb::use, "store", node == alpha ? "alpha" : "beta"), Outcome::done);
+        EXPECT_TRUE(pair.run_until([&] { return pair.is_in_sync(); }));
+        EXPECT_TRUE(pair.is_primary(node));
+    }
+}
+
+TEST(CopyCommands, AReplicaThatDiffersIsNotCurrentUntilItIsRebuilt) {
+    for (ReplicationMode const mode : {ReplicationMode::sync, ReplicationMode::strict}) {
+        SyncedPair pair({.mode = mode});
+        EXPECT_EQ(pair.order(beta, Verb::verify, "store"), Outcome::done);
+        pair.service.behaviour.copies_differ = true;
+        EXPECT_EQ(pair.order(beta, Verb::verify, "store"), Outcome::failed);
+        EXPECT_FALSE(pair.is_current(beta, beta));
+        EXPECT_FALSE(pair.becomes_synced());
+        EXPECT_EQ(pair.order(beta, Verb::rebuild, "store", "alpha"), Outcome::refused);
+        EXPECT_EQ(pair.order(beta, Verb::rebuild, "store", "beta"), Outcome::done);
+        EXPECT_TRUE(pair.becomes_synced());
+        EXPECT_EQ(pair.cluster.memory.probes["a replica was rebuilt"], 1U);
+    }
+}
+
+TEST(CopyCommands, NewCommandsDoNotReachAnOlderNode) {
+    ConfigPtr const config = replicated_config({}, false);
+    Report newer;
+    newer.copies["store"].state = {.role = CopyRole::replica, .takes_orders = true};
+    Report older;
+    older.copies["store"].state = {.role = CopyRole::primary};
+    EXPECT_TRUE(refusal_by_older_driver(config->spec, {&newer, &older}, true, {"", Verb::use, "store"}));
+    EXPECT_FALSE(refusal_by_older_driver(config->spec, {&newer, &older}, true, {"", Verb::discard, "store"}));
+    EXPECT_FALSE(refusal_by_older_driver(config->spec, {&newer, &newer}, true, {"", Verb::use, "store"}));
+}
+
+TEST(ForeignData, RandomFaultsOverwriteNoRestoredData) {
+    for (std::uint64_t seed = first_seed_with_restores; seed < first_seed_with_restores + 60; ++seed)
+        EXPECT_EQ(run_replicated_seed(seed), "") << "seed " << seed;
+}
+
+}  // namespace
+}  // namespace clusterd::sim::replicated_tests
