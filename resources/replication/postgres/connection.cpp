@@ -15,7 +15,8 @@ namespace {
 // These override whatever an administrator has set for the server, the database or the role.
 constexpr char const* session_options =
     "-c search_path=pg_catalog -c synchronous_commit=local -c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 "
-    "-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c jit=off ";
+    "-c default_transaction_read_only=off -c default_transaction_isolation=read\\ committed -c jit=off "
+    "-c idle_in_transaction_session_timeout=0 ";
 
 constexpr char const* no_response = "the server did not respond in time";
 
@@ -66,9 +67,9 @@ Error Connection::close_with_library_error() {
     return close_with(failure_in(pq_->error_message(connection_)));
 }
 
-Result<Row> Connection::query(std::string const& statement, Instant deadline) {
+Result<Row> Connection::query(std::string const& statement, Instant deadline, Cancelled const& cancelled) {
     if (auto const sent = send(statement); !sent) return sent.failure();
-    return receive(deadline);
+    return receive(deadline, cancelled);
 }
 
 Result<Done> Connection::send(std::string const& statement) {
@@ -81,22 +82,25 @@ bool Connection::has_answer() {
     return !is_open() || pq_->consume_input(connection_) == 0 || pq_->is_busy(connection_) == 0;
 }
 
-Result<Done> Connection::await_result(Instant deadline) {
+Result<Done> Connection::await_result(Instant deadline, Cancelled const& cancelled) {
     if (!is_open()) return Error{"the connection to the server was lost"};
     while (pq_->is_busy(connection_) != 0) {
         int const unsent = pq_->flush(connection_);
         if (unsent < 0) return close_with_library_error();
-        if (!wait_for(pq_->socket(connection_), unsent > 0 ? POLLIN | POLLOUT : POLLIN, deadline)) return close_with(no_response);
+        if (cancelled && cancelled()) return close_with("the statement was cancelled");
+        Instant const until = cancelled ? std::min(deadline, boot_now() + std::chrono::milliseconds(100)) : deadline;
+        if (!wait_for(pq_->socket(connection_), unsent > 0 ? POLLIN | POLLOUT : POLLIN, until) && until == deadline)
+            return close_with(no_response);
         if (pq_->consume_input(connection_) == 0) return close_with_library_error();
     }
     return Done{};
 }
 
-Result<Row> Connection::receive(Instant deadline) {
+Result<Row> Connection::receive(Instant deadline, Cancelled const& cancelled) {
     std::vector<std::string> values;
     std::optional<Error> error;
     for (;;) {
-        if (auto const arrived = await_result(deadline); !arrived) return error.value_or(arrived.failure());
+        if (auto const arrived = await_result(deadline, cancelled); !arrived) return error.value_or(arrived.failure());
         std::unique_ptr<PGresult, decltype(&::PQclear)> const result(pq_->get_result(connection_), pq_->clear);
         if (!result) break;
         if (pq_->result_status(result.get()) == PGRES_FATAL_ERROR) {

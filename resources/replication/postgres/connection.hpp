@@ -5,6 +5,7 @@
 #include "clusterd/platform/databases/postgres_library.hpp"
 #include "resources/replication/postgres/account.hpp"
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -26,6 +27,7 @@ private:
 class Connection {
 public:
     using Parameters = std::map<std::string, std::string>;
+    using Cancelled = std::function<bool()>;  // It is asked ten times a second.
 
     Connection() = default;
     Connection(Connection const&) = delete;
@@ -39,10 +41,10 @@ public:
     int backend_pid() const { return is_open() ? pq_->backend_pid(connection_) : 0; }
 
     // A timeout or a broken connection closes the connection. An error in the statement does not.
-    Result<Row> query(std::string const& statement, Instant deadline);
+    Result<Row> query(std::string const& statement, Instant deadline, Cancelled const& cancelled = {});
     // The two halves of query().
     Result<Done> send(std::string const& statement);
-    Result<Row> receive(Instant deadline);
+    Result<Row> receive(Instant deadline, Cancelled const& cancelled = {});
     // True if receive() would not have to wait for the statement.
     bool has_answer();
 
@@ -52,7 +54,7 @@ public:
 private:
     Error close_with(std::string message);
     Error close_with_library_error();
-    Result<Done> await_result(Instant deadline);
+    Result<Done> await_result(Instant deadline, Cancelled const& cancelled);
 
     PostgresLibrary const* pq_ = nullptr;
     PGconn* connection_ = nullptr;

@@ -9,21 +9,8 @@
 #include <sys/stat.h>
 #include <cstring>
 #include <filesystem>
-#include <set>
 
 namespace clusterd::postgres {
-namespace {
-
-constexpr char const* id_file = "clusterd.id";
-
-std::set<std::uint64_t> object_numbers(std::vector<std::string> const& files) {
-    std::set<std::uint64_t> numbers;
-    for (std::string const& file : files) numbers.insert(number_in(file.substr(0, file.find_first_of("._"))));
-    numbers.erase(0);
-    return numbers;
-}
-
-}  // namespace
 
 Result<Done> write_as(Account const& owner, std::string const& path, std::string const& content) {
     ActingAs const acting(owner);
@@ -35,6 +22,12 @@ Result<Done> write_as(Account const& owner, std::string const& path, std::string
 Result<std::string> read_as(Account const& owner, std::string const& path) {
     ActingAs const acting(owner);
     return os::read_file(path, largest_text);
+}
+
+bool DataDirectory::is_empty() const {
+    ActingAs const acting(owner_);
+    std::error_code error;
+    return std::filesystem::is_empty(path_, error) && !error;
 }
 
 bool DataDirectory::contains(std::string const& name) const {
@@ -69,6 +62,13 @@ Result<Done> DataDirectory::remove(std::string const& name) const {
     return Error{fmt::format("cannot remove {}: {}", file, std::strerror(errno))};
 }
 
+Result<Done> DataDirectory::write_settings(std::map<std::string, std::string> const& settings) const {
+    constexpr char const* file = "postgresql.auto.conf";
+    auto const text = contains(file) ? read_as(owner_, path_ + "/" + file) : Result<std::string>(std::string());
+    if (!text) return text.failure();
+    return write(file, with_settings(*text, settings));
+}
+
 CopyId DataDirectory::id(std::string const& node) const {
     std::string const text = read(id_file);
     std::string const ending = " " + node + "\n";
@@ -94,15 +94,6 @@ int DataDirectory::running_server() const {
     ActingAs const acting(owner_);
     std::error_code error;
     return pid != 0 && std::filesystem::equivalent(fmt::format("/proc/{}/cwd", pid), path_, error) ? pid : 0;
-}
-
-// initdb makes three databases with the same tables, and template0 never changes.
-bool DataDirectory::has_user_files() const {
-    std::set<std::uint64_t> const databases = object_numbers(list("base"));
-    if (databases.empty()) return !list().empty();
-    if (databases != std::set<std::uint64_t>{1, 4, 5} || !list("pg_tblspc").empty()) return true;
-    std::set<std::uint64_t> const initial = object_numbers(list("base/4"));
-    return object_numbers(list("base/1")) != initial || object_numbers(list("base/5")) != initial;
 }
 
 UniqueFd DataDirectory::open_parent() const {

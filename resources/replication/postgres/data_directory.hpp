@@ -8,6 +8,7 @@
 
 namespace clusterd::postgres {
 
+inline constexpr char const* id_file = "clusterd.id";
 inline constexpr char const* promotions_file = "clusterd.promotions";
 
 // Replaces a file atomically, unless it has this content already. An existing file keeps its mode.
@@ -21,6 +22,8 @@ public:
 
     std::string const& path() const { return path_; }
     Account const& owner() const { return owner_; }
+    // It is false if the directory cannot be read.
+    bool is_empty() const;
     bool contains(std::string const& name) const;
     // The names in a subdirectory. The list is empty if the subdirectory cannot be read.
     std::vector<std::string> list(std::string const& name = ".") const;
@@ -28,6 +31,8 @@ public:
     std::string read(std::string const& name) const;
     Result<Done> write(std::string const& name, std::string const& content) const;
     Result<Done> remove(std::string const& name) const;
+    // Changes postgresql.auto.conf. The server must be unable to run ALTER SYSTEM meanwhile.
+    Result<Done> write_settings(std::map<std::string, std::string> const& settings) const;
 
     // The file also names the node, so a copy of the peer's directory does not have the peer's id.
     CopyId id(std::string const& node) const;
@@ -44,8 +49,6 @@ public:
     LockFile lock_file() const { return parse_lock_file(read("postmaster.pid")); }
     // The id of a process that runs a server on this directory, or 0.
     int running_server() const;
-    // A user has created a database or a table. It is also true if the directory has unknown content.
-    bool has_user_files() const;
     // Tablespaces or the WAL are stored elsewhere, so a copy of this directory would share them with the original.
     bool has_outside_parts() const;
 

@@ -3,9 +3,12 @@
 
 #include "config/attributes.hpp"
 #include "resources/common/readiness_check.hpp"
+#include "resources/replication/postgres/checkup.hpp"
+#include "resources/replication/postgres/digest.hpp"
 #include "resources/replication/postgres/follower.hpp"
 #include "resources/replication/postgres/launch.hpp"
 #include "resources/replication/postgres/primary.hpp"
+#include "resources/replication/postgres/provenance.hpp"
 #include "resources/replication/postgres/rebuild.hpp"
 #include "resources/replication/postgres/stalled_start.hpp"
 #include "resources/replication/replicated_driver.hpp"
@@ -49,8 +52,12 @@ public:
             state.message = found.error();
             return state;
         }
-        state.id = installation_.data.id(installation_.pair.node);
-        if (task_ && task_->task() != Rebuild::Task::clean_up) {
+        if (status->pid == 0) note_exit();
+        bool const makes_copy = task_ && task_->task() != Rebuild::Task::clean_up;
+        Provenance::Verdict const verdict = makes_copy ? Provenance::Verdict{} : provenance_.inspect(status->pid != 0);
+        state.id = verdict.id;
+        state.foreign = verdict.foreign;
+        if (makes_copy) {
             state.role = task_->task() == Rebuild::Task::create ? CopyRole::starting : CopyRole::rebuilding;
             state.message = task_->progress();
         } else if (status->pid == 0) {
@@ -72,16 +79,19 @@ public:
         if (done) done = check_no_other_server(installation_);
         if (done) done = create_work_directory(installation_);
         if (!done) return done;
-        if (!installation_.data.list().empty()) return launch(deadline);
+        if (!installation_.data.is_empty()) return launch(deadline);
         task_.emplace(installation_, context_, Rebuild::Task::create);
         return Done{};
     }
 
     Result<Done> stop(Instant deadline) override {
         abandon();
+        if (seen_running_ && own_server_runs()) provenance_.note(Seal::Phase::stopping);
         if (auto const ended = process_.end(SIGINT, deadline); !ended) return ended.failure();
         stopped_on_request_ = true;
-        return end_leftovers();
+        Result<Done> ended = end_leftovers();
+        note_exit();
+        return ended;
     }
 
     Result<Done> follow(Instant /*deadline*/) override {
@@ -91,21 +101,8 @@ public:
 
     Result<Done> unfollow(Instant deadline) override { return follower_.unfollow(setting_deadline(deadline)); }
 
-    Result<Done> rejoin(Instant deadline) override {
-        if (auto const found = locate(); !found) return found.failure();
-        if (installation_.data.has_outside_parts())
-            return Error{installation_.data.path() +
-                         " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
-                         "Replace this copy with pg_basebackup, as docs/types/postgres.md describes"};
-        Rebuild::Task const task = follower_.way() == WayBack::rewind ? Rebuild::Task::rewind : Rebuild::Task::base_backup;
-        Result<Done> done = installation_.data.drop_id();
-        if (done) done = stop(deadline);
-        if (done) done = check_no_other_server(installation_);
-        if (!done) return done;
-        failed_starts_ = 0;
-        task_.emplace(installation_, context_, task, follower_.compared_history());
-        return Done{};
-    }
+    Result<Done> rejoin(Instant deadline) override { return rebuild(false, deadline); }
+    Result<Done> replace(Instant deadline) override { return rebuild(true, deadline); }
 
     Result<Done> promote(bool waiting, Instant deadline) override {
         follower_.reset();
@@ -143,12 +140,20 @@ public:
         return {installation_.data.running_server(), SIGINT};
     }
 
-    Result<std::string> after_foreign_server() override {
-        return std::string("If it accepted commits, they are kept only if this node is still the last primary");
-    }
+    Result<std::string> after_foreign_server() override { return std::string("Its commits are still in the copy on this node"); }
 
     void distrust_copy() override {
-        if (locate()) (void)installation_.data.drop_id();
+        if (locate()) provenance_.distrust();
+    }
+
+    Result<Done> claim_copy() override {
+        if (auto const found = locate(); !found) return found.failure();
+        return provenance_.claim(own_server_runs());
+    }
+
+    Result<DigestJob> digest_job() override {
+        if (auto const found = locate(); !found) return found.failure();
+        return DigestJob([installation = installation_](ComparisonLink& link) { return digest_copy(installation, link); });
     }
 
     void abandon() override {
@@ -163,6 +168,37 @@ private:
         if (!found) return found.failure();
         installation_ = std::move(*found);
         located_ = true;
+        return Done{};
+    }
+
+    bool own_server_runs() const {
+        auto const status = process_.status();
+        return status && status->pid != 0;
+    }
+
+    void note_exit() {
+        if (std::exchange(seen_running_, false) || launched_) provenance_.note(Seal::Phase::stopped);
+    }
+
+    Result<Done> rebuild(bool replaces, Instant deadline) {
+        if (auto const found = locate(); !found) return found.failure();
+        if (installation_.data.has_outside_parts()) {
+            if (replaces) provenance_.distrust();
+            return Error{installation_.data.path() +
+                         " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
+                         "Move this copy away, as docs/types/postgres.md describes"};
+        }
+        bool const rewinds = !replaces && follower_.way() == WayBack::rewind;
+        Result<Done> done = stop(deadline);
+        if (done) done = check_no_other_server(installation_);
+        if (done) done = create_work_directory(installation_);
+        if (!done) return done;
+        if (provenance_.inspect(false).foreign) return Error{"something other than clusterd has just written to this copy"};
+        done = replaces ? provenance_.before_replacement() : provenance_.before_rewind();
+        if (!done) return done;
+        failed_starts_ = 0;
+        task_.emplace(installation_, context_, rewinds ? Rebuild::Task::rewind : Rebuild::Task::base_backup,
+                      follower_.compared_history());
         return Done{};
     }
 
@@ -187,6 +223,7 @@ private:
         if (!log_size) return log_size.failure();
         log_start_ = *log_size;
         launched_ = true;
+        seen_running_ = false;
         stopped_on_request_ = false;
         has_data_ = false;
         next_data_check_ = long_ago;
@@ -245,6 +282,10 @@ private:
         }
         if (!std::exchange(answered_, true) && !task_ && Rebuild::has_leftovers(installation_))
             task_.emplace(installation_, context_, Rebuild::Task::clean_up);
+        if (!std::exchange(seen_running_, true)) provenance_.note(Seal::Phase::running);
+        auto const warning = checkup_.run(deadline);
+        if (!warning) return warning.failure();
+        state.warning = *warning;
         failed_starts_ = 0;
         state.role = view->primary ? CopyRole::primary : CopyRole::replica;
         state.position = {view->end.history(), view->end.lsn};
@@ -276,10 +317,9 @@ private:
     bool has_data(CopyRole role, Instant deadline) {
         bool const answers = role == CopyRole::primary || role == CopyRole::replica;
         bool const same_role = std::exchange(data_checked_as_, role) == role;
-        if (same_role && ((has_data_ && answers) || boot_now() < next_data_check_)) return has_data_;
+        if (!answers) return !installation_.data.is_empty();
+        if (same_role && (has_data_ || boot_now() < next_data_check_)) return has_data_;
         next_data_check_ = boot_now() + data_check_interval;
-        has_data_ = installation_.data.has_user_files();
-        if (has_data_ || !answers) return has_data_;
         auto const objects = server_.has_user_objects(deadline);
         if (!objects) data_checked_as_ = CopyRole::unknown;
         has_data_ = !objects || *objects;
@@ -294,11 +334,14 @@ private:
     LocalServer server_{installation_};
     Primary primary_{installation_, server_};
     Follower follower_{installation_, server_};
+    Provenance provenance_{installation_};
+    Checkup checkup_{installation_, server_, context_};
     std::optional<Rebuild> task_;
     StalledStart stalled_start_;
 
-    bool launched_ = false;  // This engine has started the server that runs.
-    bool answered_ = false;  // That server has finished starting.
+    bool launched_ = false;      // This engine has started the server that runs.
+    bool answered_ = false;      // That server has finished starting.
+    bool seen_running_ = false;  // The seal says that the server runs, and its exit has not been noted yet.
     bool limits_checked_ = false;
     Instant switchover_until_ = long_ago;
     bool stopped_on_request_ = false;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <cstring>
 
 namespace clusterd::postgres {
 namespace {
@@ -64,13 +65,20 @@ std::string with_backslashes(std::string_view text, char special) {
     return escaped;
 }
 
+template <class Number>
+Number number_at(std::string_view bytes, std::size_t offset) {
+    Number number = 0;
+    if (bytes.size() >= offset + sizeof number) std::memcpy(&number, bytes.data() + offset, sizeof number);
+    return number;
+}
+
+}  // namespace
+
 std::string printable_line(std::string_view text) {
     std::string line(trimmed(text).substr(0, longest_failure));
     std::replace_if(line.begin(), line.end(), [](unsigned char letter) { return letter < ' ' || letter > '~'; }, '?');
     return line;
 }
-
-}  // namespace
 
 std::uint64_t number_in(std::string_view text, int base) {
     std::uint64_t number = 0;
@@ -128,6 +136,63 @@ ControlData parse_control_data(std::string_view text) {
     return values;
 }
 
+ControlHead parse_control_head(std::string_view bytes) {
+    auto const state = number_at<std::uint32_t>(bytes, 16);
+    return {.system = number_at<std::uint64_t>(bytes, 0),
+            .stopped_as_primary = state == 1,
+            .stopped_as_replica = state == 2,
+            .checkpoint = number_at<Lsn>(bytes, 32),
+            .timeline = number_at<Timeline>(bytes, 48)};
+}
+
+Lsn slot_position(std::string_view bytes) {
+    constexpr std::uint32_t slot_magic = 0x1051CA1;
+    return number_at<std::uint32_t>(bytes, 0) == slot_magic ? number_at<Lsn>(bytes, 96) : 0;
+}
+
+bool segment_contains(std::string_view name, std::uint64_t size, Lsn position) {
+    return name.size() == 24 && size != 0 &&
+           name.ends_with(fmt::format("{:08X}{:08X}", position >> 32U, (position & 0xffffffffU) / size));
+}
+
+std::optional<Seal> parse_seal(std::string_view text) {
+    ControlData values = parse_control_data(text);
+    Seal seal{.node = values["node"],
+              .serial = number_in(values["serial"]),
+              .id = number_in(values["id"]),
+              .foreign = values["foreign"] == "true",
+              .phase = static_cast<Seal::Phase>(number_in(values["phase"]) % 4),
+              .system = number_in(values["system"]),
+              .checkpoint = number_in(values["checkpoint"]),
+              .start_time = values["start"],
+              .unnumbered_start = values["unnumbered"] == "true",
+              .control_identity = values["pg_control"],
+              .own_identity = values["seal"]};
+    if (!text.starts_with(format_seal(seal))) return std::nullopt;
+    return seal;
+}
+
+std::string format_seal(Seal const& seal) {
+    return fmt::format(
+        "node: {}\nserial: {}\nid: {}\nforeign: {}\nphase: {}\nsystem: {}\ncheckpoint: {}\nstart: {}\nunnumbered: {}\n"
+        "pg_control: {}\nseal: {}\n",
+        seal.node, seal.serial, seal.id, seal.foreign, static_cast<int>(seal.phase), seal.system, seal.checkpoint, seal.start_time,
+        seal.unnumbered_start, seal.control_identity, seal.own_identity);
+}
+
+std::optional<std::string> transplanted_snapshot(std::string_view of_replica, std::string_view of_primary) {
+    constexpr std::string_view first_id = "\nxmin:";
+    std::size_t const head = of_replica.find(first_id);
+    std::size_t const tail = of_primary.find(first_id);
+    if (head == std::string_view::npos || tail == std::string_view::npos || !of_primary.ends_with("\nrec:0\n")) return std::nullopt;
+    ControlData replica = parse_control_data(of_replica);
+    ControlData primary = parse_control_data(of_primary);
+    bool const older =
+        static_cast<std::int32_t>(number_in(primary["xmin"]) - number_in(replica["xmin"])) < 0;  // The ids wrap around.
+    if (older || primary["sof"] != "0" || primary["dbid"] != replica["dbid"]) return std::nullopt;
+    return std::string(of_replica.substr(0, head)).append(of_primary.substr(tail));
+}
+
 std::map<Timeline, Lsn> parse_switch_points(std::string_view text) {
     std::map<Timeline, Lsn> points;
     for (std::string_view line : lines_in(text)) {
@@ -165,7 +230,7 @@ std::string with_settings(std::string_view text, std::map<std::string, std::stri
         std::string_view rest = line;
         if (!settings.contains(take_setting_name(rest))) changed.append(line).append("\n");
     }
-    for (auto const& [name, value] : settings) changed += fmt::format("{} = '{}'\n", name, value);
+    for (auto const& [name, value] : settings) changed += fmt::format("{} = '{}'\n", name, with_backslashes(value, '\''));
     return changed;
 }
 

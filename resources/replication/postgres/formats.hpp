@@ -39,6 +39,46 @@ bool has_first_segment(std::string_view backup_label, std::vector<std::string> c
 using ControlData = std::map<std::string, std::string>;
 ControlData parse_control_data(std::string_view text);
 
+// The first fields of the file pg_control, which are the same in all versions. They are zero if the file is too short.
+struct ControlHead {
+    std::uint64_t system = 0;
+    bool stopped_as_primary = false;
+    bool stopped_as_replica = false;
+    Lsn checkpoint = 0;
+    Timeline timeline = 0;
+    bool stopped() const { return stopped_as_primary || stopped_as_replica; }
+};
+ControlHead parse_control_head(std::string_view bytes);
+
+// The restart_lsn in the state file of a replication slot, or 0.
+Lsn slot_position(std::string_view bytes);
+// Whether a file of this name and size is the WAL segment for the position, on any timeline.
+bool segment_contains(std::string_view name, std::uint64_t size, Lsn position);
+
+// The content of clusterd.seal. See provenance.hpp.
+struct Seal {
+    enum class Phase : std::uint8_t { starting, running, stopping, stopped };  // A server that has crashed counts as running.
+
+    std::string node;
+    std::uint64_t serial = 0;
+    std::uint64_t id = 0;
+    bool foreign = false;
+    Phase phase = Phase::stopped;
+    std::uint64_t system = 0;
+    Lsn checkpoint = 0;
+    std::string start_time;
+    bool unnumbered_start = false;  // Version 0.2.0 made that start.
+    std::string control_identity;
+    std::string own_identity;
+    bool operator==(Seal const&) const = default;
+};
+std::optional<Seal> parse_seal(std::string_view text);
+std::string format_seal(Seal const& seal);
+
+// Takes two files of pg_export_snapshot(), and returns the replica's file with the primary's transaction ids. It returns nothing if
+// the primary's snapshot is the older one, does not list all subtransactions, or has an unknown format.
+std::optional<std::string> transplanted_snapshot(std::string_view of_replica, std::string_view of_primary);
+
 // For each ancestor in a timeline history file, the position at which it was left.
 std::map<Timeline, Lsn> parse_switch_points(std::string_view text);
 
@@ -49,12 +89,14 @@ std::string format_promotions(Promotions const& promotions);
 
 // The last value that a file in the format of postgresql.conf gives to a setting. Included files are not read.
 std::optional<std::string> setting_in(std::string_view text, std::string_view name);
-// Replaces these settings. The values must not contain quotes or backslashes.
+// Replaces these settings. The values must not contain line breaks.
 std::string with_settings(std::string_view text, std::map<std::string, std::string> const& settings);
 
 // Puts clusterd's lines first in a pg_hba.conf, and removes those that it wrote earlier.
 std::string with_access_lines(std::string_view text, std::string const& role, std::vector<std::string> addresses);
 
+// Shortens the text, and replaces everything but printable ASCII.
+std::string printable_line(std::string_view text);
 // The line of a server's or tool's output that best explains a failure. It is empty if no line is marked as an error.
 std::string marked_error_in(std::string_view output);
 // The same, but otherwise the first line.

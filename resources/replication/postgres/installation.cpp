@@ -57,14 +57,9 @@ Result<std::string> real_data_path(std::string const& path, Account const& owner
     return real;
 }
 
-std::string debian_unit(Installation const& found) {
-    std::string name = found.cluster;
-    std::replace(name.begin(), name.end(), '/', '-');
-    return "postgresql@" + name;
-}
-
-// At boot, Debian would start the last primary as a writable server, whatever has happened in the meantime.
+// At boot, Debian would start the last primary as a writable server. Under systemd, the driver blocks the unit.
 bool starts_at_boot(Installation const& found) {
+    if (access("/run/systemd/system", F_OK) == 0) return false;
     std::istringstream lines(DataDirectory(found.configuration, found.data.owner()).read("start.conf"));
     for (std::string line; std::getline(lines, line);) {
         std::string word;
@@ -79,7 +74,7 @@ Result<Done> check_content(Installation const& found) {
     struct statx status{};
     if (statx(AT_FDCWD, data.path().c_str(), 0, 0, &status) == 0 && (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
         return Error{data.path() + " is a mount point, so a rebuild could not replace it. Move the data into a subdirectory"};
-    if (data.list().empty()) return Done{};
+    if (data.is_empty()) return Done{};
     std::uint64_t const version = version_of(data);
     if (version == 0) return Error{data.path() + " is not empty, and is not a PostgreSQL data directory. Correct the path"};
     if (version < oldest_version)
@@ -91,6 +86,10 @@ Result<Done> check_content(Installation const& found) {
 }
 
 }  // namespace
+
+std::uint64_t Installation::version() const {
+    return version_of(data);
+}
 
 std::string Installation::log_file() const {
     if (cluster.empty()) return work.path() + "/server.log";
@@ -161,8 +160,8 @@ Result<Done> check_installation(Installation const& found) {
     if (!found.cluster.empty() && starts_at_boot(found))
         return Error{
             fmt::format("the system starts the cluster {} at boot, but only clusterd may start it. Run: echo manual "
-                        ">{}/start.conf; systemctl daemon-reload; systemctl stop {}",
-                        found.cluster, found.configuration, debian_unit(found))};
+                        ">{}/start.conf",
+                        found.cluster, found.configuration)};
     return Done{};
 }
 

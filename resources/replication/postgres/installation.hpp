@@ -22,6 +22,8 @@ struct Installation {
     DataDirectory work;  // DATA.clusterd, for the password file, the log and a rebuild.
 
     std::string program(std::string const& name) const { return programs + "/" + name; }
+    // The major version of the data, or 0.
+    std::uint64_t version() const;
     std::string log_file() const;
     // The arguments that make `postgres` use this resource's configuration with the data in `directory`.
     std::vector<std::string> server_arguments(DataDirectory const& directory) const;

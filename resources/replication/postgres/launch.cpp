@@ -1,12 +1,14 @@
 #include "resources/replication/postgres/launch.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/postgres/provenance.hpp"
 
 #include <fmt/format.h>
 
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <array>
 #include <cstring>
 #include <filesystem>
 
@@ -14,6 +16,7 @@ namespace clusterd::postgres {
 namespace {
 
 constexpr off_t log_tail_size = 8192;
+constexpr std::uint64_t fewest_wal_senders = 6;  // For the replica, a base backup and clusterd's own connections.
 
 // The log of a crashed primary may end where a replica cannot accept connections, such as in a transaction with many savepoints.
 // Single-user mode recovers without admitting clients, and ends the log with a checkpoint. It keeps the WAL that pg_rewind needs.
@@ -36,6 +39,15 @@ Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instan
             return Error{fmt::format("{}/postgresql.conf sets the port {}, but the attribute 'port' is {}. Make them equal",
                                      found.configuration, *port, found.port)};
     }
+    for (auto const& [name, unusable, forced] :
+         {std::array{"wal_level", "minimal", "replica"}, std::array{"max_replication_slots", "0", "10"}}) {
+        auto const value = tools.configured(found.data, name, deadline);
+        if (!value) return value.failure();
+        if (*value == unusable) settings.push_back(fmt::format("{}={}", name, forced));
+    }
+    auto const senders = tools.configured(found.data, "max_wal_senders", deadline);
+    if (!senders) return senders.failure();
+    if (number_in(*senders) < fewest_wal_senders) settings.push_back(fmt::format("max_wal_senders={}", fewest_wal_senders));
     if (found.pair.mode == ReplicationMode::async) return settings;
     auto const level = tools.configured(found.data, "synchronous_commit", deadline);
     if (!level) return level.failure();
@@ -48,12 +60,27 @@ Result<Arguments> raised_limits(Installation const& found, Tools& tools, Control
     for (auto const& [name, label] : inherited_limits) {
         auto const value = tools.configured(found.data, name, deadline);
         if (!value) return value.failure();
+        if (std::string_view(name) == "max_wal_senders" && number_in(control[label]) <= fewest_wal_senders) continue;
         if (number_in(*value) < number_in(control[label])) raised.push_back(fmt::format("{}={}", name, number_in(control[label])));
     }
     return raised;
 }
 
-Result<Done> prepare_files(Installation const& found, Tools& tools, ControlData& control, Instant deadline) {
+// A replica would replay the archive past the target, and thereby repeat the mistake that the restore is meant to undo.
+Result<Done> check_no_recovery_target(Installation const& found, Tools& tools, Instant deadline) {
+    if (!found.data.contains("recovery.signal")) return Done{};
+    for (char const* kind : {"", "_lsn", "_name", "_time", "_xid"}) {
+        auto const target = tools.configured(found.data, std::string("recovery_target") + kind, deadline);
+        if (!target) return target.failure();
+        if (!target->empty())
+            return Error{found.data.path() +
+                         " is prepared for a point-in-time recovery. Take the group offline, start the server "
+                         "manually, and stop it when it has been promoted"};
+    }
+    return Done{};
+}
+
+Result<Done> prepare_files(Installation const& found, Tools& tools, Instant deadline) {
     DataDirectory const& data = found.data;
     auto const hba_file = tools.configured(data, "hba_file", deadline);
     if (!hba_file) return hba_file.failure();
@@ -62,16 +89,9 @@ Result<Done> prepare_files(Installation const& found, Tools& tools, ControlData&
         {"primary_conninfo", ""},
         {"primary_slot_name", ""},
         {"synchronous_standby_names", found.pair.mode == ReplicationMode::strict ? absent_standby : ""}};
-    auto const automatic = data.contains("postgresql.auto.conf") ? read_as(data.owner(), data.path() + "/postgresql.auto.conf")
-                                                                 : Result<std::string>(std::string());
-    if (!automatic) return automatic.failure();
-    if (auto const written = data.write("postgresql.auto.conf", with_settings(*automatic, settings)); !written)
-        return written.failure();
-    // A timeline that clusterd did not begin means that somebody else has promoted this copy.
-    Promotions const promotions = data.promotions();
-    bool const foreign = !promotions.empty() && number_in(control["Latest checkpoint's TimeLineID"]) > promotions.rbegin()->first;
-    if (!foreign && data.id(found.pair.node) != 0) return Done{};
-    return data.draw_id(found.pair.node);
+    // The tools have taken a moment, in which `pg_ctl restart` may have started its server.
+    if (auto const alone = check_no_other_server(found); !alone) return alone.failure();
+    return data.write_settings(settings);
 }
 
 UniqueFd open_log(Installation const& found, int flags) {
@@ -123,19 +143,25 @@ Result<std::size_t> launch_server(Installation const& found, Tools& tools, Serve
     if (!settings) return settings.failure();
     auto const raised = raised_limits(found, tools, *control, deadline);
     if (!raised) return raised.failure();
-    if (auto const prepared = prepare_files(found, tools, *control, deadline); !prepared) return prepared.failure();
+    if (auto const checked = check_no_recovery_target(found, tools, deadline); !checked) return checked.failure();
+    if (auto const prepared = prepare_files(found, tools, deadline); !prepared) return prepared.failure();
+    auto const start_name = Provenance(found).before_start();
+    if (!start_name) return start_name.failure();
 
     std::string const state = (*control)["Database cluster state"];
     bool const crashed = state == "in production" || state == "shutting down" || state == "in crash recovery";
     bool const lowers_limits = state == "shut down" && !keep_log_end && !raised->empty();
-    bool const recovers = (crashed || lowers_limits) && !found.data.contains("backup_label");
+    bool const raises_level = (*control)["wal_level setting"] == "minimal";
+    bool const recovers = (crashed || lowers_limits || raises_level) && !found.data.contains("backup_label");
     auto const signalled = recovers ? found.data.remove("standby.signal") : found.data.write("standby.signal", "");
     if (!signalled) return signalled.failure();
+    if (auto const removed = found.data.remove("recovery.signal"); !removed) return removed.failure();
 
     Arguments command{found.program("postgres")};
     if (recovers) command = {"/bin/sh", "-c", recover_then_serve, "sh", found.program("postgres"), found.data.path()};
     append(command, found.server_arguments(found.data));
     append_settings(command, *settings);
+    append_settings(command, {*start_name});
     if (crashed || !recovers) append_settings(command, *raised);
     UniqueFd const log = open_log(found, O_WRONLY | O_CREAT | O_APPEND);
     if (!log)

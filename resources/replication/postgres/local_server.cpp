@@ -31,9 +31,31 @@ constexpr std::string_view user_objects_query = R"(
         OR EXISTS (SELECT FROM pg_database WHERE datname NOT IN ('template0', 'template1', 'postgres'))
         OR EXISTS (SELECT FROM pg_namespace WHERE nspname !~ '^pg_' AND nspname NOT IN ('public', 'information_schema'))
         OR EXISTS (SELECT FROM pg_depend WHERE objid >= 16384 OR refobjid = to_regnamespace('public'))
-        OR EXISTS (SELECT FROM pg_largeobject_metadata))";
+        OR EXISTS (SELECT FROM pg_largeobject_metadata)
+        OR EXISTS (SELECT FROM pg_tablespace WHERE spcname !~ '^pg_'))";
+
+// The server skips a value that it cannot apply, and loads the others.
+constexpr char const* reload_obstacle_query = R"(
+    SELECT concat(sourcefile || ', line ' || sourceline || ': ', error) FROM pg_file_settings
+    WHERE error <> 'setting could not be applied' AND error NOT LIKE '%without restarting%' ORDER BY seqno LIMIT 1)";
+
+constexpr std::uint64_t first_version_with_transaction_timeout = 17;
 
 }  // namespace
+
+Result<Done> log_in_locally(Connection& connection, Installation const& installation, Connection::Parameters parameters,
+                            Instant deadline) {
+    Account const& owner = installation.data.owner();
+    std::string const sockets = installation.data.lock_file().socket_directory;
+    if (sockets.empty()) return Error{"cannot find the server's Unix socket. Set unix_socket_directories"};
+    parameters.insert({{"host", sockets}, {"port", std::to_string(installation.port)}, {"user", owner.name}});
+    parameters["options"] +=
+        " -c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off -c log_replication_commands=off";
+    if (installation.version() >= first_version_with_transaction_timeout) parameters["options"] += " -c transaction_timeout=0";
+    auto const opened = connection.open(std::move(parameters), &owner, deadline);
+    if (opened) return Done{};
+    return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
+}
 
 void LocalServer::disconnect() {
     control_.close();
@@ -41,20 +63,13 @@ void LocalServer::disconnect() {
 }
 
 Result<Done> LocalServer::open(Connection& connection, Instant deadline, bool replication) const {
-    Account const& owner = installation_.data.owner();
-    std::string const sockets = installation_.data.lock_file().socket_directory;
-    if (sockets.empty()) return Error{"the server has no Unix socket. Set unix_socket_directories"};
-    auto const opened = connection.open({{"host", sockets},
-                                         {"port", std::to_string(installation_.port)},
-                                         {"user", owner.name},
-                                         {"application_name", control_application},
-                                         {"replication", replication ? "database" : "false"},
-                                         {"options",
-                                          "-c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off "
-                                          "-c log_replication_commands=off"}},
-                                        &owner, deadline);
-    if (opened) return Done{};
-    return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
+    Connection::Parameters parameters{{"application_name", control_application},
+                                      {"replication", replication ? "database" : "false"}};
+    auto opened = log_in_locally(connection, installation_, parameters, deadline);
+    if (opened || replication || ms_left(deadline) <= 0) return opened;
+    // A replication connection also runs SQL, and does not count towards max_connections.
+    parameters["replication"] = "database";
+    return log_in_locally(connection, installation_, parameters, deadline) ? Done{} : opened;
 }
 
 Result<Done> LocalServer::connect(Instant deadline) {
@@ -97,6 +112,7 @@ Result<ServerView> LocalServer::view(Instant deadline) {
     view.end = {system_, static_cast<Timeline>(number_in(row->text(3), 16)), lsn_in(row->text(2)), installation_.data.promotions()};
     auto const added = view.primary ? add_primary_view(view, deadline) : add_replica_view(view, deadline);
     if (!added) return added.failure();
+    if (view.end.timeline == 0 || view.end.lsn == 0) return Error{"the server reported its log position in an unknown format"};
     return view;
 }
 
@@ -127,9 +143,22 @@ Result<Done> LocalServer::add_replica_view(ServerView& view, Instant deadline) {
 }
 
 Result<bool> LocalServer::has_user_objects(Instant deadline) {
-    auto const row = query(fmt::format(user_objects_query, replication_role), deadline);
+    std::string const statement = fmt::format(user_objects_query, replication_role);
+    auto row = query(statement, deadline);
+    if (row && row->text(0) == "f") {
+        Connection other;
+        auto const opened =
+            log_in_locally(other, installation_, {{"dbname", "template1"}, {"application_name", control_application}}, deadline);
+        row = opened ? other.query(statement, deadline) : opened.failure();
+    }
     if (!row) return row.failure();
-    return row->is_true(0);
+    return row->text(0) != "f";
+}
+
+Result<std::string> LocalServer::reload_obstacle(Instant deadline) {
+    auto const row = query(reload_obstacle_query, deadline);
+    if (!row) return row.failure();
+    return printable_line(row->text(0));
 }
 
 Result<Done> LocalServer::end_earlier_connections(Instant deadline) {
@@ -144,15 +173,26 @@ Result<Done> LocalServer::end_earlier_connections(Instant deadline) {
     return ended;
 }
 
+Result<Done> LocalServer::store_setting(std::string const& name, std::string const& value, Instant deadline) {
+    auto row = control_.query("SELECT current_setting('allow_alter_system', true) = 'off'", deadline);
+    if (row && row->is_true(0)) return installation_.data.write_settings({{name, value}});
+    if (row) row = control_.query(fmt::format("ALTER SYSTEM SET {} = {}", name, sql_literal(value)), deadline);
+    if (!row) return row.failure();
+    return Done{};
+}
+
 Result<Done> LocalServer::set(std::string const& name, std::string const& value, Instant deadline) {
     if (auto const ended = end_earlier_connections(deadline); !ended) return ended.failure();
-    auto changed = control_.query(fmt::format("ALTER SYSTEM SET {} = {}", name, sql_literal(value)), deadline);
-    if (changed) changed = control_.query("SELECT pg_reload_conf()", deadline);
-    if (!changed) return Error{fmt::format("cannot set {}: {}", name, changed.error())};
-    // The server ignores a reload if one of its files has a syntax error.
-    Instant const soon = std::min(deadline, boot_now() + std::chrono::seconds(5));
-    return await(fmt::format("SELECT current_setting('{}') = {}", name, sql_literal(value)),
-                 "the new value of " + name + ". Look for errors in the view pg_file_settings", soon);
+    auto const stored = store_setting(name, value, deadline);
+    auto const reloaded = stored ? control_.query("SELECT pg_reload_conf()", deadline) : stored.failure();
+    if (!reloaded) return Error{fmt::format("cannot set {}: {}", name, reloaded.error())};
+    auto const obstacle = reload_obstacle(deadline);
+    bool const hindered = obstacle && !obstacle->empty();
+    auto loaded = await(fmt::format("SELECT current_setting('{}') = {}", name, sql_literal(value)), "the new value of " + name,
+                        std::min(deadline, boot_now() + std::chrono::seconds(hindered ? 2 : 5)));
+    if (loaded || !hindered) return loaded;
+    return Error{
+        fmt::format("cannot set {}, because the server cannot load its configuration: {}. Correct that file", name, *obstacle)};
 }
 
 }  // namespace clusterd::postgres

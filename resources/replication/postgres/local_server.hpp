@@ -21,11 +21,16 @@ struct ServerView {
     std::optional<Lsn> acknowledged;
 };
 
+// Logs in as the superuser through the Unix socket.
+Result<Done> log_in_locally(Connection& connection, Installation const& installation, Connection::Parameters parameters,
+                            Instant deadline);
+
 class LocalServer {
 public:
     explicit LocalServer(Installation const& installation) : installation_(installation) {}
 
     void disconnect();
+    bool is_connected() const { return control_.is_open(); }
     // Opens another connection that a later agent host will also end.
     Result<Done> open(Connection& connection, Instant deadline, bool replication = false) const;
     Result<Row> query(std::string const& statement, Instant deadline);
@@ -34,8 +39,10 @@ public:
     Result<std::string> verifier(std::string const& password) { return control_.verifier(replication_role, password); }
 
     Result<ServerView> view(Instant deadline);
-    // A user has created a role, or any object in the database `postgres`.
+    // A user has created a role, a database or any other object.
     Result<bool> has_user_objects(Instant deadline);
+    // The place and cause of an error for which the server ignores every reload. It is empty if there is none.
+    Result<std::string> reload_obstacle(Instant deadline);
 
     // Ends the connections of an earlier agent host, and those that this one has given up. A statement that is still pending in one
     // of them could otherwise undo a later change.
@@ -45,6 +52,7 @@ public:
 
 private:
     Result<Done> connect(Instant deadline);
+    Result<Done> store_setting(std::string const& name, std::string const& value, Instant deadline);
     Result<Done> add_replica_view(ServerView& view, Instant deadline);
     Result<Done> add_primary_view(ServerView& view, Instant deadline);
 

@@ -15,6 +15,8 @@ constexpr Duration repair_interval = std::chrono::seconds(1);
 constexpr std::string_view role_statements = R"(
     DO $$ BEGIN IF to_regrole('{0}') IS NULL THEN CREATE ROLE {0}; END IF; END $$;
     ALTER ROLE {0} LOGIN REPLICATION PASSWORD {1};
+    DO $$ BEGIN IF current_setting('transaction_timeout', true) IS NOT NULL THEN
+        ALTER ROLE {0} SET transaction_timeout = 0; END IF; END $$;
     GRANT pg_checkpoint TO {0};
     GRANT CONNECT ON DATABASE postgres TO {0};
     GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),

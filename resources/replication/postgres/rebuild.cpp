@@ -1,5 +1,7 @@
 #include "resources/replication/postgres/rebuild.hpp"
 
+#include "resources/replication/postgres/provenance.hpp"
+
 #include <fmt/format.h>
 
 #include <fcntl.h>
@@ -120,7 +122,7 @@ Result<Done> Rebuild::create() {
                             "--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums", "--no-sync"},
                            longest_step);
     if (!made) return made.failure();
-    return install(!installation_.data.list().empty());
+    return install(false);
 }
 
 Result<Done> Rebuild::rebuild() {
@@ -216,6 +218,7 @@ Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
                               "logging_collector=off",
                               "log_destination=stderr",
                               "wal_log_hints=on",
+                              "wal_level=replica",
                               "recovery_target_lsn=",
                               "recovery_target_name=",
                               "recovery_target_time=",
@@ -235,9 +238,16 @@ Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
 // The old copy takes the place of the new one. Under the name "new", the next clean-up removes it.
 Result<Done> Rebuild::install(bool keep_old) {
     // The earlier steps flush nothing, because one flush of the filesystem is much faster than one for each file.
-    auto const flushed = step("flushing the new copy to the disk", {"sync", "--file-system", "--", new_copy_.path()}, longest_step);
+    Arguments flush{"sync", "--file-system", "--", new_copy_.path()};
+    for (std::string const& tablespace : new_copy_.list("pg_tblspc"))
+        flush.push_back(new_copy_.path() + "/pg_tblspc/" + tablespace);
+    auto const flushed = step("flushing the new copy to the disk", std::move(flush), longest_step);
     if (!flushed) return flushed.failure();
-    if (auto const drawn = new_copy_.draw_id(installation_.pair.node); !drawn) return drawn.failure();
+    Provenance const provenance(installation_);
+    if (auto const adopted = provenance.adopt(new_copy_); !adopted) return adopted.failure();
+    DataDirectory const& old = installation_.data;
+    if (task_ == Task::create ? !old.is_empty() : old.running_server() != 0 || provenance.inspect(false).foreign)
+        return Error{"something else has written to " + old.path() + " in the meantime, so it was not replaced"};
     if (!keep_old) return exchange_with_data(installation_, "new");
     std::string const name = fmt::format("replaced-{}", std::time(nullptr));
     auto const renamed = step({}, {"mv", "-T", "--", new_copy_.path(), installation_.work.path() + "/" + name}, longest_step);

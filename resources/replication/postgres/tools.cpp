@@ -17,7 +17,11 @@ Result<std::string> Tools::run(Arguments arguments, Instant deadline) {
 Result<ControlData> Tools::control_data(DataDirectory const& directory, Instant deadline) {
     auto const output = run({installation_.program("pg_controldata"), "-D", directory.path()}, deadline);
     if (!output) return output.failure();
-    return parse_control_data(*output);
+    ControlData control = parse_control_data(*output);
+    if (lsn_in(control["Latest checkpoint location"]) == 0 || output->find("WARNING") != std::string::npos)
+        return Error{directory.path() + "/global/pg_control is damaged, or belongs to another version than " +
+                     installation_.programs};
+    return control;
 }
 
 Result<std::string> Tools::configured(DataDirectory const& directory, std::string const& name, Instant deadline) {

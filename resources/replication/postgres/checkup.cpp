@@ -1,0 +1,77 @@
+#include "resources/replication/postgres/checkup.hpp"
+
+#include <fmt/format.h>
+
+#include <cerrno>
+#include <cstring>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr Duration checkup_interval = std::chrono::seconds(2);
+constexpr std::uint64_t newest_tested_version = 18;
+
+// A hostssl line without TLS is listed as an error, but does not prevent a start.
+constexpr char const* access_and_slots_query = R"(
+    SELECT (SELECT format('%s, line %s: %s', coalesce(to_jsonb(r) ->> 'file_name', current_setting('hba_file')), line_number, error)
+            FROM pg_hba_file_rules r WHERE error NOT LIKE '%record cannot match%' LIMIT 1),
+           (SELECT count(*) >= current_setting('max_replication_slots')::int FROM pg_replication_slots
+            WHERE slot_name !~ '^clusterd_[0-9a-f]{16}$'))";
+
+}  // namespace
+
+// Any refusal shows that the postmaster works. EAGAIN means that its queue of connections is full.
+Result<std::string> Checkup::connect_anew(Instant deadline) {
+    Connection fresh;
+    auto const opened = server_.open(fresh, deadline);
+    if (opened) return std::string();
+    bool const silent = ms_left(deadline) <= 0 || opened.error().find(std::strerror(EAGAIN)) != std::string::npos;
+    if (silent || !installation_.data.lock_file().ready) return opened.failure();
+    return "clusterd " + opened.error() + ". Correct that, because a failover or the loss of the replica needs a new connection. ";
+}
+
+Result<std::string> Checkup::check_settings(Instant deadline) {
+    auto const obstacle = server_.reload_obstacle(deadline);
+    if (!obstacle) return obstacle.failure();
+    if (!obstacle->empty())
+        return "The server cannot load its configuration: " + *obstacle +
+               ". Correct that file now. Until then, the server cannot restart or take over, and a primary's commits hang if the "
+               "replica is lost. ";
+    // The view has the same error for an invalid value and for one that needs a restart.
+    auto const unapplied =
+        server_.query("SELECT string_agg(f::text, '') FROM pg_file_settings f WHERE error IS NOT NULL", deadline);
+    if (!unapplied) return unapplied.failure();
+    if (unapplied->text(0).empty() || unapplied->text(0) == harmless_settings_) return std::string();
+    auto const loaded = Tools(installation_, context_).configured(installation_.data, "port", deadline);
+    if (loaded) harmless_settings_ = unapplied->text(0);
+    if (loaded || ms_left(deadline) <= 0) return std::string();
+    return "The next start will fail, because " + loaded.error() + ". Correct that setting. ";
+}
+
+Result<std::string> Checkup::check_access_and_slots(Instant deadline) {
+    auto const row = server_.query(access_and_slots_query, deadline);
+    if (!row) return row.failure();
+    std::string warning;
+    if (!row->text(0).empty()) warning = "The next start will fail: " + printable_line(row->text(0)) + ". Correct that line. ";
+    if (row->is_true(1)) warning += "A promotion needs a free replication slot. Drop a slot, or increase max_replication_slots. ";
+    return warning;
+}
+
+Result<std::string> Checkup::run(Instant deadline) {
+    if (boot_now() < next_) return warning_;
+    auto warning = connect_anew(deadline);
+    if (!warning) return warning;
+    next_ = boot_now() + checkup_interval;
+    for (auto const& found : {check_settings(deadline), check_access_and_slots(deadline)}) {
+        if (!found && !server_.is_connected()) return warning_;
+        *warning += found ? *found : "The server cannot read its configuration: " + found.error() + ". Check its files. ";
+    }
+    if (installation_.version() > newest_tested_version)
+        *warning += fmt::format("PostgreSQL {} is newer than {}, the last version that clusterd was tested with. Test a failover. ",
+                                installation_.version(), newest_tested_version);
+    if (!warning->empty()) warning->pop_back();
+    warning_ = *warning;
+    return warning_;
+}
+
+}  // namespace clusterd::postgres

@@ -1,0 +1,30 @@
+// Looks for what a lasting connection does not notice: a server that admits nobody, and settings that would defeat a recovery.
+#pragma once
+
+#include "resources/replication/postgres/local_server.hpp"
+#include "resources/replication/postgres/tools.hpp"
+
+namespace clusterd::postgres {
+
+class Checkup {
+public:
+    Checkup(Installation const& installation, LocalServer& server, DriverContext const& context)
+        : installation_(installation), server_(server), context_(context) {}
+
+    // Returns the value of CopyState::warning, which is renewed every two seconds. It fails if the postmaster does not respond.
+    Result<std::string> run(Instant deadline);
+
+private:
+    Result<std::string> connect_anew(Instant deadline);
+    Result<std::string> check_settings(Instant deadline);
+    Result<std::string> check_access_and_slots(Instant deadline);
+
+    Installation const& installation_;
+    LocalServer& server_;
+    DriverContext const& context_;
+    Instant next_ = long_ago;
+    std::string warning_;
+    std::string harmless_settings_;  // The server cannot apply these now, but can start with them.
+};
+
+}  // namespace clusterd::postgres
