@@ -2,7 +2,7 @@
 #include "agents/postgres.hpp"
 
 #include "agents/database_login.hpp"
-#include "agents/postgres_session.hpp"
+#include "agents/postgres_login.hpp"
 #include "agents/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 
@@ -33,18 +33,21 @@ private:
     using Kind = PostgresProblem::Kind;
 
     CheckOutcome probe(PostgresLibrary const& library, Instant deadline) const {
-        PostgresSession session(library, deadline);
+        PostgresSession session;
+        PostgresLogin attempt(library, deadline);
         // Most servers know this name. An unknown one would add a line to the server's log for each check.
-        auto const problem = session.log_in({login_.address, login_.port, "postgres", "postgres", {}, {}});
-        return !problem || session.authentication_began() ? accepts_clients() : judge_login(*problem);
+        auto const problem = attempt.log_in(session, {login_.address, login_.port, "postgres", "postgres", {}, {}});
+        return !problem || attempt.authentication_began() ? accepts_clients() : judge_login(*problem);
     }
 
     CheckOutcome log_in_and_query(PostgresLibrary const& library, Instant deadline) {
         // The server must give up when we do. Otherwise a query that waits for a lock would leave a connection for each check.
         std::string const timeout = "statement_timeout=" + std::to_string(std::max(1, ms_left(deadline)));
         auto const password = login_.read_password();  // An error matters only if the server asks for the password.
-        PostgresSession session(library, deadline);
-        auto const problem = session.log_in(
+        PostgresSession session;
+        PostgresLogin attempt(library, deadline);
+        auto const problem = attempt.log_in(
+            session,
             {login_.address, login_.port, login_.user, login_.database, password ? *password : "", pooler_ ? "" : "-c " + timeout});
         if (problem) {
             if (problem->message.starts_with("unsupported startup parameter")) pooler_ = true;
@@ -52,7 +55,7 @@ private:
             return judge_login(*problem);
         }
         // LOCAL, because a pooler hands the session to other clients afterwards. PgBouncer's own console has no such statement.
-        return run_query(session, pooler_ && login_.database != "pgbouncer" ? "SET LOCAL " + timeout + "; " : "");
+        return run_query(session, pooler_ && login_.database != "pgbouncer" ? "SET LOCAL " + timeout + "; " : "", deadline);
     }
 
     CheckOutcome accepts_clients() const { return login_.outcome(Health::ok, "accepts clients"); }
@@ -81,15 +84,18 @@ private:
                               fmt::format("the login as {} to database {} was refused: {}", login_.user, login_.database, text));
     }
 
-    CheckOutcome run_query(PostgresSession& session, std::string const& preamble) const {
+    CheckOutcome run_query(PostgresSession& session, std::string const& preamble, Instant deadline) const {
         std::string const query = one_line(login_.query, 80);
-        if (auto const problem = session.run(preamble + login_.query)) {
-            if (problem->kind != Kind::server_error) return judge_other(*problem);
-            return login_.outcome(Health::failed, fmt::format("{}: {} ({})", query, problem->message, problem->sqlstate));
+        auto const row = session.query(preamble + login_.query, deadline);
+        if (!row) {
+            PostgresProblem const problem = problem_of(session);
+            if (problem.kind != Kind::server_error) return judge_other(problem);
+            return login_.outcome(Health::failed, fmt::format("{}: {} ({})", query, problem.message, problem.sqlstate));
         }
-        std::string const version = session.server_version();
+        std::string const version = one_line(session.server_version(), 20);
+        std::string const value = row->values.empty() ? "" : row->values.front().value_or("null");
         return login_.outcome(Health::ok, fmt::format("the query succeeded{}: {}: {}", version.empty() ? "" : " (PostgreSQL " + version + ")",
-                                                      query, one_line(session.first_value().value_or("done"), 80)));
+                                                      query, one_line(row->exists ? value : "done", 80)));
     }
 
     DatabaseLogin login_;

@@ -22,7 +22,7 @@ constexpr char const* access_and_slots_query = R"(
 
 // Any refusal shows that the postmaster works. EAGAIN means that its queue of connections is full.
 Result<std::string> Checkup::connect_anew(Instant deadline) {
-    Connection fresh;
+    PostgresSession fresh;
     auto const opened = server_.open(fresh, deadline);
     if (opened) return std::string();
     bool const silent = ms_left(deadline) <= 0 || opened.error().find(std::strerror(EAGAIN)) != std::string::npos;

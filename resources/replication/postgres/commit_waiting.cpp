@@ -56,7 +56,7 @@ public:
 
 private:
     LocalServer& server_;
-    Connection connection_;
+    PostgresSession connection_;
 };
 
 Result<Done> await_waiting_commit(ProbeCommit& probe, Instant deadline) {

@@ -67,13 +67,13 @@ public:
     }
 
 private:
-    Result<Done> open(Connection& connection, std::string const& database) const {
+    Result<Done> open(PostgresSession& connection, std::string const& database) const {
         return log_in_locally(connection, installation_,
                               {{"dbname", database}, {"application_name", "clusterd-verify"}, {"options", digest_options}},
                               boot_now() + digest_login_timeout);
     }
 
-    Result<Row> ask(Connection& connection, std::string const& statement) const {
+    Result<PostgresRow> ask(PostgresSession& connection, std::string const& statement) const {
         return connection.query(statement, forever, [this] { return link_.cancelled(); });
     }
 
@@ -103,7 +103,7 @@ private:
         return finished ? done : finished.failure();
     }
 
-    Result<Done> begin(Connection& connection, std::string const& database, std::string const& statement = "SELECT") {
+    Result<Done> begin(PostgresSession& connection, std::string const& database, std::string const& statement = "SELECT") {
         if (auto const opened = open(connection, database); !opened) return opened.failure();
         auto const begun = ask(connection, begin_reading + statement);
         if (!begun) return begun.failure();
@@ -111,7 +111,7 @@ private:
     }
 
     // Returns the snapshot's name.
-    Result<std::string> export_snapshot(Connection& connection, std::string const& database) {
+    Result<std::string> export_snapshot(PostgresSession& connection, std::string const& database) {
         if (auto const begun = begin(connection, database); !begun) return begun.failure();
         auto const row = ask(connection, "SELECT pg_export_snapshot()");
         if (!row) return row.failure();
@@ -191,9 +191,9 @@ private:
 
     Installation const& installation_;
     ComparisonLink& link_;
-    Connection control_;
-    Connection holder_;  // It has the transaction of step 1 or 2.
-    Connection reader_;
+    PostgresSession control_;
+    PostgresSession holder_;  // It has the transaction of step 1 or 2.
+    PostgresSession reader_;
     Digests digests_;
 };
 

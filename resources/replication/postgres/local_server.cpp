@@ -43,7 +43,7 @@ constexpr std::uint64_t first_version_with_transaction_timeout = 17;
 
 }  // namespace
 
-Result<Done> log_in_locally(Connection& connection, Installation const& installation, Connection::Parameters parameters,
+Result<Done> log_in_locally(PostgresSession& connection, Installation const& installation, PostgresSession::Parameters parameters,
                             Instant deadline) {
     Account const& owner = installation.data.owner();
     std::string const sockets = installation.data.lock_file().socket_directory;
@@ -52,7 +52,7 @@ Result<Done> log_in_locally(Connection& connection, Installation const& installa
     parameters["options"] +=
         " -c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off -c log_replication_commands=off";
     if (installation.version() >= first_version_with_transaction_timeout) parameters["options"] += " -c transaction_timeout=0";
-    auto const opened = connection.open(std::move(parameters), &owner, deadline);
+    auto const opened = open_session(connection, std::move(parameters), &owner, deadline);
     if (opened) return Done{};
     return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
 }
@@ -62,9 +62,9 @@ void LocalServer::disconnect() {
     replication_.close();
 }
 
-Result<Done> LocalServer::open(Connection& connection, Instant deadline, bool replication) const {
-    Connection::Parameters parameters{{"application_name", control_application},
-                                      {"replication", replication ? "database" : "false"}};
+Result<Done> LocalServer::open(PostgresSession& connection, Instant deadline, bool replication) const {
+    PostgresSession::Parameters parameters{{"application_name", control_application},
+                                           {"replication", replication ? "database" : "false"}};
     auto opened = log_in_locally(connection, installation_, parameters, deadline);
     if (opened || replication || ms_left(deadline) <= 0) return opened;
     // A replication connection also runs SQL, and does not count towards max_connections.
@@ -85,7 +85,7 @@ Result<Done> LocalServer::connect(Instant deadline) {
     return row.failure();
 }
 
-Result<Row> LocalServer::query(std::string const& statement, Instant deadline) {
+Result<PostgresRow> LocalServer::query(std::string const& statement, Instant deadline) {
     if (auto const connected = connect(deadline); !connected) return connected.failure();
     return control_.query(statement, deadline);
 }
@@ -146,7 +146,7 @@ Result<bool> LocalServer::has_user_objects(Instant deadline) {
     std::string const statement = fmt::format(user_objects_query, replication_role);
     auto row = query(statement, deadline);
     if (row && row->text(0) == "f") {
-        Connection other;
+        PostgresSession other;
         auto const opened =
             log_in_locally(other, installation_, {{"dbname", "template1"}, {"application_name", control_application}}, deadline);
         row = opened ? other.query(statement, deadline) : opened.failure();

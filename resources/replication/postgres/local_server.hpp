@@ -22,7 +22,7 @@ struct ServerView {
 };
 
 // Logs in as the superuser through the Unix socket.
-Result<Done> log_in_locally(Connection& connection, Installation const& installation, Connection::Parameters parameters,
+Result<Done> log_in_locally(PostgresSession& connection, Installation const& installation, PostgresSession::Parameters parameters,
                             Instant deadline);
 
 class LocalServer {
@@ -32,8 +32,8 @@ public:
     void disconnect();
     bool is_connected() const { return control_.is_open(); }
     // Opens another connection that a later agent host will also end.
-    Result<Done> open(Connection& connection, Instant deadline, bool replication = false) const;
-    Result<Row> query(std::string const& statement, Instant deadline);
+    Result<Done> open(PostgresSession& connection, Instant deadline, bool replication = false) const;
+    Result<PostgresRow> query(std::string const& statement, Instant deadline);
     // Repeats the query until its first value is true. `what` completes "timed out waiting for".
     Result<Done> await(std::string const& condition, std::string const& what, Instant deadline);
     Result<std::string> verifier(std::string const& password) { return control_.verifier(replication_role, password); }
@@ -57,8 +57,8 @@ private:
     Result<Done> add_primary_view(ServerView& view, Instant deadline);
 
     Installation const& installation_;
-    Connection control_;
-    Connection replication_;  // Only a replication command tells the timeline of a replica.
+    PostgresSession control_;
+    PostgresSession replication_;  // Only a replication command tells the timeline of a replica.
     std::string system_;
     bool alone_ = false;  // No earlier connection is left.
 };

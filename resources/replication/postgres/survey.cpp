@@ -23,16 +23,17 @@ constexpr std::string_view survey_query = R"(
 
 }  // namespace
 
-Result<Row> run_on_peer(Installation const& installation, std::string const& statement, Instant deadline) {
+Result<PostgresRow> run_on_peer(Installation const& installation, std::string const& statement, Instant deadline) {
     auto const password = installation.password();
     if (!password) return password.failure();
-    Connection peer;
-    auto const opened = peer.open({{"hostaddr", installation.pair.peer_address},
-                                   {"port", std::to_string(installation.port)},
-                                   {"user", replication_role},
-                                   {"password", *password},
-                                   {"application_name", "clusterd-peer"}},
-                                  nullptr, deadline);
+    PostgresSession peer;
+    auto const opened = open_session(peer,
+                                     {{"hostaddr", installation.pair.peer_address},
+                                      {"port", std::to_string(installation.port)},
+                                      {"user", replication_role},
+                                      {"password", *password},
+                                      {"application_name", "clusterd-peer"}},
+                                     nullptr, deadline);
     if (!opened)
         return Error{fmt::format(
             "cannot log in to the server on {} ({}, port {}): {}. Check the firewall, and that {} is the same on "

@@ -17,7 +17,7 @@ struct Survey {
 
 // It fails unless the peer is a primary.
 Result<Survey> survey_peer(Installation const& installation, Instant deadline);
-Result<Row> run_on_peer(Installation const& installation, std::string const& statement, Instant deadline);
+Result<PostgresRow> run_on_peer(Installation const& installation, std::string const& statement, Instant deadline);
 
 // Surveys the peer on another thread, so that a peer that has vanished does not delay a failover.
 class Surveyor {

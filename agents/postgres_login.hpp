@@ -1,17 +1,15 @@
-// One connection to a PostgreSQL server through libpq. No call waits for the server past the deadline.
+// The health check's login to PostgreSQL: which authentication it allows, and what each failure means.
 #pragma once
 
 #include "clusterd/core/model/time.hpp"
-#include "clusterd/platform/databases/postgres_library.hpp"
+#include "clusterd/platform/databases/postgres_session.hpp"
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 
 namespace clusterd {
 
-// Each value is passed to libpq as a single parameter. None is parsed as a connection string.
 struct PostgresParameters {
     std::string address;
     int port = 0;
@@ -33,39 +31,29 @@ struct PostgresProblem {
     std::string sqlstate = {};
 };
 
-class PostgresSession {
+// Explains the session's last error.
+PostgresProblem problem_of(PostgresSession const& session);
+
+class PostgresLogin {
 public:
-    PostgresSession(PostgresLibrary const& library, Instant deadline);
+    PostgresLogin(PostgresLibrary const& library, Instant deadline) : pq_(library), deadline_(deadline) {}
 
     // Connects and logs in, by trust or SCRAM only.
-    std::optional<PostgresProblem> log_in(PostgresParameters const& parameters);
-    // Runs the statements and discards all of their results except the first value. It requires a successful login.
-    std::optional<PostgresProblem> run(std::string const& statements);
-
+    std::optional<PostgresProblem> log_in(PostgresSession& session, PostgresParameters const& parameters);
     // True if the server has asked for authentication or has accepted the user without it.
     bool authentication_began() const { return authentication_began_; }
-    std::optional<std::string> const& first_value() const { return first_value_; }
-    std::string server_version() const;
 
 private:
     enum class Scram : std::uint8_t { unused, started, completed };
 
-    void start_connecting(PostgresParameters const& parameters);
-    std::optional<PostgresProblem> screen_next_message(bool has_password);
-    PostgresProblem login_problem() const;
-    std::optional<PostgresProblem> await_result();
-    PostgresProblem library_problem() const;
-    std::string first_value_of(PGresult const& row) const;
-    PostgresProblem error_of(PGresult const& result) const;
-    int socket() const { return pq_.socket(connection_.get()); }
+    std::optional<PostgresProblem> screen_next_message(int socket, bool has_password);
+    PostgresProblem login_problem(PostgresSession const& session) const;
 
     PostgresLibrary const& pq_;
     Instant deadline_;
-    std::unique_ptr<PGconn, decltype(&::PQfinish)> connection_;
     bool server_responded_ = false;
     bool authentication_began_ = false;
     Scram scram_ = Scram::unused;
-    std::optional<std::string> first_value_;
 };
 
 }  // namespace clusterd
