@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- PostgreSQL without a shared disk: the primary runs on the group's owner, and a synchronous replica runs on the other node.
-     On both nodes, write "manual" in /etc/postgresql/15/main/start.conf, and the same password in /etc/clusterd/secrets/pg.
+     On both nodes, write the same password in /etc/clusterd/secrets/pg.
      clusterd creates the replica. docs/recipes/postgresql.md lists the steps. -->
 <cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>

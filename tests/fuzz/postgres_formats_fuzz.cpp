@@ -9,6 +9,10 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     lsn_in(text);
     has_first_segment(text, {"000000010000000000000001"});
     parse_control_data(text);
+    parse_control_head(text);
+    segment_contains(text, size, slot_position(text));
+    transplanted_snapshot(text.substr(0, size / 2), text.substr(size / 2));
+    if (auto const seal = parse_seal(text); seal && parse_seal(format_seal(*seal)) != seal) std::abort();
     parse_switch_points(text);
     setting_in(text, "data_directory");
     if (parse_lock_file(text).pid < 0) std::abort();

@@ -13,6 +13,7 @@ max_connections = 80
 min_wal_size = 2MB
 max_wal_size = 8MB
 ssl = off
+unix_socket_directories = '/run/postgresql'
 """
 CLIENTS = "host all postgres 10.77.0.9/32 trust\nhost replication postgres 10.77.0.9/32 trust\n"
 
@@ -26,7 +27,8 @@ def newest_version():
 
 
 def as_postgres(node, *arguments, **options):
-    return node.run(["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "env", "-C", "/", *arguments], **options)
+    return node.run(["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "env", "-C", "/",
+                     "PGHOST=/run/postgresql", *arguments], **options)
 
 
 def sql(node, statement):

@@ -6,6 +6,7 @@ import signal
 import config
 from replication import Pair
 from replication.postgres_adapter import PASSWORD_FILE, DebianPostgresAdapter, PostgresAdapter, as_postgres, sql
+from replication.postgres_steps import await_copy, id_of
 from runner import scenario
 from tools import LabError, alive, boot_ms, signal_process
 
@@ -13,22 +14,8 @@ CHECKPOINT_TIMELINE = "SELECT timeline_id FROM pg_control_checkpoint()"
 WAITING_COMMITS = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
 
 
-def await_copy(pair, node, what, condition, seen_by=None):
-    def look():
-        copy = pair.copy(node, seen_by)
-        if not condition(copy):
-            raise LabError(str(copy))
-        return copy
-    return pair.wait(f"the copy on {node.name} {what}", look)
-
-
 def await_outdated(pair, replica):
     await_copy(pair, replica, "to be outdated", lambda copy: not copy["current"], seen_by=pair.other(replica))
-
-
-def id_of(pair, node):
-    """Every rebuild gives the copy another id."""
-    return node.run(["cat", f"{pair.adapter.data}/clusterd.id"]).stdout
 
 
 def signal_server(pair, node, number, title=""):
