@@ -79,7 +79,10 @@ std::optional<Seal> Provenance::stored_seal() const {
 Provenance::Change Provenance::change_without_seal() const {
     DataDirectory const& data = installation_.data;
     FileStatus const control = status_in(data, control_file);
-    bool const restored = data.contains("backup_label") || control.stx_btime.tv_sec > control.stx_mtime.tv_sec + 1;
+    auto const is_younger_than_data = [&](FileStatus const& file) { return file.stx_btime.tv_sec > control.stx_mtime.tv_sec + 1; };
+    // If the work directory was copied as well, the whole node has moved to another disk.
+    bool const copied = is_younger_than_data(control) && !is_younger_than_data(status_in(installation_.work, "."));
+    bool const restored = copied || data.contains("backup_label");
     if (restored || installation_.work.contains(sealed_before_file) || data.id(installation_.pair.node) == 0)
         return Change::unknown;
     return last_start_is_known(data) && !last_start_had(data, "recovery_target_xid=") ? Change::started_by_hand : Change::none;
