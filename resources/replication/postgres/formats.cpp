@@ -250,7 +250,7 @@ std::string with_access_lines(std::string_view text, std::string const& role, st
 std::string marked_error_in(std::string_view output) {
     std::vector<std::string_view> lines = lines_in(output);
     // Refused and disconnected clients also cause FATAL lines, but they do not explain why the server ended.
-    for (std::string_view const noise : {"the database system is", "FATAL:  terminating "})
+    for (std::string_view const noise : {"the database system is", "FATAL:  terminating ", "HINT:  "})
         std::erase_if(lines, [noise](std::string_view line) { return line.find(noise) != std::string_view::npos; });
     for (std::string_view const marker : {"PANIC: ", "FATAL: ", "error: "}) {
         auto const has_marker = [marker](std::string_view line) { return line.find(marker) != std::string_view::npos; };

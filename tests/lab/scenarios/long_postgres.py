@@ -109,6 +109,15 @@ def postgres_files_restored(run):
         restore_and_choose(pair, back_up, f"rm -r $PGDATA/pg_wal; {unpack}")
         restore_and_choose(pair, back_up, f"rm -r $PGDATA/*; {unpack}; rm $PGDATA/clusterd.id")
 
+        run.step("an unfinished point-in-time recovery")
+        node = pair.settle()
+        take_offline(pair)
+        shell(pair, node, "cd $PGDATA; touch recovery.signal; echo 'recovery_target_name = before' >>postgresql.auto.conf")
+        node.ctl("online", "data", "--no-wait")
+        await_copy(pair, node, "to be refused", lambda copy: "point-in-time" in (copy["progress"] or ""))
+        shell(pair, node, "rm $PGDATA/recovery.signal")
+        pair.settle()
+
 
 @scenario(daemons=False, fresh=True)
 def postgres_touched_by_hand(run):
@@ -118,14 +127,15 @@ def postgres_touched_by_hand(run):
         replica = pair.other(primary)
         ids = [id_of(pair, node) for node in pair.nodes]
         run.step("pg_ctl restart")
-        shell(pair, primary, "pg_ctl -l /run/lab/postgres.log restart || true")  # clusterd may start its own server first.
-        pair.settle(primary.name)
+        for _ in range(4):  # Either pg_ctl or clusterd can be the first to start its server.
+            shell(pair, primary, "pg_ctl -l /run/lab/postgres.log restart || true")
+            pair.settle(primary.name)
 
         run.step("chown -R, and single-user mode on the primary")
         take_offline(pair)
         for node in pair.nodes:
             node.run(["chown", "-R", "postgres:", pair.adapter.data])
-        shell(pair, primary, "echo 'CREATE TABLE repaired ()' | postgres --single")
+        shell(pair, primary, "echo 'CREATE TABLE repaired ()' | postgres --single -c synchronous_commit=local")
         primary.ctl("online", "data", "--no-wait", check=True)
         pair.settle(primary.name)
         pair.wait("the table to reach the replica", lambda: sql(replica, "SELECT to_regclass('repaired')"))

@@ -75,7 +75,7 @@ TEST(PostgresFormats, AccessLinesComeFirstAndReplaceEarlierOnes) {
 TEST(PostgresFormats, ARefusedClientIsNotTheCauseOfAFailure) {
     EXPECT_EQ(failure_in("1 LOG:  starting\n2 FATAL:  no space\n3 FATAL:  the database system is starting up\n"), "no space");
     EXPECT_EQ(failure_in("1 LOG:  unrecognized configuration parameter \"wrok_mem\" in file \"a.conf\" line 9\n"
-                         "2 FATAL:  configuration file \"a.conf\" contains errors\n"),
+                         "1 HINT:  a hint\n2 FATAL:  configuration file \"a.conf\" contains errors\n"),
               "unrecognized configuration parameter \"wrok_mem\" in file \"a.conf\" line 9");
 }
 

@@ -142,6 +142,19 @@ TEST_F(PostgresProvenance, SingleUserModeAfterACrashIsNoticed) {
     EXPECT_EQ(verdict(), "foreign 0");
 }
 
+TEST_F(PostgresProvenance, ARollbackThatRestoresTheInodesIsNoticed) {
+    char const* const usual = std::getenv("CLUSTERD_RUN_DIR");
+    std::string const before = usual != nullptr ? usual : "";
+    setenv("CLUSTERD_RUN_DIR", root.c_str(), 1);
+    start();
+    std::filesystem::create_hard_link(file("clusterd.seal"), root + "/snapshot");
+    provenance.note(Seal::Phase::stopping);
+    std::filesystem::rename(root + "/snapshot", file("clusterd.seal"));
+    EXPECT_EQ(verdict(), "foreign 0");
+    unsetenv("CLUSTERD_RUN_DIR");
+    if (!before.empty()) setenv("CLUSTERD_RUN_DIR", before.c_str(), 1);
+}
+
 TEST(PostgresSnapshot, OnlyACompleteAndNewerSnapshotIsTransplanted) {
     std::string const replica = "pid:1\ndbid:5\nxmin:4294967290\nsof:0\nrec:1\n";
     EXPECT_EQ(transplanted_snapshot(replica, "pid:2\ndbid:5\nxmin:7\nsof:0\nrec:0\n"), "pid:1\ndbid:5\nxmin:7\nsof:0\nrec:0\n");
