@@ -2,6 +2,7 @@
 //
 // MariaDB blocks an address after max_connect_errors abandoned handshakes, so this check always completes the handshake.
 // Without a user it logs in under a name that need not exist, and "access denied" proves that the server is working.
+// Connector/C is not used, because it abandons the handshake when the server asks for a plugin that is not installed.
 #pragma once
 
 #include "agents/agent.hpp"

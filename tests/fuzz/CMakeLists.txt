@@ -7,7 +7,7 @@ if(CLUSTERD_CORE_ONLY)
   # The parsers outside config and wire. Only their files are compiled, because their whole rooms take minutes under sanitizers.
   set(sources
       agents/http_answer agents/plain_http_response agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
-      agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid
+      agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid resources/replication/mariadb/answers
       resources/replication/postgres/formats
       clusterd/adapters/connections/connection_list
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics

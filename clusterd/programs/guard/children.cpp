@@ -27,7 +27,8 @@ char* const* environment_with(char* const* extra) {
     for (char** e = environ; *e && n < 480; ++e) {
         bool mine = false;
         for (char const* name : {"NOTIFY_SOCKET=", "WATCHDOG_USEC=", "WATCHDOG_PID=", "CLUSTERD_GUARD_", "CLUSTERD_SHARED_FD=",
-                                 "CLUSTERD_RESUME=", "CLUSTERD_WORKER_FD=", "CLUSTERD_LOG_FORMAT=", "CLUSTERD_RUN_DIR=", "LISTEN_"})
+                                 "CLUSTERD_RESUME=", "CLUSTERD_WORKER_FD=", "CLUSTERD_LOG_FORMAT=", "CLUSTERD_RUN_DIR=",
+                                 "CLUSTERD_STATE_DIR=", "LISTEN_"})
             mine = mine || std::strncmp(*e, name, std::strlen(name)) == 0;
         if (!mine) env[n++] = *e;
     }
@@ -226,7 +227,9 @@ bool start_host(char const* name, Line& why) {
     format.add("CLUSTERD_LOG_FORMAT=%s", log_format_name());
     Path run_dir;
     run_dir.add("CLUSTERD_RUN_DIR=%s", g.options.run_dir.s);
-    char* extra[] = {guard_fd, worker_fd, format.s, run_dir.s, nullptr};
+    Path state_dir;
+    state_dir.add("CLUSTERD_STATE_DIR=%s", g.options.state_dir.s);
+    char* extra[] = {guard_fd, worker_fd, format.s, run_dir.s, state_dir.s, nullptr};
     Launch launch;
     launch.argv = argv;
     launch.env = environment_with(extra);

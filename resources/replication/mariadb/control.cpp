@@ -1,6 +1,7 @@
 #include "resources/replication/mariadb/control.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/mariadb/answers.hpp"
 
 #include <fmt/format.h>
 
@@ -17,6 +18,12 @@ Result<Done> read_gtids(Row& row, std::string const& column, GtidList& list) {
     auto parsed = parse_gtids(row[column]);
     if (!parsed) return parsed.failure();
     list = std::move(*parsed);
+    return Done{};
+}
+
+Result<Done> require_columns(Row const& row, std::initializer_list<char const*> names) {
+    for (std::string const name : names)
+        if (!row.contains(name)) return Error{"the server's status has no value " + name};
     return Done{};
 }
 
@@ -62,13 +69,20 @@ Result<Done> Control::end_connections(std::string const& condition, Instant dead
 Result<ServerStatus> Control::status(Instant deadline) {
     if (auto const connected = connect(deadline); !connected) return connected.failure();
     auto row = session_.first_row(
-        "SELECT @@read_only + 0 AS read_only, @@global.server_id AS server_id, "
+        "SELECT @@read_only AS read_only, @@global.server_id AS server_id, @@version AS version, "
+        "@@sync_binlog = 1 AND @@innodb_flush_log_at_trx_commit IN (1, 3) AND @@global.binlog_format <> 'STATEMENT' AS durable, "
         "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied",
         deadline);
     if (!row) return row.failure();
+    auto const read_only = parse_read_only((*row)["read_only"]);
+    if (!read_only) return read_only.failure();
+    auto const server_id = parse_number((*row)["server_id"]);
+    if (!server_id) return server_id.failure();
     ServerStatus status;
-    status.read_only = number_in(*row, "read_only") != 0;
-    status.server_id = static_cast<std::uint32_t>(number_in(*row, "server_id"));
+    status.read_only = *read_only;
+    status.server_id = static_cast<std::uint32_t>(*server_id);
+    status.version = (*row)["version"];
+    status.durable = (*row)["durable"] == "1";
     auto read = read_gtids(*row, "logged", status.logged);
     if (read) read = read_gtids(*row, "applied", status.applied);
     if (read) read = status.read_only ? read_replica_status(status, deadline) : read_primary_status(status, deadline);
@@ -81,6 +95,9 @@ Result<Done> Control::read_replica_status(ServerStatus& status, Instant deadline
     if (!found) return found.failure();
     if (found->empty()) return Done{};
     Row& row = *found;
+    auto complete =
+        require_columns(row, {"Slave_IO_Running", "Slave_SQL_Running", "Last_IO_Errno", "Last_SQL_Errno", "Gtid_IO_Pos"});
+    if (!complete) return complete;
     status.receiving = row["Slave_IO_Running"] != "No";
     status.connected = row["Slave_IO_Running"] == "Yes";
     status.applying = row["Slave_SQL_Running"] == "Yes";
@@ -97,19 +114,37 @@ Result<Done> Control::read_primary_status(ServerStatus& status, Instant deadline
     if (!rows) return rows.failure();
     Row values;
     for (Row& row : *rows) values[row["Variable_name"]] = row["Value"];
+    auto complete = require_columns(
+        values, {"Rpl_semi_sync_master_status", "Rpl_semi_sync_master_clients", "Rpl_semi_sync_master_wait_sessions"});
+    if (!complete) return complete;
     status.waiting = values["Rpl_semi_sync_master_status"] == "ON";
     status.has_replica = number_in(values, "Rpl_semi_sync_master_clients") != 0;
     status.has_waiting_commit = number_in(values, "Rpl_semi_sync_master_wait_sessions") != 0;
     return Done{};
 }
 
-Result<bool> Control::has_user_accounts(Instant deadline) {
-    auto const row = session_.first_row(fmt::format("SELECT COUNT(*) AS accounts FROM mysql.global_priv WHERE User NOT IN "
-                                                    "('', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint', 'PUBLIC', {}, {})",
-                                                    literal(replication_account), literal(settings_.user)),
-                                        deadline);
-    if (!row) return row.failure();
-    return number_in(*row, "accounts") != 0;
+// The server lists a directory that it did not create, such as lost+found, as a database with the prefix #mysql50#.
+// The tables are listed only if there is no database that could have many.
+Result<bool> Control::has_user_data(Instant deadline) {
+    std::string const system = "'information_schema', 'performance_schema', 'mysql', 'sys'";
+    std::vector<std::string> const places{
+        "information_schema.SCHEMATA WHERE BINARY SCHEMA_NAME NOT IN (" + system +
+            ", 'test') AND SCHEMA_NAME NOT LIKE '#mysql50#%'",
+        fmt::format(
+            "mysql.global_priv WHERE User NOT IN ('', 'root', 'mysql', 'mariadb.sys', 'debian-sys-maint', 'PUBLIC', {}, {})",
+            literal(replication_account), literal(settings_.user)),
+        "information_schema.TABLES WHERE TABLE_SCHEMA NOT IN (" + system + ")",
+        std::string(
+            "information_schema.TABLES WHERE TABLE_SCHEMA = 'mysql' AND ENGINE NOT IN ('Aria', 'CSV') AND TABLE_NAME NOT IN ") +
+            "('gtid_slave_pos', 'innodb_index_stats', 'innodb_table_stats', 'transaction_registry')",
+        "mysql.proc WHERE db <> 'sys' AND definer <> 'mariadb.sys@localhost'",
+        "mysql.event"};
+    for (std::string const& place : places) {
+        auto const rows = session_.query("SET STATEMENT max_statement_time = 1 FOR SELECT 1 FROM " + place + " LIMIT 1", deadline);
+        if (!rows) return rows.failure();
+        if (!rows->empty()) return true;
+    }
+    return false;
 }
 
 Result<Done> Control::start_replication(Login const& primary, GtidList const& position, Instant deadline) {
@@ -134,6 +169,10 @@ Result<Done> Control::reset_replication(Instant deadline) {
     return session_.run({"STOP SLAVE", "RESET SLAVE ALL"}, deadline);
 }
 
+Result<Done> Control::forget_histories(Instant deadline) {
+    return session_.run({"RESET MASTER", "SET GLOBAL gtid_slave_pos = ''"}, deadline);
+}
+
 Result<Done> Control::begin_history(Instant deadline) {
     return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF", logged_no_op}, deadline);
 }
@@ -147,15 +186,16 @@ Result<Done> Control::create_replication_account(Instant deadline) {
     std::string const hash = literal((*hashed)["hash"]);
     std::string const user = literal(replication_account);
     for (std::string const& address : {settings_.replication.own_address, settings_.replication.peer_address}) {
-        auto const existing = session_.query(fmt::format("SELECT 1 FROM mysql.user WHERE User = {} AND Host = {} AND "
-                                                         "authentication_string = {} AND Repl_slave_priv = 'Y'",
-                                                         user, literal(address), hash),
-                                             deadline);
+        auto const existing =
+            session_.query(fmt::format("SELECT 1 FROM mysql.user WHERE User = {} AND Host = {} AND "
+                                       "authentication_string = {} AND Repl_slave_priv = 'Y' AND Process_priv = 'Y'",
+                                       user, literal(address), hash),
+                           deadline);
         if (!existing) return existing.failure();
         if (!existing->empty()) continue;
         auto granted =
             session_.run({fmt::format("GRANT REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, "
-                                      "EXECUTE, TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
+                                      "PROCESS, EXECUTE, TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
                                       user, literal(address), hash)},
                          deadline);
         if (!granted) return granted;

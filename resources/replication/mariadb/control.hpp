@@ -9,7 +9,9 @@ namespace clusterd::mariadb {
 struct ServerStatus {
     bool read_only = true;
     std::uint32_t server_id = 0;
-    GtidList logged;  // The end of the binary log, including commits that still wait for the replica.
+    std::string version;
+    bool durable = true;  // The settings that flush and log each commit still have the values from the start.
+    GtidList logged;      // The end of the binary log, including commits that still wait for the replica.
 
     // Only for a primary.
     bool waiting = false;  // Commits wait for the replica.
@@ -42,13 +44,16 @@ public:
     bool nobody_listens() const { return session_.nobody_listens(); }
 
     Result<ServerStatus> status(Instant deadline);
-    Result<bool> has_user_accounts(Instant deadline);
+    // Whether the server has anything that a new installation does not have.
+    Result<bool> has_user_data(Instant deadline);
 
     Result<Done> start_replication(Login const& primary, GtidList const& position, Instant deadline);
     Result<Done> stop_receiving(ServerStatus const& status, Instant deadline);
     // Discards the relay log.
     Result<Done> reset_replication(Instant deadline);
 
+    // Deletes the binary logs and all GTIDs, so that no existing copy can follow this server.
+    Result<Done> forget_histories(Instant deadline);
     // Writes the first event of a new history.
     Result<Done> begin_history(Instant deadline);
     Result<Done> create_replication_account(Instant deadline);

@@ -1,78 +1,22 @@
 #include "resources/replication/mariadb/data_directory.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/mariadb/file_access.hpp"
+#include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/settings.hpp"
 
 #include <fmt/format.h>
 
 #include <fcntl.h>
-#include <pwd.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <algorithm>
 #include <cstring>
 #include <ctime>
-#include <sstream>
 
 namespace clusterd::mariadb {
 namespace {
 
-namespace fs = std::filesystem;
-
-// The name is not hidden, so that "rm -r *" removes the id together with the data.
-constexpr char const* identity_file = "clusterd-copy.id";
-constexpr char const* foreign_data_file = "clusterd-foreign";
-constexpr std::size_t identity_size = 64;
 constexpr std::size_t searched_log_bytes = 256U << 10;
-
-// The calling thread accesses files as the given user while this object exists.
-class FileAccessAs {
-public:
-    explicit FileAccessAs(std::string const& user) {
-        passwd entry{};
-        passwd* found = nullptr;
-        std::array<char, 4096> buffer{};
-        getpwnam_r(user.c_str(), &entry, buffer.data(), buffer.size(), &found);
-        if (found == nullptr) throw std::runtime_error("the user " + user + " does not exist; install the package mariadb-server");
-        uid = entry.pw_uid;
-        previous_group_ = static_cast<gid_t>(setfsgid(entry.pw_gid));
-        previous_user_ = static_cast<uid_t>(setfsuid(uid));
-    }
-    FileAccessAs(FileAccessAs const&) = delete;
-    FileAccessAs& operator=(FileAccessAs const&) = delete;
-    ~FileAccessAs() {
-        setfsuid(previous_user_);
-        setfsgid(previous_group_);
-    }
-
-    uid_t uid = 0;
-
-private:
-    uid_t previous_user_ = 0;
-    gid_t previous_group_ = 0;
-};
-
-// Runs `action` as the user, and turns the exceptions of std::filesystem into errors.
-template <class Action>
-auto as_user(std::string const& user, Action const& action) -> Result<decltype(action())> {
-    try {
-        FileAccessAs const access(user);
-        return action();
-    } catch (fs::filesystem_error const& error) {
-        return Error{"cannot access " + error.path1().string() + ": " + error.code().message()};
-    } catch (std::runtime_error const& error) {
-        return Error{error.what()};
-    }
-}
-
-[[noreturn]] void throw_errno(fs::path const& path) {
-    throw fs::filesystem_error("", path, std::error_code(errno, std::generic_category()));
-}
-
-void flush_directory(fs::path const& path, int (*flush)(int) = fsync) {
-    UniqueFd const directory(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!directory || flush(directory.get()) != 0) throw_errno(path);
-}
 
 void rename_durably(fs::path const& from, fs::path const& to) {
     fs::rename(from, to);
@@ -91,18 +35,17 @@ std::vector<fs::path> data_entries(fs::path const& directory) {
     return entries;
 }
 
+// clusterd may write these two files while somebody is emptying the directory.
+bool holds_nothing(fs::path const& directory) {
+    return std::ranges::all_of(data_entries(directory), [](fs::path const& entry) {
+        return entry.filename() == identity_file || entry.filename() == adopted_marker;
+    });
+}
+
 void move_entries(fs::path const& from, fs::path const& to) {
     for (fs::path const& entry : data_entries(from)) fs::rename(entry, to / entry.filename());
     flush_directory(to);
     flush_directory(from);
-}
-
-bool is_user_database(fs::path const& entry) {
-    std::string const name = entry.filename();
-    if (name == "mysql" || name == "sys" || name == "performance_schema" || name.starts_with('.')) return false;
-    if (!fs::is_directory(entry)) return false;
-    auto const is_table = [](fs::directory_entry const& file) { return file.path().filename() != "db.opt"; };
-    return name != "test" || std::any_of(fs::directory_iterator(entry), fs::directory_iterator(), is_table);
 }
 
 }  // namespace
@@ -119,12 +62,11 @@ Result<Done> DataDirectory::check() const {
     if (!uid) return uid.failure();
     if (status.st_uid != *uid)
         return Error{fmt::format("the data directory {0} does not belong to {1}; run: chown -R {1}: {0}", path, user_)};
-    auto const empty = as_user(user_, [&] { return data_entries(path_).empty(); });
+    auto const empty = as_user(user_, [&] { return holds_nothing(path_); });
     if (!empty) return empty.failure();
-    auto const replacing = as_user(user_, [&] { return fs::exists(work_ / "complete") || fs::exists(work_ / "incoming"); });
-    if (!replacing) return replacing.failure();
-    if (*empty || *replacing || is_initialized()) return Done{};
-    return Error{path + " is not empty, but has no MariaDB system database; correct the attribute 'data', or empty the directory"};
+    if (*empty || is_being_replaced() || is_initialized()) return Done{};
+    return Error{path +
+                 " is not empty, but has no MariaDB system database; correct the attribute 'data', or move its contents elsewhere"};
 }
 
 bool DataDirectory::is_initialized() const {
@@ -132,14 +74,27 @@ bool DataDirectory::is_initialized() const {
     return found && *found;
 }
 
-bool DataDirectory::has_user_databases() const {
-    auto const found = as_user(user_, [&] {
-        if (!fs::exists(path_)) return false;
-        std::vector<fs::path> const entries = data_entries(path_);
-        bool const replacing_data = fs::exists(work_ / "old") && !fs::is_empty(work_ / "old");
-        return replacing_data || std::any_of(entries.begin(), entries.end(), is_user_database);
+bool DataDirectory::is_empty() const {
+    auto const empty = as_user(user_, [&] { return !fs::exists(path_) || holds_nothing(path_); });
+    return empty && *empty && !is_being_replaced();
+}
+
+bool DataDirectory::is_being_replaced() const {
+    auto const found = as_user(user_, [&] { return fs::exists(work_ / "complete") || fs::exists(work_ / "incoming"); });
+    return found && *found;
+}
+
+std::vector<std::string> DataDirectory::other_directories() const {
+    std::vector<std::string> names;
+    (void)as_user(user_, [&] {
+        for (fs::directory_entry const& entry : fs::directory_iterator(path_)) {
+            std::string const name = entry.path().filename();
+            bool const hidden = name.starts_with('.') && name != work_directory_name;
+            if ((hidden || name == "lost+found") && entry.is_directory()) names.push_back(name);
+        }
+        return Done{};
     });
-    return !found || *found;
+    return names;
 }
 
 bool DataDirectory::is_nearly_full() const {
@@ -148,37 +103,45 @@ bool DataDirectory::is_nearly_full() const {
     return fs::space(path_, ignored).available < room_for_a_start;
 }
 
-CopyIdentity DataDirectory::identity() const {
-    auto const text = as_user(user_, [&] {
-        auto const content = os::read_file(path_ / identity_file, identity_size);
-        return content && is_initialized() ? *content : "";
-    });
-    CopyIdentity identity;
-    std::string lifetime;
-    std::istringstream(text ? *text : "") >> identity.id >> lifetime;
-    identity.ends_with_process = lifetime == "process";
-    return identity.ends_with_process || lifetime == "durable" ? identity : CopyIdentity{};
+bool DataDirectory::has_file(char const* name) const {
+    auto const found = as_user(user_, [&] { return fs::exists(path_ / name); });
+    return found && *found;
 }
 
-// The record has a fixed size within one sector, so overwriting it is atomic.
-Result<Done> DataDirectory::store(CopyIdentity identity) const {
-    std::string record = fmt::format("{} {}", identity.id, identity.ends_with_process ? "process" : "durable");
-    record.resize(identity_size - 1, ' ');
-    record += '\n';
+Result<Done> DataDirectory::set_marker(char const* name, bool present) const {
+    if (has_file(name) == present) return Done{};
     return as_user(user_, [&] {
-        fs::path const path = path_ / identity_file;
-        bool const is_new = !fs::exists(path);
-        UniqueFd const file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
-        if (!file || !os::write_all(file.get(), record) || fdatasync(file.get()) != 0) throw_errno(path);
-        if (is_new) flush_directory(path_);
+        if (present && !os::replace_file(path_ / name, "")) throw_errno(path_);
+        if (!present) fs::remove(path_ / name);
+        flush_directory(path_);
         return Done{};
     });
 }
 
-Result<Done> DataDirectory::note_foreign_data() const {
-    if (!has_user_databases()) return Done{};
+Result<Done> DataDirectory::save_binary_logs() const {
     return as_user(user_, [&] {
-        if (!fs::exists(path_ / identity_file) && !os::replace_file(path_ / foreign_data_file, "")) throw_errno(path_);
+        fs::path const saved = work_ / "replaced-binlogs";
+        fs::remove_all(saved);
+        fs::create_directories(saved);
+        for (fs::path const& entry : data_entries(path_))
+            if (entry.filename().string().starts_with(binary_log_name)) fs::create_hard_link(entry, saved / entry.filename());
+        return Done{};
+    });
+}
+
+Result<BinlogPlace> DataDirectory::backup_position() const {
+    auto const text = as_user(user_, [&] {
+        auto content = os::read_file(staging_path() + "/mariadb_backup_binlog_info", max_answer);
+        return content ? content : os::read_file(staging_path() + "/xtrabackup_binlog_info", max_answer);  // Before MariaDB 11.1.
+    });
+    if (!text) return text.failure();
+    return *text ? parse_binlog_info(**text) : text->failure();
+}
+
+Result<Done> DataDirectory::remove_staged_links() const {
+    return as_user(user_, [&] {
+        for (fs::directory_entry const& entry : fs::recursive_directory_iterator(staging_path()))
+            if (entry.path().extension() == ".isl") fs::remove(entry);
         return Done{};
     });
 }
@@ -231,12 +194,20 @@ void DataDirectory::finish_replacement() const {
         rename_durably(work_ / "complete", work_ / "incoming");
     }
     if (fs::exists(work_ / "incoming")) {
+        for (fs::path const& entry : data_entries(work_ / "incoming"))
+            if (fs::exists(path_ / entry.filename()))
+                throw std::runtime_error("files were put into " + path_.string() +
+                                         " during an interrupted rebuild; to use them, move " + work_.string() + " elsewhere");
         move_entries(work_ / "incoming", path_);
         fs::remove_all(work_ / "incoming");
         flush_directory(work_);
     }
     if (!fs::exists(old)) return;
-    if (fs::exists(old / foreign_data_file)) return rename_durably(old, work_ / fmt::format("replaced-{}", std::time(nullptr)));
+    // A rebuild drops the id first, so anything else was put here while the replacement was interrupted.
+    auto const identity = Provenance(old, user_, "").identity();
+    bool const given_up = identity && identity->id == 0 && identity->origin != Origin::foreign;
+    if (!given_up || fs::exists(old / adopted_marker))
+        return rename_durably(old, work_ / fmt::format("replaced-{}", std::time(nullptr)));
     // The old binary logs are the only record of transactions that the peer never received.
     fs::path const saved = work_ / "replaced-binlogs";
     if (fs::exists(old / "mysql")) {

@@ -1,21 +1,20 @@
-// A MariaDB data directory: the copy's id, and the replacement of the data in steps that survive a power cut.
+// A MariaDB data directory, and the replacement of its data in steps that survive a power cut.
 //
 // The directory may be a mount point, so new data is built inside it, in .clusterd/new. The name of that subdirectory records
 // the progress: "new" is incomplete, "complete" waits for the old data to move to "old", and "incoming" is being moved into place.
-// All files are accessed with the rights of the server's user, because that user can put symbolic links anywhere in the directory.
 #pragma once
 
-#include "clusterd/core/model/copies.hpp"
-#include "clusterd/core/model/result.hpp"
+#include "resources/replication/mariadb/answers.hpp"
 
 #include <filesystem>
+#include <vector>
 
 namespace clusterd::mariadb {
 
-struct CopyIdentity {
-    CopyId id = 0;
-    bool ends_with_process = false;  // The server may have acknowledged transactions that are only in its relay log.
-};
+// The database existed before clusterd managed it, so a rebuild sets it aside instead of deleting it.
+inline constexpr char const* adopted_marker = "clusterd-foreign";
+// The copy may differ from its source. Version 0.2.0 leaves a log of this name in every copy that it loads from a dump.
+inline constexpr char const* unverified_marker = "clusterd-setup.err";
 
 class DataDirectory {
 public:
@@ -24,15 +23,17 @@ public:
     // Checks that the directory belongs to the user, and that it is empty or holds a database.
     Result<Done> check() const;
     bool is_initialized() const;
-    // Whether there is a database other than those of a new installation. A directory that cannot be read may have one.
-    bool has_user_databases() const;
+    // A directory that cannot be read is not empty.
+    bool is_empty() const;
+    bool is_being_replaced() const;
     bool is_nearly_full() const;
+    // Subdirectories that the server and mariadb-backup would mistake for databases.
+    std::vector<std::string> other_directories() const;
 
-    CopyIdentity identity() const;
-    // This needs no free space once the file exists.
-    Result<Done> store(CopyIdentity identity) const;
-    // A database that clusterd meets for the first time may be the only copy of its data, so a rebuild never deletes it.
-    Result<Done> note_foreign_data() const;
+    bool has_file(char const* name) const;
+    Result<Done> set_marker(char const* name, bool present) const;
+    // Links the binary logs into .clusterd/replaced-binlogs.
+    Result<Done> save_binary_logs() const;
 
     std::string staging_path() const { return work_ / "new"; }
     std::string dump_path() const { return work_ / "dump.sql"; }
@@ -40,6 +41,10 @@ public:
     bool has_unfinished_work() const;
     // Creates an empty staging directory.
     Result<Done> begin_staging() const;
+    // Where the primary's binary log ended for the backup in the staging directory.
+    Result<BinlogPlace> backup_position() const;
+    // A backup contains the tables with a DATA DIRECTORY, but also links to their paths, where this node has its old files.
+    Result<Done> remove_staged_links() const;
     // Replaces the data with the content of the staging directory. No server may run on either.
     Result<Done> commit_staging() const;
     // Completes a replacement that was committed, and removes what is left of one that was not.

@@ -1,11 +1,13 @@
 #include "resources/replication/mariadb/data_job.hpp"
 
-#include "resources/replication/mariadb/gtid.hpp"
+#include "clusterd/platform/net/connection.hpp"
+#include "resources/replication/mariadb/preconditions.hpp"
+#include "resources/replication/mariadb/provenance.hpp"
 
 #include <fmt/format.h>
 
+#include <poll.h>
 #include <csignal>
-#include <sstream>
 #include <thread>
 
 namespace clusterd::mariadb {
@@ -18,18 +20,6 @@ constexpr Duration job_poll_interval = std::chrono::milliseconds(50);
 constexpr Duration lock_renewal_interval = std::chrono::milliseconds(500);
 constexpr char const* largest_packet = "--max-allowed-packet=1G";
 
-// The line of a tool's output that most probably names the cause of its failure.
-std::string telling_line(std::string const& output) {
-    constexpr std::size_t longest_line = 300;
-    std::istringstream lines(output);
-    std::string last;
-    for (std::string line; std::getline(lines, line);) {
-        if (!line.empty()) last = line.substr(0, longest_line);
-        if (line.find("ERROR") != std::string::npos) break;
-    }
-    return last;
-}
-
 // A restart empties a MEMORY table, and the server logs that as a write of its own. Such a replica would be rebuilt endlessly.
 Result<Done> refuse_memory_tables(Session& primary) {
     auto table = primary.first_row(
@@ -41,6 +31,34 @@ Result<Done> refuse_memory_tables(Session& primary) {
     return Error{"the table " + (*table)["name"] + " uses the engine MEMORY, which a replica cannot keep; convert it to InnoDB"};
 }
 
+Result<std::string> gtids_at(Session& primary, Result<BinlogPlace> const& place) {
+    if (!place) return place.failure();
+    auto row = primary.first_row(fmt::format("SELECT BINLOG_GTID_POS({}, {}) AS position", literal(place->file), place->offset),
+                                 boot_now() + table_search_timeout);
+    if (!row) return row.failure();
+    return (*row)["position"];
+}
+
+// Unlike the end of the binary log, this excludes the commits that wait for the replica.
+Result<std::string> committed_gtids(Session& primary) {
+    auto rows = primary.query("SHOW STATUS LIKE 'Binlog_snapshot_%'", boot_now() + job_statement_timeout);
+    if (!rows) return rows.failure();
+    Row values;
+    for (Row& row : *rows) values[row["Variable_name"]] = row["Value"];
+    return gtids_at(primary, parse_binlog_info(values["Binlog_snapshot_file"] + "\t" + values["Binlog_snapshot_position"]));
+}
+
+// Returns false if the program has ended.
+bool feed_program(int input, std::string_view bytes, std::future<Result<Done>> const& program) {
+    while (!bytes.empty()) {
+        if (has_finished(program)) return false;
+        wait_for(input, POLLOUT, boot_now() + job_poll_interval);
+        if (ssize_t const count = write(input, bytes.data(), bytes.size()); count > 0)
+            bytes.remove_prefix(static_cast<std::size_t>(count));
+    }
+    return true;
+}
+
 }  // namespace
 
 DataJob::DataJob(Kind kind, Settings settings, DriverContext const& context)
@@ -49,7 +67,8 @@ DataJob::DataJob(Kind kind, Settings settings, DriverContext const& context)
       directory_(settings_.data, settings_.user),
       guard_(context.guard),
       server_(settings_.resource, context),
-      tools_(context.guard, context.events),
+      view_(context.copy_view),
+      tools_(settings_, context),
       outcome_(std::async(std::launch::async, [this] { return run(); })) {}
 
 DataJob::~DataJob() {
@@ -64,10 +83,13 @@ std::optional<Result<Done>> DataJob::outcome() const {
 }
 
 std::string DataJob::progress() const {
-    std::uint64_t const mebibytes = (directory_.dump_size() + (1U << 20) - 1) >> 20;
+    std::uint64_t const mebibytes = (received_bytes_ + directory_.dump_size() + (1U << 20) - 1) >> 20;
     switch (step_.load()) {
         case Step::cleaning:
             return "preparing the data directory";
+        case Step::recovering:
+            return "making the copied files consistent";
+        case Step::receiving:
         case Step::dumping:
             return fmt::format("copying the data from {}: {} MiB so far", settings_.replication.peer, mebibytes);
         case Step::installing:
@@ -80,14 +102,17 @@ std::string DataJob::progress() const {
     return "moving the new data into place";
 }
 
+std::map<std::string, std::string> DataJob::attributes() const {
+    if (step_ != Step::receiving) return {};
+    return {{is_strict() ? unlocked_request_attribute : backup_request_attribute, keys_.public_text()}};
+}
+
 Result<Done> DataJob::run() {
     if (auto recovered = directory_.recover(); !recovered) return recovered;
     if (kind_ == Kind::prepare && directory_.is_initialized()) return Done{};
     auto built = build();
-    if (built) {
-        step_ = Step::replacing;
-        return directory_.commit_staging();
-    }
+    if (built) built = replace_data();
+    if (built) return built;
     if (auto const left = guard_.kill_all(settings_.resource); left && *left == 0) (void)directory_.recover();
     return built;
 }
@@ -95,98 +120,218 @@ Result<Done> DataJob::run() {
 Result<Done> DataJob::build() {
     if (auto begun = directory_.begin_staging(); !begun) return begun;
     if (kind_ == Kind::prepare) return install();
-    if (auto dumped = dump_primary(); !dumped) return dumped;
-    if (auto installed = install(); !installed) return installed;
-    return load_dump();
+    if (auto const copied = copy_primary(); !copied)
+        return Error{"cannot copy the data from " + settings_.replication.peer + ": " + copied.error()};
+    if (asked_for_backup_) return recover_backup();
+    auto installed = install();
+    return installed ? load_dump() : installed;
 }
 
-// A snapshot does not cover schema changes, so a second connection blocks them on the primary. The primary ends that connection
-// when this node falls silent. The same connection detects a lost primary, for which mariadb-dump would wait for hours.
-Result<Done> DataJob::dump_primary() {
-    step_ = Step::dumping;
+// The job may have taken hours, in which somebody could restore a backup or start a server on the old data.
+Result<Done> DataJob::replace_data() {
+    step_ = Step::replacing;
+    auto ready = DataDirectory(directory_.staging_path(), settings_.user).set_marker(unverified_marker, !exact_);
+    if (!ready) return ready;
+    bool const in_use = server_on_data(settings_) != 0;
+    auto const old = Provenance(settings_.data, settings_.user, settings_.serial_file).examine(in_use);
+    if (!old) return old.failure();
+    if (in_use || old->origin == Origin::foreign || old->id != 0 || !(directory_.is_initialized() || directory_.is_empty()))
+        return Error{"something other than clusterd has changed " + settings_.data + ", so the data was not replaced"};
+    ready = Provenance(directory_.staging_path(), settings_.user, settings_.serial_file).seal({}, Provenance::Moment::staging);
+    return ready ? directory_.commit_staging() : ready;
+}
+
+Result<Done> DataJob::copy_primary() {
     auto const login = settings_.peer_login();
     if (!login) return login.failure();
-    auto const program = find_program("mariadb-dump");
-    if (!program) return program.failure();
-    std::string const failure = "cannot copy the data from " + settings_.replication.peer + ": ";
-    Session lock(cancelled_);
-    auto locked = lock.open(*login);
-    if (locked)
-        locked = lock.run({"SET wait_timeout = 10, lock_wait_timeout = 20", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
-                          boot_now() + job_statement_timeout);
-    if (!locked && lock.lock_timed_out()) {
-        bool const strict = settings_.replication.mode == ReplicationMode::strict;
-        return Error{failure + "a schema change or a backup is in progress there" +
-                     (strict ? "; if the schema change waits for this replica, set replication=\"sync\" for the rebuild" : "")};
-    }
-    if (locked) locked = refuse_memory_tables(lock);
-    if (!locked) return Error{failure + locked.error()};
-    auto dump = std::async(std::launch::async, [&] {
-        return run_tool("mariadb-dump",
-                        {*program, "--no-defaults", "--protocol=tcp", "--host=" + login->address, "--user=" + login->user,
-                         "--port=" + std::to_string(login->port), "--all-databases", "--single-transaction", "--master-data=1",
-                         "--gtid", "--routines", "--events", "--hex-blob", "--dump-history", "--default-character-set=utf8mb4",
-                         "--ignore-table=mysql.help_topic", largest_packet, "--result-file=" + directory_.dump_path()},
-                        {{"MYSQL_PWD=" + login->password}, settings_.user, "/"});
-    });
-    for (bool finished = false; !finished;) {
-        finished = dump.wait_for(lock_renewal_interval) == std::future_status::ready;
-        auto const source = lock.first_row("SELECT @@read_only + 0 AS read_only", boot_now() + primary_silence_limit);
-        if (source && number_in(*source, "read_only") == 0) continue;
-        tools_.cancel();
-        return Error{failure + (source ? "its server is no longer the primary" : source.error())};
-    }
-    return dump.get();
+    Session primary(cancelled_);
+    auto ready = primary.open(*login);
+    if (ready) ready = refuse_memory_tables(primary);
+    if (!ready) return ready;
+    auto const offer = find_backup_offer(primary);
+    if (!offer) return offer.failure();
+    return offer->empty() ? dump_primary(primary, *login) : fetch_backup(primary, *offer);
 }
 
+// Returns the sender's key, or an empty string if only a dump is possible.
+Result<std::string> DataJob::find_backup_offer(Session& primary) {
+    if (kind_ == Kind::reload || !find_program(backup_program)) return std::string();
+    auto const program = tools_.output_of({backup_program, {"--no-defaults", "--version"}});
+    auto server = primary.first_row("SELECT @@version AS version", boot_now() + job_statement_timeout);
+    if (!server) return server.failure();
+    auto const own = parse_series(program ? *program : "");
+    auto const other = parse_series((*server)["version"]);
+    if (!own || !other || *own != *other) return std::string();
+    std::optional<CopyState> peer = view_().peer;
+    if (!peer) return Error{"that node has left the cluster"};
+    return peer->attributes[backup_offer_attribute];
+}
+
+// The primary ends the connection, and with it the lock, when this node falls silent.
+Result<Done> DataJob::block_schema_changes(Session& primary) const {
+    auto locked = primary.run({"SET wait_timeout = 10, lock_wait_timeout = 20", "BACKUP STAGE START", "BACKUP STAGE BLOCK_DDL"},
+                              boot_now() + job_statement_timeout);
+    if (locked || !primary.lock_timed_out()) return locked;
+    return Error{std::string("a schema change or a backup is in progress there") +
+                 (is_strict() ? "; if the schema change waits for this replica, set replication=\"sync\" for the rebuild" : "")};
+}
+
+// A demotion ends the connection, so a transfer that passes has read one primary from start to end.
+Result<Done> DataJob::watch_primary(Session& primary, std::future<Result<Done>> transfer) {
+    for (bool finished = false; !finished;) {
+        finished = has_finished(transfer, lock_renewal_interval);
+        auto source = primary.first_row("SELECT @@read_only AS read_only", boot_now() + primary_silence_limit);
+        auto const read_only = source ? parse_read_only((*source)["read_only"]) : source.failure();
+        if (read_only && !*read_only) continue;
+        cancelled_ = true;
+        tools_.cancel();
+        transfer.wait();
+        asked_for_backup_ = false;  // A dump would have failed too.
+        return Error{read_only ? "its server is no longer the primary" : read_only.error()};
+    }
+    return transfer.get();
+}
+
+// In strict mode, mariadb-backup would wait forever for the commits that wait for this replica. But no commit can finish there,
+// so the backup needs no lock on commits. recover_backup() rolls the waiting ones back, and replication delivers them later.
+Result<Done> DataJob::fetch_backup(Session& primary, std::string const& sender_key) {
+    Result<std::string> before = std::string();
+    if (is_strict()) {
+        if (auto locked = block_schema_changes(primary); !locked) return locked;
+        // A write to an Aria table cannot be rolled back.
+        auto const aria = primary.query(
+            "SELECT 1 FROM information_schema.TABLES WHERE ENGINE = 'Aria' AND "
+            "TABLE_SCHEMA NOT IN ('information_schema', 'mysql', 'sys') LIMIT 1",
+            boot_now() + table_search_timeout);
+        exact_ = aria && aria->empty();
+        before = committed_gtids(primary);
+        if (!before) return before.failure();
+    }
+    asked_for_backup_ = true;
+    auto received = watch_primary(primary, std::async(std::launch::async, [&] { return receive_backup(sender_key); }));
+    if (!received) return received;
+    auto const position = is_strict() ? committed_gtids(primary) : gtids_at(primary, directory_.backup_position());
+    if (!position) return position.failure();
+    if (is_strict() && *position != *before) return Error{"a commit there did not wait for this replica"};
+    position_ = *position;
+    return Done{};
+}
+
+Result<Done> DataJob::receive_backup(std::string const& sender_key) {
+    BackupChannel channel({settings_.replication.own_address, settings_.replication.peer_address, settings_.port},
+                          [this] { return cancelled_.load(); });
+    auto input = tools_.open_pipe();
+    if (!input) return input.failure();
+    if (auto listening = channel.listen(); !listening) return listening;
+    step_ = Step::receiving;
+    if (auto accepted = channel.accept(keys_, sender_key); !accepted) return accepted;
+    auto unpacking =
+        tools_.start({.program = "mbstream", .arguments = {"-x", "-C", directory_.staging_path()}, .input = tools_.pipe_path()});
+    auto frame = channel.receive();
+    for (; frame && !frame->last; frame = channel.receive()) {
+        received_bytes_ += frame->bytes.size();
+        if (feed_program(input->get(), frame->bytes, unpacking)) continue;
+        auto const ended = unpacking.get();
+        return Error{ended ? "mbstream ended early" : ended.error()};
+    }
+    if (!frame || !frame->bytes.empty()) {
+        tools_.cancel();
+        return Error{frame ? frame->bytes : frame.error()};
+    }
+    input->reset();
+    return unpacking.get();
+}
+
+Result<Done> DataJob::recover_backup() {
+    step_ = Step::recovering;
+    std::string const staging = directory_.staging_path();
+    auto done = directory_.remove_staged_links();
+    if (done)
+        done =
+            tools_.run({backup_program, {"--defaults-file=" + staging + "/backup-my.cnf", "--prepare", "--target-dir=" + staging}});
+    if (done && is_strict()) {
+        // This server always exits with an error. The next one refuses to start if a transaction is still undecided.
+        done = launch_temporary_server({"--tc-heuristic-recover=ROLLBACK", "--log-error=clusterd-rollback.err"});
+        if (auto const ended = await_temporary_server(0); !ended) return ended.failure();
+    }
+    Session session(cancelled_);
+    if (done) done = start_temporary_server(session);
+    return done ? store_position(session) : done;
+}
+
+// The dump's snapshot does not cover schema changes.
+Result<Done> DataJob::dump_primary(Session& primary, Login const& login) {
+    step_ = Step::dumping;
+    exact_ = false;
+    if (auto locked = block_schema_changes(primary); !locked) return locked;
+    ToolCall const dump{"mariadb-dump",
+                        {"--no-defaults", "--protocol=tcp", "--host=" + login.address, "--user=" + login.user,
+                         "--port=" + std::to_string(login.port), "--all-databases", "--single-transaction", "--master-data=1",
+                         "--gtid", "--routines", "--events", "--hex-blob", "--dump-history", "--default-character-set=utf8mb4",
+                         "--ignore-table=mysql.help_topic", largest_packet, "--result-file=" + directory_.dump_path()},
+                        login.password};
+    return watch_primary(primary, tools_.start(dump));
+}
+
+// Any server that starts removes the temporary tables of other servers from /tmp, so the installation does not use /tmp.
 Result<Done> DataJob::install() {
     step_ = Step::installing;
-    auto argv = settings_.command("mariadb-install-db");
-    if (!argv) return argv.failure();
-    argv->insert(argv->end(), {"--datadir=" + directory_.staging_path(), "--auth-root-authentication-method=socket",
-                               "--auth-root-socket-user=" + settings_.user, "--skip-test-db", "--cross-bootstrap", "--skip-log-bin",
-                               "--skip-log-error", "--tmpdir=."});
-    // Any server that starts removes the temporary tables of other servers from /tmp, so the installation does not use /tmp.
-    return run_tool("mariadb-install-db", *argv, {{}, settings_.user, directory_.staging_path()});
+    ToolCall call{.program = "mariadb-install-db",
+                  .arguments = {"--datadir=" + directory_.staging_path(), "--auth-root-authentication-method=socket",
+                                "--auth-root-socket-user=" + settings_.user, "--skip-test-db", "--cross-bootstrap",
+                                "--skip-log-bin", "--skip-log-error", "--tmpdir=."},
+                  .directory = directory_.staging_path()};
+    if (!settings_.config.empty()) call.arguments.insert(call.arguments.begin(), "--defaults-file=" + settings_.config);
+    return tools_.run(call);
 }
 
 Result<Done> DataJob::load_dump() {
     step_ = Step::loading;
-    auto const client = find_program("mariadb");
-    if (!client) return client.failure();
     Session session(cancelled_);
     if (auto started = start_temporary_server(session); !started) return started;
     session.close();
-    // The server's user can change the dump, so the client has only that user's rights.
-    auto loaded = run_tool("the client that loads the dump",
-                           {"/bin/sh", "-c", R"(exec "$@" < "$0")", directory_.dump_path(), *client, "--no-defaults",
-                            "--binary-mode", "--local-infile=0", "--user=" + settings_.user, "--socket=" + temporary_socket(),
-                            largest_packet, "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
-                           {{}, settings_.user, "/"});
-    if (!loaded) return loaded;
+    auto loaded = tools_.run({.program = "mariadb",
+                              .arguments = {"--no-defaults", "--binary-mode", "--comments", "--local-infile=0",
+                                            "--user=" + settings_.user, "--socket=" + temporary_socket(), largest_packet,
+                                            "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
+                              .input = directory_.dump_path()});
+    if (!loaded) return Error{"cannot load the dump: " + loaded.error()};
     if (auto opened = session.open({.socket = temporary_socket()}); !opened) return opened;
-    Instant const deadline = boot_now() + job_statement_timeout;
-    auto copied = session.first_row("SELECT @@gtid_slave_pos AS position", deadline);
+    auto copied = session.first_row("SELECT @@gtid_slave_pos AS position", boot_now() + job_statement_timeout);
     if (!copied) return copied.failure();
-    std::string const position = (*copied)["position"];
-    if (position.empty()) return Error{"the dump from " + settings_.replication.peer + " has no GTID position"};
-    if (auto set = session.run({"RESET MASTER", "SET GLOBAL gtid_binlog_state = " + literal(position)}, deadline); !set) return set;
+    position_ = (*copied)["position"];
+    return store_position(session);
+}
+
+// It also shuts the temporary server down.
+Result<Done> DataJob::store_position(Session& session) {
+    if (position_.empty()) return Error{"the data from " + settings_.replication.peer + " has no GTID position"};
+    std::string const position = literal(position_);
+    auto stored =
+        session.run({"RESET MASTER", "SET GLOBAL gtid_slave_pos = " + position, "SET GLOBAL gtid_binlog_state = " + position},
+                    boot_now() + job_statement_timeout);
+    if (!stored) return stored;
     session.close();
-    for (int signal = SIGTERM; !server_.end(signal, boot_now() + lock_renewal_interval); signal = 0)
-        if (cancelled_) return Error{"the rebuild was cancelled"};
-    auto const ended = server_.status();
-    if (!ended) return ended.failure();
-    if (ended->end != exit_in_words(0)) return Error{"the temporary server did not shut down cleanly"};
+    auto const end = await_temporary_server(SIGTERM);
+    if (!end) return end.failure();
+    if (*end != exit_in_words(0)) return Error{"the temporary server did not shut down cleanly"};
     return Done{};
 }
 
-Result<Done> DataJob::start_temporary_server(Session& session) {
+Result<Done> DataJob::launch_temporary_server(std::vector<std::string> const& options) {
     auto argv = settings_.server_command(directory_.staging_path());
     if (!argv) return argv.failure();
-    argv->insert(argv->end(), {"--skip-networking", "--socket=" + temporary_socket(), "--log-error=" + temporary_log(),
-                               "--innodb-flush-log-at-trx-commit=0", "--general-log=OFF", "--slow-query-log=OFF", largest_packet});
-    if (auto started = server_.start(*argv, settings_.user); !started) return started;
+    argv->insert(argv->end(), {"--skip-networking", "--socket=" + temporary_socket(), "--general-log=OFF", "--slow-query-log=OFF"});
+    argv->insert(argv->end(), options.begin(), options.end());
+    return server_.start(*argv, settings_.user);
+}
+
+Result<Done> DataJob::start_temporary_server(Session& session) {
+    auto started =
+        launch_temporary_server({"--log-error=" + temporary_log(), "--innodb-flush-log-at-trx-commit=0", largest_packet});
+    if (!started) return started;
     while (!session.open({.socket = temporary_socket()})) {
+        if (session.access_denied()) return Error{"root@localhost must be able to log in with the plugin unix_socket"};
         auto const status = server_.status();
         if (!status) return status.failure();
         if (status->pid == 0) return Error{"the temporary server did not start: " + directory_.first_error(temporary_log(), 0)};
@@ -196,13 +341,13 @@ Result<Done> DataJob::start_temporary_server(Session& session) {
     return Done{};
 }
 
-Result<Done> DataJob::run_tool(std::string const& name, std::vector<std::string> argv, CommandSettings const& how) {
-    OneShotResult const result = tools_.run(settings_.resource, "copy", std::move(argv), how, forever);
-    if (result.succeeded()) return Done{};
-    if (result.end == OneShotResult::End::not_run) return Error{"cannot run " + name + ": " + result.error};
-    if (result.end != OneShotResult::End::exited) return Error{name + " was cancelled"};
-    std::string const cause = telling_line(result.output);
-    return Error{name + " " + exit_in_words(result.wait_status) + (cause.empty() ? "" : ": " + cause)};
+// Returns how the server ended.
+Result<std::string> DataJob::await_temporary_server(int signal) {
+    for (; !server_.end(signal, boot_now() + lock_renewal_interval); signal = 0)
+        if (cancelled_) return Error{"the rebuild was cancelled"};
+    auto const ended = server_.status();
+    if (!ended) return ended.failure();
+    return ended->end;
 }
 
 }  // namespace clusterd::mariadb

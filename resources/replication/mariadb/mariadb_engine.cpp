@@ -2,9 +2,12 @@
 //
 // A replica acknowledges a transaction when it is in the relay log, and a restarted replica discards its relay log. So from
 // follow() until everything is applied and replication is reset, the copy's id ends with the server's process.
+#include "resources/replication/mariadb/backup_sender.hpp"
 #include "resources/replication/mariadb/control.hpp"
 #include "resources/replication/mariadb/data_job.hpp"
+#include "resources/replication/mariadb/digest.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
+#include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/replica_watch.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
@@ -21,10 +24,11 @@ namespace {
 constexpr Duration short_call_timeout = std::chrono::seconds(5);
 constexpr Duration apply_poll_interval = std::chrono::milliseconds(5);
 constexpr Duration lost_acknowledgement_after = std::chrono::milliseconds(500);
-constexpr Duration account_check_interval = std::chrono::seconds(1);
+constexpr Duration slow_check_interval = std::chrono::seconds(1);
 // A stopped server asks for a rebuild only for this long. If there is no primary to copy, the old data is started again.
 constexpr Duration rebuild_offer = std::chrono::milliseconds(2500);
 constexpr int failures_before_rebuild = 3;
+constexpr int failures_before_dump = 3;
 constexpr std::uint64_t notable_backlog = 100;
 
 Instant soon(Instant deadline) {
@@ -43,12 +47,17 @@ bool suggests_damage(std::string const& start_error) {
     return std::any_of(signs.begin(), signs.end(), [&](char const* sign) { return start_error.find(sign) != std::string::npos; });
 }
 
+void add_warning(CopyState& state, std::string const& sentences) {
+    if (!sentences.empty()) state.warning += (state.warning.empty() ? "" : " ") + sentences;
+}
+
 class MariadbEngine final : public Engine {
 public:
     MariadbEngine(ResourceSpec const& resource, DriverContext const& context)
         : settings_(resource),
           context_(context),
           directory_(settings_.data, settings_.user),
+          provenance_(settings_.data, settings_.user, settings_.serial_file),
           process_(resource.name, context),
           control_(settings_),
           replica_(settings_) {}
@@ -59,21 +68,25 @@ public:
         CopyState state;
         state.port = static_cast<std::uint16_t>(settings_.port);
         if (job_) {
-            state.role = job_->kind() == DataJob::Kind::rebuild ? CopyRole::rebuilding : CopyRole::starting;
+            state.role = job_->kind() == DataJob::Kind::prepare ? CopyRole::starting : CopyRole::rebuilding;
+            state.attributes = job_->attributes();
             state.message = job_->progress();
         } else if (auto const looked = look_at_server(state, deadline); !looked) {
             return looked.failure();
         }
-        state.has_data = has_accounts_ || directory_.has_user_databases();
+        state.has_data = run_.answered ? run_.has_data : !directory_.is_empty();
+        state.foreign = distrusted_ || identity_.origin == Origin::foreign;
+        state.unverified = !job_ && directory_.has_file(unverified_marker);
+        serve_backups(state);
+        if (state.unverified && !backup_failure_.empty())
+            add_warning(state, "The copy was loaded from a dump, because the exact method failed: " + backup_failure_ +
+                                   ". Correct that, and rebuild the copy.");
         return state;
     }
 
     Result<Done> start(Instant /*deadline*/) override {
         if (auto ready = prepare_start(); !ready) return ready;
-        if (directory_.is_initialized() && !directory_.has_unfinished_work()) {
-            auto noted = directory_.note_foreign_data();
-            return noted ? launch() : noted;
-        }
+        if (directory_.is_initialized() && !directory_.has_unfinished_work()) return launch();
         job_ = std::make_unique<DataJob>(DataJob::Kind::prepare, settings_, context_);
         return Done{};
     }
@@ -85,7 +98,9 @@ public:
         Instant const now = boot_now();
         (void)leave_replication(now + (deadline - now) / 2);
         if (auto const status = control_.status(soon(deadline)); !status) return status.failure();
-        return shut_down(deadline);
+        auto stopped = shut_down(deadline);
+        if (stopped && examine() && directory_.is_initialized()) (void)seal(Provenance::Moment::stopped);
+        return stopped;
     }
 
     Result<Done> follow(Instant deadline) override {
@@ -96,13 +111,14 @@ public:
         if (auto left = leave_replication(soon(deadline)); !left) return left;
         auto const status = replica_status(soon(deadline));
         if (!status) return status.failure();
+        if (was_written_locally(*status)) return end_changed_replica();
         auto const login = settings_.peer_login();
         if (!login) return login.failure();
         auto const obstacle = obstacle_to_following(*login, status->stored(), soon(deadline));
         if (!obstacle) return Error{"cannot query the primary on " + settings_.replication.peer + ": " + obstacle.error()};
         run_.rebuild_cause = *obstacle;
         if (!obstacle->empty()) return Done{};
-        if (auto stored = store({identity_.id, true}); !stored) return stored;
+        if (auto stored = store_id(identity_.id, true); !stored) return stored;
         return control_.start_replication(*login, status->stored(), soon(deadline));
     }
 
@@ -112,22 +128,17 @@ public:
         return control_.stop_receiving(*status, soon(deadline));
     }
 
-    Result<Done> rejoin(Instant deadline) override {
-        if (job_) return Done{};
-        if (directory_.is_initialized())
-            if (auto dropped = store({}); !dropped) return dropped;
-        if (run_.answered) (void)shut_down(soon(deadline));
-        if (auto ready = prepare_start(); !ready) return ready;
-        failed_starts_ = 0;
-        job_ = std::make_unique<DataJob>(DataJob::Kind::rebuild, settings_, context_);
-        return Done{};
-    }
+    Result<Done> rejoin(Instant deadline) override { return rebuild(identity_.origin, deadline); }
+
+    // If the rebuild fails, the old data must not follow the primary again.
+    Result<Done> replace(Instant deadline) override { return rebuild(Origin::claimed, deadline); }
 
     Result<Done> promote(bool waiting, Instant deadline) override {
         auto const status = control_.status(soon(deadline));
         if (!status) return status.failure();
         if (!status->read_only) return Done{};
         if (auto left = leave_replication(deadline); !left) return left;
+        if (auto owned = make_claimed_copy_own(deadline); !owned) return owned;
         if (auto begun = control_.begin_history(deadline); !begun) return begun;
         // Clients can be served without a replica, so a problem with its account does not prevent the promotion.
         auto const account = control_.create_replication_account(deadline);
@@ -143,6 +154,7 @@ public:
     }
 
     Result<LogPosition> demote(Instant deadline) override {
+        sender_.reset();
         auto status = control_.status(soon(deadline));
         if (!status) return status.failure();
         auto const read_only = status->read_only ? Result<bool>(true) : control_.forbid_writes(deadline);
@@ -162,16 +174,31 @@ public:
     ForeignServer foreign_server() override { return {server_on_data(settings_), SIGTERM}; }
 
     Result<std::string> after_foreign_server() override {
-        return std::string(
-            "If that server has changed data, the two copies now differ, and you must force a rebuild of the replica");
+        if (auto const examined = examine(); !examined) return examined.failure();
+        if (identity_.origin != Origin::foreign) distrust_copy();
+        return std::string("Its changes are only in this node's copy");
     }
 
     void distrust_copy() override {
-        distrusted_ = true;
-        (void)store({});
+        identity_ = {.origin = Origin::foreign};
+        distrusted_ = !store({.id = draw_copy_id(), .origin = Origin::foreign});
     }
 
+    Result<Done> claim_copy() override {
+        if (identity_.origin != Origin::foreign) return Done{};
+        if (!identity_.sealed && !run_.expected)
+            if (auto sealed = seal(Provenance::Moment::stopped); !sealed) return sealed;
+        return store_origin(Origin::claimed);
+    }
+
+    Result<DigestJob> digest_job() override {
+        return DigestJob([settings = settings_](ComparisonLink& link) { return digest_copy(settings, link); });
+    }
+
+    void note_verified() override { (void)directory_.set_marker(unverified_marker, false); }
+
     void abandon() override {
+        sender_.reset();
         job_.reset();
         control_.disconnect();
     }
@@ -184,10 +211,14 @@ private:
         bool must_wait = false;
         std::uint64_t log_start = 0;  // The size of the error log at the start.
         std::uint64_t most_received = 0;
+        GtidList logged_at_start;
         std::string rebuild_cause;
         std::uint64_t stalled_offset = 0;
         Instant stalled_since = forever;
-        Instant accounts_due = long_ago;
+        bool has_data = true;
+        Instant data_check_due = long_ago;
+        Instant listener_check_due = long_ago;
+        std::string listener_warning;
     };
 
     // The real server never runs beside unfinished work, so any process then belongs to the job of an earlier engine.
@@ -196,7 +227,11 @@ private:
         if (directory_.has_unfinished_work())
             if (auto killed = kill_processes(); !killed) return killed;
         if (auto const options = settings_.server_options()) options_ = *options;
-        identity_ = directory_.identity();
+        if (auto const stored = provenance_.identity()) identity_ = *stored;
+        // After a downgrade, version 0.2.0 may have started the running server, which replaced the seal.
+        if (auto const process = process_.status(); process && process->pid != 0 && identity_.sealed)
+            if (auto const intact = provenance_.seal_is_intact(); intact && !*intact)
+                (void)store({identity_.id, identity_.ends_with_process, identity_.origin, false});
         run_.log_start = directory_.log_size(error_log());
         adopted_ = true;
         return Done{};
@@ -210,12 +245,84 @@ private:
 
     Result<Done> store(CopyIdentity identity) {
         if (identity.id == 0) identity_ = identity;
-        auto stored = directory_.store(identity);
+        auto stored = provenance_.store(identity);
         if (stored) identity_ = identity;
         return stored;
     }
 
+    Result<Done> store_id(CopyId id, bool ends_with_process) {
+        return store({id, ends_with_process, identity_.origin, identity_.sealed});
+    }
+    Result<Done> store_origin(Origin origin) {
+        return store({identity_.id, identity_.ends_with_process, origin, identity_.sealed});
+    }
+
+    Result<Done> seal(Provenance::Moment moment) {
+        if (server_on_data(settings_) != 0) return Error{"another server is running on the data in " + settings_.data};
+        auto sealed = provenance_.seal(identity_, moment);
+        if (sealed) identity_.sealed = true;
+        return sealed;
+    }
+
+    // Finds out from the files whose data this is. The server is stopped.
+    Result<Done> examine() {
+        identity_ = {};
+        if (directory_.is_being_replaced() || directory_.is_empty()) return Done{};
+        if (distrusted_) distrust_copy();
+        identity_ = {.origin = Origin::foreign};
+        if (!directory_.is_initialized()) return directory_.check();
+        if (distrusted_) return Error{"cannot store the copy's id in " + settings_.data};
+        if (!directory_.has_file(identity_file))
+            if (auto marked = directory_.set_marker(adopted_marker, true); !marked) return marked;
+        auto const found = provenance_.examine(server_on_data(settings_) != 0);
+        if (!found) return found.failure();
+        identity_ = *found;
+        return Done{};
+    }
+
+    Result<Done> rebuild(Origin origin, Instant deadline) {
+        if (job_) return Done{};
+        if (run_.answered) (void)shut_down(soon(deadline));
+        auto ready = prepare_start();
+        if (ready) ready = examine();
+        if (!ready) return ready;
+        if (identity_.origin == Origin::foreign) return Error{"something other than clusterd has written to the copy"};
+        if (directory_.is_initialized())
+            if (auto dropped = store({0, false, origin, identity_.sealed}); !dropped) return dropped;
+        failed_starts_ = 0;
+        // A replica that may have rounded values is better than none.
+        bool const use_dump = failed_backups_ >= failures_before_dump;
+        if (use_dump) failed_backups_ = 0;
+        job_ = std::make_unique<DataJob>(use_dump ? DataJob::Kind::reload : DataJob::Kind::rebuild, settings_, context_);
+        return Done{};
+    }
+
+    // The other copy may have the same GTIDs and different data.
+    Result<Done> make_claimed_copy_own(Instant deadline) {
+        if (identity_.origin == Origin::own) return Done{};
+        if (identity_.origin == Origin::foreign) return Error{"something other than clusterd has written to the copy"};
+        auto done = directory_.save_binary_logs();
+        if (done) done = control_.forget_histories(deadline);
+        run_.most_received = 0;
+        return done ? store_origin(Origin::own) : done;
+    }
+
+    void serve_backups(CopyState& state) {
+        std::optional<CopyState> const peer = context_.copy_view().peer;
+        bool const installed = static_cast<bool>(find_program(backup_program));
+        bool const peer_lacks_it = state.streaming && peer && !peer->attributes.contains(backup_offer_attribute);
+        if (state.unverified && (!installed || peer_lacks_it))
+            add_warning(state,
+                        "A rebuild uses a dump, which rounds FLOAT values. For exact copies, install mariadb-backup and this "
+                        "version of clusterd on both nodes.");
+        if (installed) state.attributes[backup_offer_attribute] = keys_.public_text();
+        BackupRequest const request = state.role == CopyRole::primary && peer ? backup_request_of(*peer) : BackupRequest{};
+        if (sender_ && sender_->request().key != request.key) sender_.reset();
+        if (!sender_ && !request.key.empty()) sender_ = std::make_unique<BackupSender>(settings_, context_, keys_, request);
+    }
+
     void forget_server() {
+        sender_.reset();
         control_.disconnect();
         replica_.set_active(false);
         run_ = {};
@@ -243,17 +350,16 @@ private:
     }
 
     Result<Done> launch() {
-        identity_ = directory_.identity();
-        if (identity_.id == 0 || identity_.ends_with_process || distrusted_)
-            if (auto stored = store({draw_copy_id(), false}); !stored) return stored;
-        distrusted_ = false;
+        auto ready = examine();
+        if (ready && (identity_.id == 0 || identity_.ends_with_process)) ready = store_id(draw_copy_id(), false);
+        if (ready) ready = seal(Provenance::Moment::in_use);
+        if (!ready) return ready;
         auto argv = settings_.server_command(settings_.data);
         if (!argv) return argv.failure();
         argv->insert(argv->end(), {"--socket=" + settings_.socket, "--port=" + std::to_string(settings_.port),
                                    "--skip-networking=OFF", "--bind-address=" + settings_.listen, "--log-error=" + error_log()});
-        // A replica that flushes each transaction separately falls behind a primary that flushes groups, which delays a promotion.
-        if (!options_.contains("slave-parallel-threads") && !options_.contains("slave-parallel-workers"))
-            argv->insert(argv->end(), {"--slave-parallel-threads=8", "--slave-parallel-mode=conservative"});
+        for (std::string const& option : Settings::adjustments(options_)) argv->push_back(option);
+        for (std::string const& name : directory_.other_directories()) argv->push_back("--ignore-db-dirs=" + name);
         run_.log_start = directory_.log_size(error_log());
         auto started = process_.start(*argv, settings_.user);
         run_.expected = static_cast<bool>(started);
@@ -263,7 +369,11 @@ private:
     void collect_job() {
         std::optional<Result<Done>> outcome = job_ ? job_->outcome() : std::nullopt;
         if (!outcome) return;
-        bool const was_rebuild = job_->kind() == DataJob::Kind::rebuild;
+        bool const was_rebuild = job_->kind() != DataJob::Kind::prepare;
+        if (job_->asked_for_backup()) {
+            failed_backups_ = *outcome ? 0 : failed_backups_ + 1;
+            backup_failure_ = *outcome ? "" : outcome->error();
+        }
         job_.reset();
         if (*outcome) {
             setbacks_ = 0;
@@ -290,17 +400,49 @@ private:
             return Done{};
         }
         if (!status) return status.failure();
+        if (!run_.answered) run_.logged_at_start = status->logged;
         run_.answered = true;
         failed_starts_ = 0;
+        if (auto listening = check_listener(); !listening) return listening;
+        check_for_data(*status, deadline);
+        add_warning(state, version_warning(status->version));
+        add_warning(state, run_.listener_warning);
+        if (!status->durable)
+            add_warning(state,
+                        "A setting that protects the data was changed. Run: SET GLOBAL sync_binlog = 1, "
+                        "innodb_flush_log_at_trx_commit = 1, binlog_format = MIXED.");
         replica_.set_active(!status->read_only && status->has_replica);
         if (!status->read_only) {
             describe_primary(state, *status, deadline);
         } else if (check_relay_log(*status)) {
-            describe_replica(state, *status, deadline);
+            describe_replica(state, *status);
         } else {
             describe_stopped(state, {});
         }
         return Done{};
+    }
+
+    // One thread accepts all new connections, and the open ones work without it. A refusal shows that this thread is alive.
+    Result<Done> check_listener() {
+        if (boot_now() < run_.listener_check_due) return Done{};
+        Session client;
+        auto const opened = client.open(settings_.local_login());
+        if (!opened && client.server_is_silent()) return Error{"the server does not accept new connections"};
+        run_.listener_check_due = boot_now() + slow_check_interval;
+        run_.listener_warning = opened ? ""
+                                       : "The server refuses new connections of clusterd: " + opened.error() +
+                                             ". Correct that before clusterd has to reconnect.";
+        return Done{};
+    }
+
+    // A copy that takes part in replication is not asked again once it has data.
+    void check_for_data(ServerStatus const& status, Instant deadline) {
+        bool const replicates = !status.read_only || status.receiving;
+        if ((replicates && run_.has_data) || boot_now() < run_.data_check_due) return;
+        auto const found = control_.has_user_data(deadline);
+        run_.has_data = !found || *found;
+        run_.data_check_due = boot_now() + slow_check_interval;
+        if (!run_.has_data) (void)directory_.set_marker(adopted_marker, false);
     }
 
     void describe_stopped(CopyState& state, std::string const& end) {
@@ -312,11 +454,11 @@ private:
             if (damaged && ++failed_starts_ >= failures_before_rebuild) offers_rebuild_until_ = boot_now() + rebuild_offer;
             forget_server();
         }
-        identity_ = directory_.identity();
+        auto const examined = examine();
         state.role = CopyRole::stopped;
-        state.id = identity_.ends_with_process || distrusted_ ? 0 : identity_.id;
+        state.id = identity_.ends_with_process ? 0 : identity_.id;
         state.needs_rebuild = boot_now() < offers_rebuild_until_;
-        state.message = problem_;
+        state.message = examined || !problem_.empty() ? problem_ : examined.error();
     }
 
     void describe_primary(CopyState& state, ServerStatus const& status, Instant deadline) {
@@ -343,7 +485,7 @@ private:
         (void)control_.release_commit(*received, deadline);
     }
 
-    void describe_replica(CopyState& state, ServerStatus const& status, Instant deadline) {
+    void describe_replica(CopyState& state, ServerStatus const& status) {
         state.role = CopyRole::replica;
         state.position = log_position(later_of(status.stored(), status.received));
         state.following = status.receiving;
@@ -359,23 +501,31 @@ private:
             state.message = fmt::format("{} received transactions are not applied yet", status.backlog());
         else if (!status.connected)
             state.message = status.receive_error;
-        if (state.following || boot_now() < run_.accounts_due) return;
-        run_.accounts_due = boot_now() + account_check_interval;
-        auto const accounts = control_.has_user_accounts(deadline);
-        has_accounts_ = !accounts || *accounts;
+    }
+
+    // Crash recovery may log an interrupted schema change under the server's own id.
+    bool was_written_locally(ServerStatus const& status) const {
+        return has_server(status.logged, status.server_id) &&
+               (identity_.ends_with_process || status.logged != run_.logged_at_start);
+    }
+
+    Error end_changed_replica() {
+        distrust_copy();
+        if (!shut_down(boot_now() + std::chrono::seconds(1))) (void)kill_processes();
+        problem_ = "an administrator has written to the replica";
+        return Error{problem_};
     }
 
     // If the replica may never apply a transaction that it has acknowledged, this ends the copy's id and the server. The restart
     // that follows gives the core time to learn of the loss before it can promote the copy.
     Result<Done> check_relay_log(ServerStatus const& status) {
+        if (identity_.ends_with_process && was_written_locally(status)) return end_changed_replica();
         std::uint64_t const received = log_position(later_of(status.stored(), status.received)).offset;
         bool const went_back = std::exchange(run_.most_received, received) > received;
         std::string cause;
         if (!status.apply_error.empty()) {
             cause = fmt::format("the replica cannot apply a transaction ({}); see {}", status.apply_error, error_log());
             count_setback(status, cause);
-        } else if (status.connected && has_server(status.logged, status.server_id)) {
-            cause = "an administrator has written to the replica";
         } else if (went_back || (!status.can_apply_backlog() && received > log_position(status.stored()).offset)) {
             cause = "replication was stopped by something other than clusterd, which discards the relay log";
         }
@@ -405,7 +555,7 @@ private:
         }
         if (!status) return status.failure();
         if (auto reset = control_.reset_replication(deadline); !reset) return reset;
-        return identity_.ends_with_process ? store({identity_.id, false}) : Done{};
+        return identity_.ends_with_process ? store_id(identity_.id, false) : Done{};
     }
 
     // A failure of replication may be temporary, as on a full disk. Only one that repeats at the same place calls for a rebuild.
@@ -420,14 +570,17 @@ private:
         Session primary;
         if (auto const opened = primary.open(login); !opened) return opened.failure();
         auto row = primary.first_row(
-            "SELECT @@read_only + 0 AS read_only, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, ''), "
+            "SELECT @@read_only AS read_only, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, ''), "
             "NULLIF(@@gtid_slave_pos, '')) AS known",
             deadline);
         if (!row) return row.failure();
-        if (number_in(*row, "read_only") != 0) return Error{"the server is read-only"};
+        auto const read_only = parse_read_only((*row)["read_only"]);
+        if (!read_only) return read_only.failure();
+        if (*read_only) return Error{"the server is read-only"};
         auto const known = parse_gtids((*row)["known"]);
         if (!known) return known.failure();
         if (position.empty()) return std::string("this copy has never been a replica of the primary");
+        if (identity_.origin != Origin::own) return std::string("this copy has changes that are not in its binary log");
         if (!includes(*known, position)) return std::string("this copy has transactions that the primary does not have");
         return setbacks_ >= failures_before_rebuild && setback_position_ == position ? setback_cause_ : "";
     }
@@ -435,19 +588,23 @@ private:
     Settings const settings_;
     DriverContext const context_;
     DataDirectory const directory_;
+    Provenance const provenance_;
     ServerProcess process_;
     Control control_;
     ReplicaWatch replica_;
     std::unique_ptr<DataJob> job_;
+    ChannelKeys const keys_;
+    std::unique_ptr<BackupSender> sender_;
 
     bool adopted_ = false;
     ServerOptions options_;
     CopyIdentity identity_;
-    bool distrusted_ = false;
-    bool has_accounts_ = false;
+    bool distrusted_ = false;  // The copy is foreign, but that could not be stored.
     Run run_;
     std::string problem_;  // The last failure, for the status.
     std::string rebuild_failure_;
+    std::string backup_failure_;
+    int failed_backups_ = 0;
     int failed_starts_ = 0;
     Instant offers_rebuild_until_ = long_ago;
     int setbacks_ = 0;

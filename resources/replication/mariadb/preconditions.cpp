@@ -93,13 +93,16 @@ int server_on_data(Settings const& settings) {
 }
 
 Result<Done> claim_endpoints(Settings const& settings) {
-    std::string const remedy = "; if it is the packaged service, run: systemctl disable --now mariadb";
-    if (holder_of_data_lock(settings.data)) return Error{"another server is running on the data in " + settings.data + remedy};
+    if (holder_of_data_lock(settings.data))
+        return Error{"another program is using the data in " + settings.data +
+                     "; if it is a server with the right data, adopt it with: " + "clusterctl copy use " + settings.resource +
+                     " --node " + settings.replication.node};
+    std::string const remedy = "; stop that server, or change the attribute ";
     Session other;
     if (other.open(settings.local_login()) || !other.nobody_listens())
-        return Error{"another server is listening on " + settings.socket + remedy};
+        return Error{"another server is listening on " + settings.socket + remedy + "'socket'"};
     if (settings.listen == "*" && port_is_taken(settings.port))
-        return Error{"another server is listening on port " + std::to_string(settings.port) + remedy};
+        return Error{"another server is listening on port " + std::to_string(settings.port) + remedy + "'port'"};
     return create_socket_directory(settings);
 }
 

@@ -18,7 +18,7 @@ constexpr int cancellation_poll_ms = 50;
 
 // The server's global settings must not change the meaning of clusterd's statements.
 constexpr char const* session_settings =
-    "SET sql_mode = '', autocommit = 1, max_statement_time = 0, sql_select_limit = DEFAULT, tx_read_only = 0, wait_timeout = 28800";
+    "SET sql_mode = '', autocommit = 1, max_statement_time = 0, sql_select_limit = DEFAULT, wait_timeout = 28800";
 
 }  // namespace
 
@@ -57,7 +57,8 @@ Result<Done> Session::open(Login const& login) {
         close();
         return error;
     }
-    auto prepared = run({session_settings}, boot_now() + std::chrono::seconds(silence_limit_seconds));
+    auto prepared =
+        run({session_settings, "SET SESSION TRANSACTION READ WRITE"}, boot_now() + std::chrono::seconds(silence_limit_seconds));
     if (!prepared) close();
     return prepared;
 }
@@ -104,6 +105,10 @@ bool Session::nobody_listens() const {
     return error_number_ == CR_CONNECTION_ERROR;
 }
 
+bool Session::server_is_silent() const {
+    return error_number_ == CR_SERVER_LOST;
+}
+
 bool Session::access_denied() const {
     return error_number_ == ER_ACCESS_DENIED_ERROR || error_number_ == ER_ACCESS_DENIED_NO_PASSWORD_ERROR;
 }
@@ -115,7 +120,7 @@ bool Session::lock_timed_out() const {
 bool Session::wait_for_response(Instant deadline) const {
     pollfd socket{client_library()->socket(connection_), POLLIN, 0};
     while (poll(&socket, 1, std::min(ms_left(deadline), cancellation_poll_ms)) <= 0)
-        if (ms_left(deadline) == 0 || (cancelled_ != nullptr && *cancelled_)) return false;
+        if (ms_left(deadline) == 0 || (cancelled_ && cancelled_())) return false;
     return true;
 }
 

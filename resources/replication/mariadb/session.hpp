@@ -5,6 +5,7 @@
 #include "clusterd/core/model/time.hpp"
 
 #include <atomic>
+#include <functional>
 #include <map>
 #include <string_view>
 #include <vector>
@@ -27,14 +28,15 @@ struct Login {
 
 // A string literal for SQL.
 std::string literal(std::string_view text);
-// Returns 0 for a column that is missing or is not a number.
+// Returns 0 for a column that is missing or is not a number. Use parse_number() where 0 would be a valid answer.
 std::uint64_t number_in(Row const& row, std::string const& column);
 
 class Session {
 public:
     Session() = default;
     // A statement stops waiting for its response when `cancelled` becomes true.
-    explicit Session(std::atomic<bool> const& cancelled) : cancelled_(&cancelled) {}
+    explicit Session(std::atomic<bool> const& cancelled) : cancelled_([&cancelled] { return cancelled.load(); }) {}
+    explicit Session(std::function<bool()> cancelled) : cancelled_(std::move(cancelled)) {}
     Session(Session const&) = delete;
     Session& operator=(Session const&) = delete;
     ~Session() { close(); }
@@ -53,6 +55,7 @@ public:
 
     // These describe the most recent failure.
     bool nobody_listens() const;
+    bool server_is_silent() const;
     bool access_denied() const;
     bool lock_timed_out() const;
 
@@ -61,7 +64,7 @@ private:
     Error last_error();
 
     st_mysql* connection_ = nullptr;
-    std::atomic<bool> const* cancelled_ = nullptr;
+    std::function<bool()> cancelled_;
     unsigned error_number_ = 0;
 };
 

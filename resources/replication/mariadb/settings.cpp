@@ -4,8 +4,10 @@
 #include "clusterd/platform/os/secret_file.hpp"
 #include "config/attributes.hpp"
 
+#include <strings.h>
 #include <unistd.h>
 #include <algorithm>
+#include <cstdlib>
 #include <sstream>
 
 namespace clusterd::mariadb {
@@ -43,7 +45,9 @@ constexpr std::array fixed_options{
 Result<std::string> find_program(std::string const& name) {
     for (char const* const directory : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/usr/libexec/"})
         if (access((directory + name).c_str(), X_OK) == 0) return directory + name;
-    return Error{"the program " + name + " is not installed; install the package mariadb-server"};
+    bool const for_backups = name == backup_program || name == "mbstream";
+    return Error{"the program " + name + " is not installed; install the package " +
+                 (for_backups ? backup_program : "mariadb-server")};
 }
 
 Settings::Settings(ResourceSpec const& spec) : resource(spec.name), replication(replication_settings(spec)) {
@@ -56,6 +60,8 @@ Settings::Settings(ResourceSpec const& spec) : resource(spec.name), replication(
     user = given.text("user");
     password_file = given.text("password-file");
     port = given.number("port", 0);
+    if (char const* const state = std::getenv("CLUSTERD_STATE_DIR"))
+        serial_file = std::string(state) + "/mariadb-" + resource + ".seal";
 }
 
 Result<std::string> Settings::password() const {
@@ -112,6 +118,19 @@ Result<std::vector<std::string>> Settings::server_command(std::string const& dir
                                "--server-id=" + std::to_string(draw_server_id()), "--log-bin=" + log_name,
                                "--log-bin-index=" + log_name + ".index", std::string("--ignore-db-dirs=") + work_directory_name});
     argv->insert(argv->end(), fixed_options.begin(), fixed_options.end());
+    return argv;
+}
+
+std::vector<std::string> Settings::adjustments(ServerOptions const& options) {
+    auto const value = [&](char const* name, char const* usual) { return options.contains(name) ? options.at(name) : usual; };
+    // The file ibtmp1 holds the seal (provenance.hpp).
+    std::vector<std::string> argv{"--innodb-temp-data-file-path=clusterd-" +
+                                  value("innodb-temp-data-file-path", "ibtmp1:12M:autoextend")};
+    // A replica that flushes each transaction separately falls behind a primary that flushes groups, which delays a promotion.
+    if (!options.contains("slave-parallel-threads") && !options.contains("slave-parallel-workers"))
+        argv.insert(argv.end(), {"--slave-parallel-threads=8", "--slave-parallel-mode=conservative"});
+    // A statement that calls a function such as UUID() would give each copy another value.
+    if (strcasecmp(value("binlog-format", "").c_str(), "statement") == 0) argv.emplace_back("--binlog-format=MIXED");
     return argv;
 }
 

@@ -8,6 +8,7 @@ namespace clusterd::mariadb {
 
 inline constexpr char const* replication_account = "clusterd_replication";
 inline constexpr char const* binary_log_name = "clusterd-bin";
+inline constexpr char const* backup_program = "mariadb-backup";
 inline constexpr char const* work_directory_name = ".clusterd";
 
 // Returns the path of one of MariaDB's programs.
@@ -29,6 +30,8 @@ struct Settings {
     Result<ServerOptions> server_options() const;
     // Starts a read-only server that follows nobody. The caller adds the options for the network and the error log.
     Result<std::vector<std::string>> server_command(std::string const& directory) const;
+    // The further options of the real server, which depend on its configuration files.
+    static std::vector<std::string> adjustments(ServerOptions const& options);
     // A random server id. The two nodes draw from different halves of the range.
     std::uint32_t draw_server_id() const;
 
@@ -39,6 +42,7 @@ struct Settings {
     std::string listen;
     std::string user;
     std::string password_file;
+    std::string serial_file;  // For Provenance, in clusterd's state directory.
     int port = 0;
     ReplicationSettings replication;
 };

@@ -3,6 +3,7 @@ import signal
 
 from replication import Pair, run_faults
 from replication.mariadb_adapter import DebianAdapter, MariadbAdapter, RecipeAdapter
+from replication.mariadb_samples import ROW, SAMPLES, expect_equal_samples, expect_verdict
 from runner import scenario
 from tools import end_process
 
@@ -31,7 +32,7 @@ def start_with_existing_data(pair, node):
     node.run(["install", "-d", "-o", "mysql", "/run/mysqld"])
     node.background("/usr/sbin/mariadbd --user=mysql", "mariadb.log")
     pair.wait("the standalone server", lambda: pair.adapter.sql(node, "SELECT 1"))
-    pair.adapter.sql(node, STORED_OBJECTS + "SHUTDOWN;")
+    pair.adapter.sql(node, STORED_OBJECTS + SAMPLES + "SHUTDOWN;")
     pair.wait("the standalone server to exit", lambda: pair.server(node) is None)
     pair.start()
 
@@ -39,7 +40,8 @@ def start_with_existing_data(pair, node):
 @scenario(daemons=False, fresh=True)
 def mariadb_recipe(run):
     """The example file in Debian's layout: the existing data is copied to the other node, and survives a move, a kill -9 and a
-    power cut. The move needs no rebuild, and leaves no password in the general log."""
+    power cut. The move needs no rebuild, and leaves no password in the general log. The copies stay equal for every type, and a
+    difference in the last bit of a FLOAT is found and repaired."""
     with Pair(run, RecipeAdapter(), start=False) as pair:
         start_with_existing_data(pair, run.beta)
         first = pair.settle()
@@ -47,6 +49,9 @@ def mariadb_recipe(run):
             rows = pair.adapter.sql(node, "SELECT * FROM `odd name`.doubled ORDER BY BINARY title")
             run.expect(rows == "2\t00FF0D0A5C\tOLD\n2\t00FF0D0A5C\tnew", f"{node.name} has {rows!r}")
             run.expect(not was_rebuilt(pair, node, "debian-10.11.flag"), f"{node.name} has lost the package's flag file")
+        expect_equal_samples(pair)
+        expect_verdict(pair)
+        pair.adapter.sql(first, f"INSERT INTO samples.typed VALUES {ROW}")
         mark_data(pair, "before-move")
         for node in pair.nodes:
             pair.adapter.sql(node, "SET GLOBAL general_log_file = '/run/mysqld/general.log', GLOBAL general_log = ON")
@@ -64,6 +69,14 @@ def mariadb_recipe(run):
         third.power_on()
         pair.settle(pair.other(third).name)
         run.expect(not pair.counts["refusals"], "the cluster refused to promote")
+        run.expect(not pair.counts["discards"], "a crash made a copy foreign")
+        expect_equal_samples(pair)
+        expect_verdict(pair)
+        pair.adapter.sql(third, "SET sql_log_bin = 0; UPDATE samples.typed SET f = f + 0.125")
+        expect_verdict(pair, "`samples`.`typed`")
+        pair.wait("the copy to be preserved", lambda: pair.copy(third, pair.nodes[0])["kept"])
+        expect_equal_samples(pair)
+        expect_verdict(pair)
 
 
 def write_without_applying(pair, replica):

@@ -1,12 +1,15 @@
 // The parts of the MariaDB engine that need no server. The lab's scenarios (tests/lab/scenarios/mariadb.py) test the rest.
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/mariadb/backup_channel.hpp"
 #include "resources/replication/mariadb/data_directory.hpp"
 #include "resources/replication/mariadb/gtid.hpp"
+#include "resources/replication/mariadb/provenance.hpp"
 #include "resources/replication/mariadb/session.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <netinet/in.h>
 #include <pwd.h>
 #include <fstream>
 
@@ -45,13 +48,56 @@ TEST(MariadbSession, LiteralQuotesApostrophesAndBackslashes) {
     EXPECT_EQ(literal(R"(a'; \)"), R"('a''; \\')");
 }
 
+// The words are those that MariaDB documents for version 12.
+TEST(MariadbAnswers, ReadOnlyIsANumberOrAWord) {
+    for (char const* const text : {"0", "OFF"}) EXPECT_FALSE(*parse_read_only(text)) << text;
+    for (char const* const text : {"1", "ON", "NO_LOCK", "NO_LOCK_NO_ADMIN"}) EXPECT_TRUE(*parse_read_only(text)) << text;
+    for (char const* const text : {"", "2", "SOMETIMES"}) EXPECT_FALSE(parse_read_only(text)) << text;
+}
+
+TEST(MariadbAnswers, UntestedVersionGetsAWarning) {
+    EXPECT_EQ(version_warning("10.11.19-MariaDB-0+deb12u1-log"), "");
+    EXPECT_EQ(version_warning("11.8.3-MariaDB-0+deb13u1 from Debian-log"), "");
+    EXPECT_THAT(version_warning("12.0.2-MariaDB-log"), HasSubstr("has version 12.0"));
+    EXPECT_THAT(version_warning("10.6.21-17-MariaDB-enterprise"), HasSubstr("has version 10.6"));
+    EXPECT_THAT(version_warning("unknown"), HasSubstr("instead of a version"));
+}
+
+TEST(MariadbAnswers, BackupPositionNeedsAFileAndANumber) {
+    EXPECT_EQ(parse_binlog_info("bin.000001\t1587\t0-1-6\n")->offset, 1587U);
+    for (char const* const text : {"", "bin.000001", "\t4", "bin.000001\t4x"}) EXPECT_FALSE(parse_binlog_info(text)) << text;
+}
+
+TEST(MariadbChannel, OnlyTheAnnouncedSenderIsHeardAndAnEarlyEndIsAnError) {
+    UniqueFd const reservation(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    sockaddr_in address{AF_INET, 0, {htonl(INADDR_LOOPBACK)}, {}};
+    socklen_t size = sizeof address;
+    int const yes = 1;
+    ASSERT_EQ(bind(reservation.get(), reinterpret_cast<sockaddr*>(&address), size), 0);
+    ASSERT_EQ(setsockopt(reservation.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes), 0);
+    ASSERT_EQ(getsockname(reservation.get(), reinterpret_cast<sockaddr*>(&address), &size), 0);
+    ChannelRoute const route{"127.0.0.1", "127.0.0.1", ntohs(address.sin_port)};
+    ChannelKeys const replica;
+    ChannelKeys const primary;
+    BackupChannel receiver(route, [] { return false; });
+    ASSERT_TRUE(receiver.listen());
+    for (auto const& [keys, text] : {std::pair(ChannelKeys(), "wrong"), std::pair(primary, "right")}) {
+        BackupChannel sender(route, [] { return false; });
+        ASSERT_TRUE(sender.connect(keys, replica.public_text()) && sender.send(text));
+    }
+    ASSERT_TRUE(receiver.accept(replica, primary.public_text()));
+    EXPECT_EQ(receiver.receive()->bytes, "right");
+    EXPECT_THAT(receiver.receive().error(), HasSubstr("ended early"));
+}
+
 class MariadbData : public testing::Test {
 protected:
     static fs::path temporary_directory() {
         std::string name = fs::temp_directory_path() / "clusterd-test-XXXXXX";
         return mkdtemp(name.data());
     }
-    void TearDown() override { fs::remove_all(root); }
+    void SetUp() override { fs::create_directory(root); }
+    void TearDown() override { fs::remove_all(top); }
 
     void put(std::string const& name, std::string const& content) const {
         fs::create_directories((root / name).parent_path());
@@ -64,6 +110,7 @@ protected:
     void put_database(std::string const& place, std::string const& content) const {
         for (char const* const name : {"mysql/db.MAD", "shop/orders.ibd", "ibdata1", "clusterd-bin.000001"})
             put(place + name, content);
+        put(place + identity_file, "0 durable");
     }
     void expect_replaced() const {
         for (char const* const name : {"mysql/db.MAD", "shop/orders.ibd", "ibdata1"}) EXPECT_EQ(get(name), "new") << name;
@@ -71,27 +118,100 @@ protected:
         EXPECT_FALSE(directory.has_unfinished_work());
     }
 
-    fs::path const root = temporary_directory();
+    void put_sealed_database(Provenance::Moment moment) const {
+        put_database("", "old");
+        ASSERT_TRUE(provenance.seal({.id = 5}, moment));
+    }
+    bool looks_foreign() const {
+        CopyIdentity const found = *provenance.examine(false);
+        EXPECT_EQ(found.id != 5, found.origin == Origin::foreign);
+        EXPECT_EQ(provenance.examine(false)->id, found.id);
+        return found.origin == Origin::foreign;
+    }
+    void back_up() const { fs::copy(root, top / "backup", fs::copy_options::recursive); }
+    void restore() const {
+        fs::remove_all(root);
+        fs::rename(top / "backup", root);
+    }
+
+    fs::path const top = temporary_directory();
+    fs::path const root = top / "data";
+    Provenance const provenance{root, getpwuid(geteuid())->pw_name, top / "serial"};
     DataDirectory const directory{root, getpwuid(geteuid())->pw_name};
 };
 
-TEST_F(MariadbData, NewInstallationHasNoUserData) {
-    for (char const* const name : {"mysql/db.MAD", "sys/db.opt", "performance_schema/db.opt", "test/db.opt", "lost+found/1"})
-        put(name, "");
-    EXPECT_FALSE(directory.has_user_databases());
-    put("test/orders.frm", "");
-    EXPECT_TRUE(directory.has_user_databases());
+TEST_F(MariadbData, AnyUnknownFileIsContent) {
+    put("lost+found/1", "");
+    EXPECT_TRUE(directory.is_empty());
+    put("anything", "");
+    EXPECT_FALSE(directory.is_empty());
+}
+
+TEST_F(MariadbData, CrashKeepsTheSealAndAnotherServerBreaksIt) {
+    put_sealed_database(Provenance::Moment::in_use);
+    put("ibdata1", "written by our server");
+    EXPECT_FALSE(looks_foreign());
+    fs::remove(root / "ibtmp1");
+    EXPECT_TRUE(looks_foreign());
+}
+
+TEST_F(MariadbData, PackageUpgradeKeepsTheSealAndARestoredTableBreaksIt) {
+    put_sealed_database(Provenance::Moment::stopped);
+    for (auto const& entry : fs::recursive_directory_iterator(root))
+        ASSERT_EQ(chown(entry.path().c_str(), geteuid(), getegid()), 0);
+    put("debian-11.8.flag", "");
+    EXPECT_FALSE(looks_foreign());
+    put("shop/orders.ibd", "restored");
+    EXPECT_TRUE(looks_foreign());
+}
+
+TEST_F(MariadbData, RestoreWithOurFilesIsForeign) {
+    put_sealed_database(Provenance::Moment::in_use);
+    back_up();
+    restore();
+    EXPECT_TRUE(looks_foreign());
+}
+
+TEST_F(MariadbData, RolledBackSnapshotIsForeign) {
+    put_sealed_database(Provenance::Moment::in_use);
+    std::string const earlier = get("ibtmp1");
+    ASSERT_TRUE(provenance.seal({.id = 5}, Provenance::Moment::stopped));
+    put("ibtmp1", earlier);
+    EXPECT_TRUE(looks_foreign());
+}
+
+TEST_F(MariadbData, CopyOfVersion020IsOursUntilItIsRestored) {
+    put_database("", "old");
+    put(identity_file, "5 durable");
+    back_up();
+    EXPECT_FALSE(looks_foreign());
+    restore();
+    EXPECT_TRUE(looks_foreign());
+}
+
+TEST_F(MariadbData, UnparsableIdIsForeign) {
+    put_database("", "old");
+    put(identity_file, "5 dur");
+    EXPECT_TRUE(looks_foreign());
+}
+
+TEST_F(MariadbData, RestoreDuringAnInterruptedReplacementIsSetAside) {
+    put_sealed_database(Provenance::Moment::stopped);
+    put_database(".clusterd/complete/", "new");
+    fs::create_directory(root / ".clusterd/old");
+    ASSERT_TRUE(directory.recover());
+    EXPECT_EQ(get(fs::directory_iterator(root / ".clusterd")->path() / "shop/orders.ibd"), "old");
 }
 
 TEST_F(MariadbData, IdEndsWithTheSystemDatabase) {
     put_database("", "old");
-    ASSERT_TRUE(directory.store({INT64_MAX, true}));
-    EXPECT_TRUE(directory.identity().ends_with_process);
-    ASSERT_TRUE(directory.store({5, false}));
-    EXPECT_EQ(directory.identity().id, 5U);
-    EXPECT_FALSE(directory.identity().ends_with_process);
+    ASSERT_TRUE(provenance.store({INT64_MAX, true}));
+    EXPECT_TRUE(provenance.identity()->ends_with_process);
+    ASSERT_TRUE(provenance.store({5, false}));
+    EXPECT_EQ(provenance.identity()->id, 5U);
+    EXPECT_FALSE(provenance.identity()->ends_with_process);
     fs::remove_all(root / "mysql");
-    EXPECT_EQ(directory.identity().id, 0U);
+    EXPECT_EQ(provenance.identity()->id, 0U);
 }
 
 TEST_F(MariadbData, ForeignOrMissingDirectoryIsRefused) {
@@ -102,15 +222,13 @@ TEST_F(MariadbData, ForeignOrMissingDirectoryIsRefused) {
     EXPECT_THAT(DataDirectory(root, "no-such-user").check().error(), HasSubstr("does not exist"));
 }
 
-TEST_F(MariadbData, ReplacementDropsTheIdAndKeepsThePackagesFlag) {
+TEST_F(MariadbData, ReplacementKeepsThePackagesFlag) {
     put_database("", "old");
     put("debian-10.11.flag", "flag");
-    ASSERT_TRUE(directory.store({5, false}));
     ASSERT_TRUE(directory.begin_staging());
     put_database(".clusterd/new/", "new");
     ASSERT_TRUE(directory.commit_staging());
     expect_replaced();
-    EXPECT_EQ(directory.identity().id, 0U);
     EXPECT_EQ(get("debian-10.11.flag"), "flag");
 }
 
@@ -128,7 +246,7 @@ TEST_F(MariadbData, ReplacementContinuesWhileOldDataMovesOut) {
     put_database(".clusterd/complete/", "new");
     fs::rename(root / ".clusterd/old/ibdata1", root / "ibdata1");
     EXPECT_TRUE(directory.check());
-    EXPECT_TRUE(directory.has_user_databases());
+    EXPECT_FALSE(directory.is_empty());
     ASSERT_TRUE(directory.recover());
     expect_replaced();
 }

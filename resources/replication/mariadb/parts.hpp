@@ -1,0 +1,32 @@
+// The parts of a MariaDB copy that `clusterctl copy verify` compares, and their digests. The server hashes the rows itself.
+#pragma once
+
+#include "resources/replication/mariadb/session.hpp"
+
+#include <set>
+
+namespace clusterd::mariadb {
+
+// Views and sequences count as tables. Accounts, routines and events are rows of tables in the database `mysql`.
+struct Part {
+    std::string database;
+    std::string table;  // It is empty for the database itself.
+
+    std::string sql_name() const;
+    std::string label() const { return (table.empty() ? "database " : "table ") + sql_name(); }
+    auto operator<=>(Part const&) const = default;
+};
+
+struct PartDefinition {
+    std::string digest;        // It is empty if the part does not exist.
+    std::string rows_query;    // It is empty if the part stores no rows.
+    bool in_snapshot = false;  // A consistent snapshot covers the rows.
+};
+
+Result<std::set<Part>> list_parts(Session& session);
+// Within a transaction, a table keeps this definition until the transaction ends.
+Result<PartDefinition> define_part(Session& session, Part const& part);
+// Covers the definition and the rows, whatever their order.
+Result<std::string> digest_part(Session& session, PartDefinition const& definition);
+
+}  // namespace clusterd::mariadb
