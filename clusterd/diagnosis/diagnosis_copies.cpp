@@ -90,6 +90,8 @@ private:
             message += "Its writes are not replicated.";
         } else {
             message += "It may be in production, so clusterd leaves it running and promotes nothing.";
+            if (CopyState const& state = replication_.copies[at(node)].state; state.cannot_start)
+                message += " Fix this first: " + state.message;
             next = fmt::format("If {1} has the right data, restart the database under clusterd: clusterctl copy use {0} --node {1}",
                                resource_, name(node));
         }

@@ -1,5 +1,7 @@
 #include "clusterd/core/placement/timeline.hpp"
 
+#include "clusterd/core/model/copy_orders.hpp"
+#include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
 #include "clusterd/core/placement/planner.hpp"
@@ -55,6 +57,14 @@ bool done_without(GroupSpec const& g, ResourceSpec const& resource, Report const
     });
 }
 
+// A node that stops would otherwise wait for a start that needs an operator.
+bool leaves_before_choice_of_copy(GroupSpec const& g, Decision const& acting, NodeIndex from, Report const* report) {
+    ResourceSpec const* const replicated = report && report->leaving ? replicated_resource(g) : nullptr;
+    if (!replicated) return false;
+    auto const record = acting.copies.find(replicated->name);
+    return record == acting.copies.end() || CopyOrders::read(record->second.properties).undecided[at(from)];
+}
+
 }  // namespace
 
 bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision const& acting, std::array<Report const*, 2> const& reports, Open& o) {
@@ -83,6 +93,7 @@ bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision
         phase("decide", o.mark);
     }
     if (d->second.owner != o.to && d->second.draining_to != o.to) return true;  // already on its way elsewhere
+    if (leaves_before_choice_of_copy(*g, acting, o.from, reports[at(o.from)])) return o.called_off = true;
     if (!r) return false;
     bool all = true;
     auto const down = with_dependents(*g, d->second.held_offline);

@@ -117,6 +117,15 @@ TEST(ForeignData, AServerInProductionRunsUntilItIsAdopted) {
     }
 }
 
+TEST(ForeignData, ANodeStopsPromptlyWhileItsServerAwaitsAdoption) {
+    ReplicatedPair pair(replicated_config({}, false));
+    pair.server(alpha).foreign_server = true;
+    pair.start();
+    pair.run(10 * second);
+    pair.cluster.leave(alpha);
+    EXPECT_TRUE(pair.run_until([&] { return !pair.cluster.machine(alpha).node; }, 10 * second));
+}
+
 TEST(CopyCommands, AReplicaThatDiffersIsNotCurrentUntilItIsRebuilt) {
     for (ReplicationMode const mode : {ReplicationMode::sync, ReplicationMode::strict}) {
         SyncedPair pair({.mode = mode});

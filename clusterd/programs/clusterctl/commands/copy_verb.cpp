@@ -34,6 +34,11 @@ std::string use_warning(Status const& status, std::string const& resource, NodeI
     std::string const& peer = status.nodes[at(other(node))].name;
     CopyRole const role = replication.copies[at(node)].state.role;
     if (role == CopyRole::unknown || role == CopyRole::rebuilding) refuse_copy_command(reasons::copy_is_not_usable(resource, name));
+    if (CopyState const& state = replication.copies[at(node)].state;
+        !replication.last_primary && state.foreign_server && state.cannot_start)
+        throw Stop{exit_refused,
+                   fmt::format("refused: the server on {} keeps running, because clusterd could not start it again: {}", name,
+                               printable(state.message))};
     std::string text = fmt::format("The copy of {} on {} will be the primary. {} Any data on {} is preserved until you discard it.",
                                    resource, name, copy_text(status, resource).loss_on(node), peer);
     if (primary_of(replication) == other(node))
