@@ -131,7 +131,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(clusterd-witness clusterd/programs/witness libexec/clusterd witness PkgConfig::SYSTEMD)   # only `clusterctl witness` starts it
   room(sentinel clusterd/programs/sentinel diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
-  room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
+  room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
   if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)

@@ -100,8 +100,8 @@ TypeInfo redis_type() {
         server_port_attribute("6379"),
         {.name = "config",
          .kind = AttributeKind::path,
-         .description = "a Redis configuration file, such as /etc/redis/redis.conf; clusterd overrides the settings for "
-                        "addresses, the data directory and replication"},
+         .description = "the server's configuration file; by default the one in /etc/redis or /etc/valkey whose 'dir' is the "
+                        "data directory"},
         password_file_attribute(),
         {.name = "program",
          .kind = AttributeKind::text,

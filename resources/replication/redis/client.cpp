@@ -12,18 +12,18 @@ namespace {
 constexpr std::size_t longest_response = 1U << 20;
 constexpr std::size_t longest_quoted_error = 200;
 
-std::string request_for(Command const& command) {
-    std::string request = fmt::format("*{}\r\n", command.size());
-    for (std::string const& word : command) request += fmt::format("${}\r\n{}\r\n", word.size(), word);
-    return request;
-}
-
 // The server runs a long script, and accepts commands again afterwards.
 bool is_busy(Result<RedisReply> const& reply) {
     return reply && reply->error && reply->text.starts_with("BUSY ");
 }
 
 }  // namespace
+
+std::string request_for(Command const& command) {
+    std::string request = fmt::format("*{}\r\n", command.size());
+    for (std::string const& word : command) request += fmt::format("${}\r\n{}\r\n", word.size(), word);
+    return request;
+}
 
 Error Client::drop(std::string const& problem) {
     close();
@@ -63,11 +63,13 @@ Result<Done> Client::open(Instant deadline) {
     auto const login = exchange(request_for(password->empty() ? Command{"ROLE"} : Command{"AUTH", "default", *password}), deadline);
     if (!login) return login.failure();
     if (!login->error) return Done{};
+    if (login->text.starts_with("ERR max number of clients")) trouble_ = Trouble::too_many_clients;
     // Other errors are not quoted, because Redis repeats the arguments of a command that it does not know.
     if (!login->text.starts_with("NOAUTH") && !login->text.starts_with("WRONGPASS"))
         return drop("does not accept a new client; the server may be busy with a script, or may have reached maxclients");
     trouble_ = Trouble::login_refused;
     if (password->empty()) return drop("requires a password; add the attribute 'password-file'");
+    if (settings_.password_file.empty()) return drop("rejects this node's 'requirepass'; use the same password on both nodes");
     return drop("rejects the password in " + settings_.password_file +
                 "; the file must be the same on both nodes, and must have the password of the Redis user 'default'");
 }
@@ -89,6 +91,11 @@ Result<RedisReply> Client::ask(Command const& command, Instant deadline) {
     }
 }
 
+Result<RedisReply> Client::ask_once(Command const& command, Instant deadline) {
+    if (auto const opened = open(deadline); !opened) return opened.failure();
+    return exchange(request_for(command), deadline);
+}
+
 Result<Done> Client::run(Command const& command, Instant deadline) {
     auto const reply = ask(command, deadline);
     if (!reply) return reply.failure();
@@ -99,7 +106,7 @@ Result<Info> Client::info(Instant deadline) {
     auto const reply = ask({"INFO", "server", "memory", "persistence", "stats", "replication", "keyspace"}, deadline);
     if (!reply) return reply.failure();
     Info info(reply->text);
-    if (info.text("role").empty()) return drop("does not report its role");
+    if (!info.is_understood()) return drop("answers INFO in an unknown form; use a tested version");
     return info;
 }
 

@@ -16,15 +16,18 @@
 namespace clusterd::redis {
 
 using Command = std::vector<std::string>;
+std::string request_for(Command const& command);
 
 class Client {
 public:
-    enum class Trouble : std::uint8_t { unreachable, login_refused, other };
+    enum class Trouble : std::uint8_t { unreachable, login_refused, too_many_clients, other };
 
     Client(Settings const& settings, std::string const& address) : settings_(settings), server_(endpoint(address, settings.port)) {}
 
     // An error reply is a failure. If the server has closed an idle connection, the command is sent again on a new one.
     Result<RedisReply> ask(Command const& command, Instant deadline);
+    // An error reply is returned like any other.
+    Result<RedisReply> ask_once(Command const& command, Instant deadline);
     Result<Done> run(Command const& command, Instant deadline);
     Result<Info> info(Instant deadline);
     Result<std::string> setting(std::string const& name, Instant deadline);

@@ -3,6 +3,9 @@
 // Cluster mode has no REPLICAOF, and a server resumes the role that its node table records. So clusterd writes a new table before
 // each start. The table lists all servers of both nodes, gives no slots to any, and makes this server a replica of its peer. The
 // server learns the real state from the others, through the cluster bus.
+//
+// If Redis 8 sees its primary turn into its own replica, it calls itself a primary in the table but goes on replicating. It then
+// refuses every change of its role. So the table lists the peer as a replica from the start.
 #include "resources/replication/redis/roles.hpp"
 
 #include <fmt/format.h>
@@ -50,6 +53,12 @@ cluster-require-full-coverage no
 
     bool needs_detach(Info const& /*replica*/) const override { return false; }
 
+    bool is_stuck(Instant deadline) override {
+        auto const nodes = server_.ask({"CLUSTER", "NODES"}, deadline);
+        auto const info = server_.info(deadline);
+        return nodes && info && !info->is_primary() && own_line(nodes->text).find("myself,master") != std::string::npos;
+    }
+
     // The takeover needs no votes. It brings the slots along only if this server still believes that the peer has them.
     Result<Done> promote(Instant deadline) override {
         if (auto const taken = server_.run({"CLUSTER", "FAILOVER", "TAKEOVER"}, deadline); !taken) return taken.failure();
@@ -62,6 +71,8 @@ cluster-require-full-coverage no
     }
 
     Result<Done> end_writes(Instant deadline) override {
+        // A comparison of the copies could otherwise end the pause.
+        if (auto const closed = server_.run({"CLIENT", "KILL", "TYPE", "normal"}, deadline); !closed) return closed.failure();
         return server_.run({"CLIENT", "PAUSE", longest_pause_ms, "WRITE"}, deadline);
     }
 
@@ -95,10 +106,11 @@ private:
         std::string table;
         for (int const port : settings_.cluster_ports) {
             for (bool const on_this_node : {true, false}) {
-                bool const is_myself = on_this_node && port == settings_.port;
+                std::string role = "master -";
+                if (port == settings_.port) role = on_this_node ? "myself,slave " + node_id(false, port) : "slave -";
                 std::string const& address = on_this_node ? settings_.replication.own_address : settings_.replication.peer_address;
                 table += fmt::format("{} {}:{}@{} {} 0 0 0 connected\n", node_id(on_this_node, port), address, port,
-                                     port + redis_bus_port_offset, is_myself ? "myself,slave " + node_id(false, port) : "master -");
+                                     port + redis_bus_port_offset, role);
             }
         }
         return table + fmt::format("vars currentEpoch {} lastVoteEpoch 0\n", last_epoch(directory));

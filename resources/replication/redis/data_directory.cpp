@@ -117,7 +117,20 @@ Result<Done> DataDirectory::write_for_server(std::string const& name, std::strin
     return os::replace_file_in(directory->get(), settings_.data, name, content, {.sync = hand_over});
 }
 
+Result<Done> DataDirectory::write_with(std::string const& name, std::function<int(int)> const& fill) const {
+    auto const directory = open();
+    if (!directory) return directory.failure();
+    return os::replace_file_in(directory->get(), settings_.data, name, "", {.mode = 0644, .sync = fill});
+}
+
+void DataDirectory::write_unsynced(std::string const& name, std::string const& content) const {
+    if (auto const directory = open()) unlinkat(directory->get(), name.c_str(), 0);
+    (void)os::write_all(open_file(name, O_WRONLY | O_CREAT | O_EXCL).get(), content);
+}
+
 bool DataDirectory::has_data_files() const {
+    std::error_code error;
+    if (std::filesystem::is_empty(settings_.data, error) || error) return error && error != std::errc::no_such_file_or_directory;
     auto const may_have_data = [](std::filesystem::path const& entry) {
         std::string const name = entry.filename();
         return name == old_data_directory || (!name.starts_with("clusterd") && name != "lost+found");
@@ -146,10 +159,13 @@ Result<Done> DataDirectory::record_clean_stop(CleanStop stop) const {
 }
 
 Result<Done> DataDirectory::forget_clean_stop() const {
+    return remove(clean_stop_file);
+}
+
+Result<Done> DataDirectory::remove(std::string const& name) const {
     auto const directory = open();
     if (!directory) return directory.failure();
-    if (unlinkat(directory->get(), clean_stop_file, 0) != 0 && errno != ENOENT)
-        return file_failure("remove", path(clean_stop_file));
+    if (unlinkat(directory->get(), name.c_str(), 0) != 0 && errno != ENOENT) return file_failure("remove", path(name));
     if (fsync(directory->get()) != 0) return file_failure("sync the directory", settings_.data);
     return Done{};
 }
@@ -205,8 +221,20 @@ void DataDirectory::discard_old_data() const {
 }
 
 void DataDirectory::archive_old_data() const {
-    if (auto const directory = open())
-        (void)rename_within(*directory, old_data_directory, fmt::format("{}-{}", old_data_directory, std::time(nullptr)));
+    auto const directory = open();
+    if (!directory) return;
+    std::time_t time = std::time(nullptr);
+    while (!rename_within(*directory, old_data_directory, fmt::format("{}-{}", old_data_directory, time)) &&
+           (errno == ENOTEMPTY || errno == EEXIST))
+        ++time;
+}
+
+Result<Done> DataDirectory::archive_files(std::string const& snapshot, std::string const& aof_directory) const {
+    archive_old_data();
+    if (has_old_data()) return Error{"cannot rename " + path(old_data_directory) + "; move it elsewhere"};
+    Result<Done> kept = keep_old_data(snapshot, aof_directory);
+    archive_old_data();
+    return kept;
 }
 
 }  // namespace clusterd::redis

@@ -8,9 +8,10 @@
 #include "resources/replication/redis/records.hpp"
 #include "resources/replication/redis/settings.hpp"
 
+#include <functional>
+
 namespace clusterd::redis {
 
-inline constexpr char const* configuration_file = "clusterd.conf";
 inline constexpr char const* clean_stop_file = "clusterd.stopped";
 inline constexpr char const* output_file = "clusterd-server.log";
 inline constexpr char const* old_data_directory = "clusterd-old";
@@ -24,9 +25,14 @@ public:
     [[nodiscard]] UniqueFd open_file(std::string const& name, int flags) const;
     // Only the server's user can read the file. If the content is unchanged, this also succeeds on a full disk.
     Result<Done> write_for_server(std::string const& name, std::string const& content) const;
+    // Replaces a file atomically. `fill` writes and syncs the new file, and returns 0 if it succeeds.
+    Result<Done> write_with(std::string const& name, std::function<int(int)> const& fill) const;
+    // After a failure or a power cut, the file may be missing or empty.
+    void write_unsynced(std::string const& name, std::string const& content) const;
+    Result<Done> remove(std::string const& name) const;
     // A file that cannot be read, or is longer than `limit`, counts as empty.
     [[nodiscard]] std::string read(std::string const& name, std::size_t limit) const;
-    // Whether there are files that Redis may load.
+    // Whether there is anything but clusterd's own records, or the directory cannot be read.
     [[nodiscard]] bool has_data_files() const;
 
     // After a power cut, the newest append-only file can end in zeros that were never written. Redis repairs a file that is cut
@@ -47,6 +53,8 @@ public:
     void discard_old_data() const;
     // Gives the old data a name with the time, so that it is not taken for the backup of a later rebuild.
     void archive_old_data() const;
+    // Keeps the present files under such a name.
+    Result<Done> archive_files(std::string const& snapshot, std::string const& aof_directory) const;
 
 private:
     Result<UniqueFd> open() const;

@@ -26,6 +26,7 @@ Info::Info(std::string_view response) {
     std::istringstream lines{std::string(response)};
     for (std::string line; std::getline(lines, line);) {
         if (line.ends_with('\r')) line.pop_back();
+        if (line == "# Keyspace") lists_databases_ = true;
         std::size_t const colon = line.find(':');
         if (colon != std::string::npos) fields_[line.substr(0, colon)] = line.substr(colon + 1);
     }
@@ -45,6 +46,30 @@ std::uint64_t Info::keys() const {
     for (auto const& [field, value] : fields_)
         if (field.starts_with("db")) sum += number_or_zero(value_in(value, "keys"));
     return sum;
+}
+
+std::set<std::string> Info::databases() const {
+    std::set<std::string> numbers;
+    for (auto const& [field, value] : fields_)
+        if (field.starts_with("db") && value_in(value, "keys") != "0") numbers.insert(field.substr(2));
+    return numbers;
+}
+
+bool Info::is_understood() const {
+    auto const is_number = [this](char const* field) { return std::to_string(number(field)) == text(field); };
+    return (is_primary() || text("role") == "slave") && !text("master_replid").empty() && is_number("master_repl_offset") &&
+           is_number("loading") && is_number("sync_full") && lists_databases_;
+}
+
+// Valkey also reports the version of Redis from which it descends.
+std::string Info::version_warning() const {
+    bool const is_valkey = fields_.contains("valkey_version");
+    std::string const version = text(is_valkey ? "valkey_version" : "redis_version");
+    std::uint64_t const major = number_or_zero(version);
+    if (is_valkey ? major == 9 : major == 7 || major == 8) return {};
+    return (is_valkey ? "Valkey " : "Redis ") + version.substr(0, 20) +
+           " has not been tested with this version of clusterd. Use Redis 7 or 8 or Valkey 9, or test a failover before you rely "
+           "on it.";
 }
 
 bool Info::aof_is_busy() const {

@@ -5,6 +5,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -24,7 +25,13 @@ public:
     [[nodiscard]] bool is_in_full_sync() const { return number("master_sync_in_progress") != 0 || is_loading(); }
     [[nodiscard]] LogPosition position() const { return {text("master_replid"), number("master_repl_offset")}; }
     [[nodiscard]] std::uint64_t keys() const;
-    [[nodiscard]] bool has_data() const { return keys() != 0 || number("number_of_functions") != 0; }
+    // The numbers of the databases that have keys.
+    [[nodiscard]] std::set<std::string> databases() const;
+    [[nodiscard]] bool has_data() const { return !databases().empty() || text("number_of_functions") != "0"; }
+    // Whether the role, the position and the list of databases are there, in the form that we know.
+    [[nodiscard]] bool is_understood() const;
+    // It is empty for a tested version.
+    [[nodiscard]] std::string version_warning() const;
 
     // The append-only file is being rewritten, or lacks commands that are still in memory.
     [[nodiscard]] bool aof_is_busy() const;
@@ -38,6 +45,7 @@ public:
 
 private:
     std::map<std::string, std::string> fields_;
+    bool lists_databases_ = false;
 };
 
 }  // namespace clusterd::redis

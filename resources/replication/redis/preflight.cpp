@@ -18,8 +18,6 @@
 namespace clusterd::redis {
 namespace {
 
-constexpr char const* disable_unit = "if that is the package's own service, run: systemctl disable --now redis-server";
-
 std::optional<Obstacle> directory_obstacle(Settings const& settings, Account const& account) {
     std::string const owner = settings.user.empty() ? std::to_string(account.user) : settings.user;
     struct stat directory{};
@@ -83,14 +81,18 @@ int server_in_place_of(Settings const& settings) {
     return 0;
 }
 
+bool directory_is_in_use(Settings const& settings) {
+    return !servers_working_in(settings.data).empty();
+}
+
 std::optional<Obstacle> rival_obstacle(Settings const& settings) {
     if (std::vector<int> const servers = servers_working_in(settings.data); !servers.empty())
         return Obstacle{fmt::format("another Redis server (process {}) uses the data directory {}", servers.front(), settings.data),
-                        fmt::format("stop that server; {}", disable_unit)};
+                        "stop that server, or give each server a directory of its own"};
     Endpoint const own_port = endpoint("127.0.0.1", settings.port);
     if (Connection(own_port).open(boot_now() + std::chrono::seconds(1)).result == Health::ok)
         return Obstacle{fmt::format("another program is listening on port {}", settings.port),
-                        fmt::format("choose another port, or stop that program; {}", disable_unit)};
+                        "choose another port, or stop that program"};
     return std::nullopt;
 }
 

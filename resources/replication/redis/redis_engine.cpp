@@ -1,5 +1,7 @@
 // The engine and the readiness check of <redis>.
 #include "resources/common/readiness_check.hpp"
+#include "resources/replication/redis/checkup.hpp"
+#include "resources/replication/redis/copy_comparison.hpp"
 #include "resources/replication/redis/preflight.hpp"
 #include "resources/replication/redis/replica_link.hpp"
 #include "resources/replication/replicated_driver.hpp"
@@ -46,9 +48,19 @@ public:
         auto const status = instance_.process.status();
         if (!status) return status.failure();
         if (status->pid != 0) return link_.rejoin(deadline);
-        link_.reset();
         // A healthy server may have died since the core asked for its rebuild.
-        return server_.look_while_stopped(status->end).needs_rebuild ? server_.start_without_data() : Done{};
+        CopyState const state = server_.look_while_stopped(status->end);
+        return state.needs_rebuild && !state.foreign ? start_empty() : Done{};
+    }
+
+    // Only a server that has lost its position is certain to get a full transfer. The stop saves the old data if it can.
+    Result<Done> replace(Instant deadline) override {
+        if (!stop(deadline)) {
+            if (auto const killed = server_.kill(deadline); !killed) return killed.failure();
+        }
+        std::optional<CleanStop> const saved = instance_.directory.clean_stop();
+        if (!saved || saved->has_data) instance_.directory.archive_old_data();
+        return start_empty();
     }
 
     Result<Done> promote(bool /*waiting*/, Instant deadline) override {
@@ -59,6 +71,9 @@ public:
             return Error{"Redis is not running as a replica"};
         link_.reset();
         instance_.directory.archive_old_data();
+        Result<Done> promoted = instance_.roles->promote(deadline);
+        if (promoted || !instance_.roles->is_stuck(deadline)) return promoted;
+        if (auto const restarted = server_.restart(deadline); !restarted) return restarted.failure();
         return instance_.roles->promote(deadline);
     }
 
@@ -77,28 +92,47 @@ public:
 
     ForeignServer foreign_server() override { return {server_in_place_of(instance_.settings), SIGTERM}; }
 
-    // The copy will probably be rebuilt from the other one, and that server's writes exist nowhere else.
+    // With `save ""`, Redis would exit without saving.
+    Result<Done> before_foreign_stop(Instant deadline) override {
+        Client server(instance_.settings, "127.0.0.1");
+        auto const info = server.info(deadline);
+        bool const is_that_server = info && info->number("process_id") == static_cast<std::uint64_t>(foreign_server().pid);
+        if (is_that_server && server.run({"CONFIG", "SET", "shutdown-on-sigterm", "save"}, deadline)) return Done{};
+        // A server on data that clusterd manages must be stopped in any case.
+        if (file_stamp(instance_.directory, configuration_file)) return Done{};
+        auto const own = instance_.read_configuration();
+        if (own && !own->path.empty() && (own->is_on("appendonly") || !own->value("save", "default").empty())) return Done{};
+        return Error{"Redis may exit without saving its data, and clusterd cannot tell it to save; stop it with SHUTDOWN SAVE"};
+    }
+
     Result<std::string> after_foreign_server() override {
-        distrust_copy();
-        Settings const& settings = instance_.settings;
-        if (instance_.directory.has_old_data()) return std::string("The copy was being rebuilt, so that server's writes are lost");
-        auto const kept = instance_.directory.keep_old_data(settings.configured("dbfilename", "dump.rdb"),
-                                                            settings.configured("appenddirname", "appendonlydir"));
-        if (!kept) return kept.failure();
-        instance_.directory.archive_old_data();
-        return "Its writes are not replicated. The files that it saved are kept in " +
-               instance_.directory.path(old_data_directory) + "-TIME";
+        if (auto const marked = instance_.provenance.mark(); !marked) return marked.failure();
+        return "The data that it saved is preserved in " + instance_.settings.data;
     }
 
     void distrust_copy() override {
-        (void)instance_.directory.forget_clean_stop();
+        (void)instance_.provenance.mark();
         instance_.identity.renew();
     }
 
+    Result<Done> claim_copy() override { return instance_.provenance.clear_mark(); }
+
+    Result<DigestJob> digest_job() override { return make_digest_job(instance_.settings); }
+
 private:
+    Result<Done> start_empty() {
+        link_.reset();
+        link_.expect_transfer();
+        return server_.start_without_data();
+    }
+
     Result<CopyState> look_at_process(Instant deadline) {
         auto const status = instance_.process.status();
         if (!status) return status.failure();
+        if (status->pid == 0 || instance_.identity.phase() == Identity::Phase::starting) {
+            checkup_.reset();
+            last_seen_.reset();
+        }
         if (status->pid == 0) return server_.look_while_stopped(status->end);
         if (instance_.identity.phase() == Identity::Phase::starting) {
             Result<CopyState> state = server_.look_while_starting(status->pid, deadline);
@@ -109,8 +143,18 @@ private:
 
     Result<CopyState> look_while_running(Instant deadline) {
         auto const info = instance_.client.info(deadline);
+        if (!info && last_seen_ && instance_.client.trouble() == Client::Trouble::too_many_clients) {
+            // The server lives, but nothing shows any more that the replica keeps up.
+            last_seen_->acknowledged.reset();
+            last_seen_->warning = too_many_clients_warning;
+            return *last_seen_;
+        }
         if (!info) return info.failure();
+        auto const warning = checkup_.run(*info, deadline);
+        if (!warning) return warning.failure();
         CopyState state;
+        state.warning = *warning;
+        state.foreign = instance_.provenance.is_marked();
         state.has_data = info->has_data() || info->is_loading();
         state.position = server_.position(*info);
         if (info->is_primary()) {
@@ -123,12 +167,15 @@ private:
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
         server_.maintain(*info, deadline);
+        last_seen_ = state;
         return state;
     }
 
     Instance instance_;
     Server server_;
     ReplicaLink link_;
+    Checkup checkup_{instance_.settings, instance_.client};
+    std::optional<CopyState> last_seen_;
 };
 
 }  // namespace

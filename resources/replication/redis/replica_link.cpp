@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <thread>
+#include <utility>
 
 namespace clusterd::redis {
 namespace {
@@ -24,6 +25,7 @@ std::string rebuild_progress(Info const& replica) {
 }  // namespace
 
 void ReplicaLink::reset() {
+    expects_transfer_ = false;
     needs_rebuild_ = false;
     problem_.clear();
 }
@@ -42,6 +44,8 @@ Result<Info> ReplicaLink::primary_info(Instant deadline) {
 
 // From here on the data may be replaced, so the id is dropped first.
 Result<Done> ReplicaLink::connect(Instant deadline) {
+    if (instance_.provenance.is_marked()) return Error{"the copy has data that clusterd did not write"};
+    instance_.record_files(Provenance::Phase::receiving);
     instance_.identity.set(Identity::Phase::rebuilding, 0);
     connecting_since_ = forever;
     problem_.clear();
@@ -53,6 +57,7 @@ Result<Done> ReplicaLink::follow(Instant deadline) {
     auto const own = instance_.client.info(deadline);
     if (!own) return own.failure();
     if (own->link_is_up() || instance_.identity.phase() != Identity::Phase::steady) return Done{};
+    if (std::exchange(expects_transfer_, false) && !own->has_data()) return rejoin(deadline);
     auto const primary = primary_info(deadline);
     if (!primary) return primary.failure();
     needs_rebuild_ = !primary->can_continue_from(own->position());
@@ -72,7 +77,9 @@ Result<Done> ReplicaLink::await_partial_sync(CopyId id, std::uint64_t full_syncs
         if (!own->link_is_up()) continue;
         if (auto const blocked = allow_login(false, deadline); !blocked) return blocked.failure();
         auto const primary = primary_info(deadline);
-        if (primary && primary->number("sync_full") == full_syncs) instance_.identity.set(Identity::Phase::steady, id);
+        if (!primary || primary->number("sync_full") != full_syncs) return Done{};
+        instance_.identity.set(Identity::Phase::steady, id);
+        instance_.record_files(Provenance::Phase::running);
         return Done{};
     }
     return keep_old_data(deadline);
@@ -100,7 +107,9 @@ Result<Done> ReplicaLink::unfollow(Instant deadline) {
     bool const rebuilding = instance_.identity.phase() == Identity::Phase::rebuilding;
     if (auto const blocked = allow_login(false, deadline); !blocked) return blocked.failure();
     if (auto const detached = instance_.roles->detach(deadline); !detached) return detached.failure();
-    if (rebuilding) instance_.identity.renew();
+    if (!rebuilding) return Done{};
+    instance_.identity.renew();
+    instance_.record_files(Provenance::Phase::running);
     return Done{};
 }
 
@@ -112,6 +121,7 @@ Result<Done> ReplicaLink::advance_rebuild(Info const& replica, Instant deadline)
     }
     if (replica.link_is_up()) {
         instance_.identity.renew();
+        instance_.record_files(Provenance::Phase::running);
         reset();
         return Done{};
     }

@@ -23,6 +23,8 @@ public:
     Result<Done> look(Info const& replica, CopyState& state, Instant deadline);
     // The server has stopped, or has been promoted.
     void reset();
+    // The data has been set aside, so the next follow() may begin a full resynchronisation.
+    void expect_transfer() { expects_transfer_ = true; }
 
 private:
     Result<Done> allow_login(bool allowed, Instant deadline);
@@ -33,6 +35,7 @@ private:
     Result<Done> advance_rebuild(Info const& replica, Instant deadline);
 
     Instance& instance_;
+    bool expects_transfer_ = false;
     bool needs_rebuild_ = false;
     std::string problem_;
     Instant connecting_since_ = forever;

@@ -3,12 +3,17 @@
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/replication/redis/preflight.hpp"
+#include "resources/replication/redis/start_checks.hpp"
 
 #include <fmt/format.h>
 
+#include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 #include <csignal>
+#include <filesystem>
 #include <thread>
+#include <tuple>
 
 namespace clusterd::redis {
 namespace {
@@ -18,6 +23,18 @@ constexpr Duration drain_timeout = std::chrono::milliseconds(1500);
 constexpr Duration maintenance_interval = std::chrono::seconds(5);
 // If damaged files are not replaced within this time, the start is tried again, because an administrator may have repaired them.
 constexpr Duration damage_retry_after = std::chrono::seconds(15);
+// Recording the files of a crashed server waits for the disk, which must not delay the failover.
+constexpr Duration crash_record_delay = std::chrono::milliseconds(500);
+
+// systemd creates a directory such as /run/redis only while the package's own unit runs.
+void create_socket_directory(std::filesystem::path const& socket, Account const& account) {
+    std::filesystem::path const directory = socket.parent_path();
+    std::string const name = directory.filename();
+    bool const is_volatile = directory.parent_path() == "/run" || directory.parent_path() == "/var/run";
+    if (!is_volatile || !(name.starts_with("redis") || name.starts_with("valkey")) || mkdir(directory.c_str(), 0700) != 0) return;
+    chmod(directory.c_str(), 0755);
+    std::ignore = lchown(directory.c_str(), account.user, account.group);
+}
 
 }  // namespace
 
@@ -27,14 +44,23 @@ Instance::Instance(ResourceSpec const& resource, DriverContext const& context)
       client(settings, "127.0.0.1"),
       identity(resource.name),
       process(resource.name, context),
-      roles(settings.slots ? make_cluster_roles(settings, client) : make_standalone_roles(settings, client)) {}
+      roles(settings.slots ? make_cluster_roles(settings, client) : make_standalone_roles(settings, client)) {
+    (void)read_configuration();
+}
+
+Result<RedisConfiguration> Instance::read_configuration() {
+    Result<RedisConfiguration> own = settings.own_configuration();
+    if (own) layout = DataLayout(*own);
+    return own;
+}
 
 Server::Server(Instance& instance, GuardClient& guard) : instance_(instance), guard_(guard), output_(instance.directory) {}
 
-Result<Done> Server::start() {
+Result<RedisConfiguration> Server::prepare_start() {
     Settings const& settings = instance_.settings;
     cancelled_start_.clear();
     stop_requested_ = false;
+    data_refused_ = false;
     damage_seen_ = forever;
     instance_.client.close();
     // A process that the previous server forked for saving would count as a rival.
@@ -42,41 +68,70 @@ Result<Done> Server::start() {
     std::optional<Obstacle> obstacle = installation_obstacle(settings);
     if (!obstacle) obstacle = rival_obstacle(settings);
     if (obstacle) return Error{obstacle->problem + "; " + obstacle->next_step};
+    return instance_.read_configuration();
+}
 
-    auto const present = [&](char const* setting, char const* usual) {
-        return access(instance_.directory.path(settings.configured(setting, usual)).c_str(), F_OK) == 0;
-    };
-    bool const has_only_snapshot = present("dbfilename", "dump.rdb") && !present("appenddirname", "appendonlydir") &&
-                                   !present("appendfilename", "appendonly.aof");
-    if (has_only_snapshot && settings.configured("appendonly", "no") == "yes" && !instance_.directory.clean_stop())
-        return Error{
-            "Redis would ignore its snapshot and start empty, because 'appendonly' is yes and there is no append-only file; "
-            "start Redis once with 'appendonly no', and run CONFIG SET appendonly yes"};
+Result<Done> Server::start() {
+    auto const own = prepare_start();
+    if (!own) return own.failure();
+    auto const examined = examine_data(instance_.settings, instance_.directory, instance_.layout);
+    data_refused_ = !examined;
+    return examined ? launch(*own) : examined;
+}
 
+Result<Done> Server::launch(RedisConfiguration const& own) {
+    Settings const& settings = instance_.settings;
     auto const password = settings.read_password();
     if (!password) return password.failure();
     auto const role_lines = instance_.roles->prepare_start(instance_.directory);
     if (!role_lines) return role_lines.failure();
+    instance_.directory.trim_unwritten_end(instance_.layout.log_directory);
+    instance_.record_files(Provenance::Phase::running);
     auto const written =
-        instance_.directory.write_for_server(configuration_file, server_configuration(settings, *password, *role_lines));
+        instance_.directory.write_for_server(configuration_file, server_configuration(settings, own.path, *password, *role_lines));
     if (!written) return written.failure();
 
-    instance_.directory.trim_unwritten_end(settings.configured("appenddirname", "appendonlydir"));
+    Account const account = server_account(settings).value_or(Account{});
+    create_socket_directory(own.value("unixsocket"), account);
+    stopped_since_ = forever;
     instance_.identity.set(Identity::Phase::starting, 0);
-    UniqueFd const output = output_.begin(settings.configured("logfile", ""), server_account(settings).value_or(Account{}).user);
+    UniqueFd const output = output_.begin(own.value("logfile"), account.user);
     return instance_.process.start({find_program(settings.program), instance_.directory.path(configuration_file)}, settings.user,
                                    {}, output.get());
 }
 
-CopyState Server::look_while_stopped(std::string const& how_it_ended) {
+CopyState Server::stored_state() const {
     CopyState state;
-    state.role = CopyRole::stopped;
+    state.foreign = instance_.provenance.is_marked();
     std::optional<CleanStop> const stop = instance_.directory.clean_stop();
     state.has_data = stop ? stop->has_data : instance_.directory.has_data_files();
     if (stop) {
         state.id = stop->id;
         state.position = stop->position;
     }
+    return state;
+}
+
+bool Server::files_have_changed() {
+    stopped_since_ = std::min(stopped_since_, boot_now());
+    Provenance const& provenance = instance_.provenance;
+    // The records cannot be read while the directory belongs to another user. The start reports both problems.
+    if (!instance_.read_configuration() || !instance_.directory.open_file(".", O_RDONLY)) return false;
+    bool const changed = !provenance.foreign_files(instance_.layout).empty();
+    if (!provenance.awaits_end()) return changed;
+    // Some of the signs would not outlast a reboot.
+    if (changed && !provenance.is_marked()) (void)provenance.mark();
+    if (!changed && boot_now() - stopped_since_ >= crash_record_delay && !directory_is_in_use(instance_.settings))
+        instance_.record_files(instance_.directory.clean_stop() ? Provenance::Phase::stopped : Provenance::Phase::crashed);
+    return changed;
+}
+
+CopyState Server::look_while_stopped(std::string const& how_it_ended) {
+    bool const changed = files_have_changed();
+    CopyState state = changed ? CopyState{} : stored_state();
+    state.role = CopyRole::stopped;
+    state.has_data = state.has_data || changed || data_refused_;
+    state.foreign = state.foreign || changed || (state.has_data && !file_stamp(instance_.directory, configuration_file));
     state.message = cancelled_start_;
     bool const had_started = instance_.identity.phase() != Identity::Phase::starting;
     if (!state.message.empty() || stop_requested_ || (how_it_ended.empty() && !had_started)) return state;
@@ -90,10 +145,27 @@ CopyState Server::look_while_stopped(std::string const& how_it_ended) {
 }
 
 Result<Done> Server::start_without_data() {
-    Settings const& settings = instance_.settings;
-    auto const moved = instance_.directory.set_data_aside(settings.configured("dbfilename", "dump.rdb"),
-                                                          settings.configured("appenddirname", "appendonlydir"));
-    return moved ? start() : moved;
+    auto const own = prepare_start();
+    if (!own) return own.failure();
+    DataLayout const& layout = instance_.layout;
+    if (file_stamp(instance_.directory, layout.log_name))
+        return Error{"Redis would load " + instance_.directory.path(layout.log_name) + " again; move that file elsewhere"};
+    auto const moved = instance_.directory.set_data_aside(layout.snapshot, layout.log_directory);
+    return moved ? launch(*own) : moved;
+}
+
+Result<Done> Server::restart(Instant deadline) {
+    CopyId const id = instance_.identity.id();
+    if (auto const stopped = stop_cleanly(deadline); !stopped) return stopped.failure();
+    if (auto const started = start(); !started) return started.failure();
+    while (instance_.identity.phase() == Identity::Phase::starting && ms_left(deadline) > 0) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(5));
+        auto const status = instance_.process.status();
+        if (!status || status->pid == 0) break;
+        (void)look_while_starting(status->pid, deadline);
+    }
+    if (instance_.identity.id() != id) return Error{"Redis did not load its data again after a restart; see the server's log"};
+    return Done{};
 }
 
 Result<CopyState> Server::cancel_start(std::string const& cause, Instant deadline) {
@@ -103,7 +175,7 @@ Result<CopyState> Server::cancel_start(std::string const& cause, Instant deadlin
 }
 
 Result<CopyState> Server::look_while_starting(int pid, Instant deadline) {
-    CopyState state = look_while_stopped({});
+    CopyState state = stored_state();
     state.role = CopyRole::starting;
     auto const info = instance_.client.info(deadline);
     if (!info && instance_.client.trouble() == Client::Trouble::unreachable) return state;
@@ -117,19 +189,28 @@ Result<CopyState> Server::look_while_starting(int pid, Instant deadline) {
     if (info->is_loading()) state.message = fmt::format("loading the data, {}% done", info->number("loading_loaded_perc"));
     // A shard of a Redis Cluster calls itself a primary for a moment, although it has no slots.
     if (info->is_loading() || info->is_primary()) return state;
-    if (auto const finished = finish_start(*info); !finished) return cancel_start(finished.error(), deadline);
+    if (auto const finished = finish_start(*info, deadline); !finished) return cancel_start(finished.error(), deadline);
     return state;
 }
 
 // The record of the clean stop is removed before the data can change. Until then, a failed start does not cost the copy its id.
-Result<Done> Server::finish_start(Info const& loaded) {
+Result<Done> Server::finish_start(Info const& loaded, Instant deadline) {
     std::optional<CleanStop> const stop = instance_.directory.clean_stop();
-    if (stop && stop->has_data && !loaded.has_data())
+    // A shard drops expired keys while it loads. Any other server loads exactly what it saved, unless it reads other files.
+    bool const loaded_other_keys = stop && !instance_.settings.slots && stop->keys != loaded.keys() &&
+                                   (instance_.layout.loads_log || instance_.layout.snapshot != stop->snapshot);
+    if (loaded_other_keys || (stop && stop->has_data && !loaded.has_data()))
         return Error{
-            fmt::format("Redis loaded none of the {} keys that it saved in {}. If you changed the setting 'appendonly' or a "
+            fmt::format("Redis loaded {} of the {} keys that it saved in {}. If you changed the setting 'appendonly' or a "
                         "file name, undo that change. To start without the data, remove {}",
-                        stop->keys, instance_.directory.path(stop->snapshot), instance_.directory.path(clean_stop_file))};
+                        loaded.has_data() ? fmt::format("{} keys instead", loaded.keys()) : "none", stop->keys,
+                        instance_.directory.path(stop->snapshot), instance_.directory.path(clean_stop_file))};
     if (auto const forgotten = instance_.directory.forget_clean_stop(); !forgotten) return forgotten.failure();
+    // Redis may have cut an incomplete command off its append-only file.
+    if (instance_.layout.loads_log) instance_.record_files(Provenance::Phase::running);
+    // With these, a transfer logs in a second time. A server that does not know a setting would refuse it in its file.
+    for (char const* setting : {"repl-rdb-channel", "dual-channel-replication-enabled"})
+        (void)instance_.client.run({"CONFIG", "SET", setting, "no"}, deadline);
     if (!stop || stop->keys != loaded.keys()) {
         instance_.identity.renew();
         return Done{};
@@ -146,6 +227,7 @@ LogPosition Server::position(Info const& info) const {
 
 // After a failed snapshot Redis refuses writes, and may not try again for an hour, although the disk has long had space again.
 void Server::maintain(Info const& info, Instant deadline) {
+    instance_.provenance.observe(instance_.layout, info);
     if (boot_now() >= next_size_check_) {
         next_size_check_ = boot_now() + maintenance_interval;
         output_.limit_size();
@@ -186,6 +268,7 @@ Result<Done> Server::stop_cleanly(Instant deadline) {
     if (status->end != exit_in_words(0)) return Error{"Redis " + status->end + " while it was saving its data"};
     if (last->aof_has_failed())
         return Error{"Redis could not write its append-only file; check the free space in " + instance_.settings.data};
+    instance_.record_files(Provenance::Phase::stopped);
     return instance_.directory.record_clean_stop({.id = instance_.identity.id(),
                                                   .keys = last->keys(),
                                                   .has_data = last->has_data(),

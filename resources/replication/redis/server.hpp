@@ -2,6 +2,7 @@
 #pragma once
 
 #include "resources/replication/redis/identity.hpp"
+#include "resources/replication/redis/provenance.hpp"
 #include "resources/replication/redis/roles.hpp"
 #include "resources/replication/redis/server_output.hpp"
 
@@ -11,8 +12,14 @@ namespace clusterd::redis {
 struct Instance {
     Instance(ResourceSpec const& resource, DriverContext const& context);
 
+    // Reads the server's configuration, and updates `layout`.
+    Result<RedisConfiguration> read_configuration();
+    void record_files(Provenance::Phase phase) const { provenance.record(layout, phase); }
+
     Settings const settings;
     DataDirectory const directory;
+    DataLayout layout{RedisConfiguration{}};
+    Provenance provenance{directory};
     Client client;
     Identity identity;
     ServerProcess process;
@@ -27,11 +34,13 @@ public:
     // The state of a server that has been started. When the data is loaded, the identity leaves the phase `starting`.
     Result<CopyState> look_while_starting(int pid, Instant deadline);
     [[nodiscard]] CopyState look_while_stopped(std::string const& how_it_ended);
-    // For a server that cannot load its files. The empty server is then rebuilt like any other replica.
+    // Sets the files of the stopped server aside. The empty server is then rebuilt like any other replica.
     Result<Done> start_without_data();
 
     // Lets the peer's replica catch up, saves the data, and stops the server. No more writes may arrive.
     Result<Done> stop_cleanly(Instant deadline);
+    // A clean stop and a start. It returns when the data is loaded, and fails unless the copy has kept its id.
+    Result<Done> restart(Instant deadline);
     Result<Done> kill(Instant deadline);
 
     // Redis forgets its position when it loads an append-only file, so the position of the clean stop is reported instead.
@@ -40,7 +49,11 @@ public:
     void maintain(Info const& info, Instant deadline);
 
 private:
-    Result<Done> finish_start(Info const& loaded);
+    Result<RedisConfiguration> prepare_start();
+    Result<Done> launch(RedisConfiguration const& own);
+    [[nodiscard]] CopyState stored_state() const;
+    bool files_have_changed();
+    Result<Done> finish_start(Info const& loaded, Instant deadline);
     Result<CopyState> cancel_start(std::string const& cause, Instant deadline);
     Result<Info> wait_until_quiet(Instant deadline);
 
@@ -49,6 +62,8 @@ private:
     ServerOutput output_;
     std::string cancelled_start_;
     bool stop_requested_ = false;
+    bool data_refused_ = false;
+    Instant stopped_since_ = forever;
     Instant damage_seen_ = forever;
     Instant next_size_check_ = long_ago;
     Instant next_save_ = long_ago;

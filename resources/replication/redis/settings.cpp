@@ -6,11 +6,12 @@
 
 #include <fmt/format.h>
 
+#include <filesystem>
 #include <sstream>
 
 namespace clusterd::redis {
 
-constexpr std::size_t longest_configuration = 1U << 20;
+constexpr char const* no_configuration_line = "# This server includes a file only if the attribute 'config' names one.\n";
 
 Settings::Settings(ResourceSpec const& resource) : name(resource.name), replication(replication_settings(resource)) {
     Attributes const given(resource.attributes);
@@ -26,7 +27,10 @@ Settings::Settings(ResourceSpec const& resource) : name(resource.name), replicat
 }
 
 Result<std::string> Settings::read_password() const {
-    if (password_file.empty()) return std::string();
+    if (password_file.empty()) {
+        auto const own = own_configuration();
+        return own ? own->value("requirepass") : std::string();
+    }
     auto const secret = read_secret_file(password_file);
     if (!secret) return secret.failure();
     std::string password = secret->substr(0, secret->find_first_of("\r\n"));
@@ -34,16 +38,38 @@ Result<std::string> Settings::read_password() const {
     return password;
 }
 
-std::string Settings::configured(std::string const& setting, std::string fallback) const {
-    auto const text = os::read_file(config, longest_configuration);
-    return text ? last_setting(*text, setting, std::move(fallback)) : fallback;
+bool Settings::has_directory_of(RedisConfiguration const& configuration) const {
+    std::error_code error;
+    return std::filesystem::equivalent(configuration.value("dir"), data, error);
 }
 
-std::string server_configuration(Settings const& settings, std::string const& password, std::string const& role_lines) {
-    std::string text =
-        "# clusterd writes this file at each start of the server. Changes to it are lost.\n"
-        "repl-backlog-size 16mb\n";
-    if (!settings.config.empty()) text += "include " + config_argument(settings.config) + "\n";
+RedisConfiguration Settings::installed_configuration() const {
+    RedisConfiguration found;
+    for (RedisConfiguration const& installed : installed_redis_configurations()) {
+        if (!has_directory_of(installed)) continue;
+        if (installed.value("port", "6379") == std::to_string(port)) return installed;
+        if (found.path.empty()) found = installed;
+    }
+    return found;
+}
+
+bool Settings::stays_without_configuration() const {
+    auto const last = os::read_file(data + "/" + configuration_file, longest_configuration);
+    if (!last) return false;
+    if (last->starts_with(configuration_heading)) return last->find(no_configuration_line) != std::string::npos;
+    return last->find("\ninclude ") == std::string::npos;
+}
+
+Result<RedisConfiguration> Settings::own_configuration() const {
+    if (!config.empty()) return read_redis_configuration(config);
+    return stays_without_configuration() ? RedisConfiguration{} : installed_configuration();
+}
+
+std::string server_configuration(Settings const& settings, std::string const& included, std::string const& password,
+                                 std::string const& role_lines) {
+    std::string text = std::string(configuration_heading) + "repl-backlog-size 16mb\n";
+    if (included.empty() && settings.stays_without_configuration()) text += no_configuration_line;
+    if (!included.empty()) text += "include " + config_argument(included) + "\n";
     text += fmt::format(R"(daemonize no
 supervised no
 pidfile ""
@@ -55,6 +81,7 @@ bind-source-addr {address}
 replica-announce-ip {address}
 replica-announce-port {port}
 replica-read-only yes
+replica-ignore-maxmemory yes
 replica-lazy-flush yes
 repl-diskless-sync-delay 0
 repl-diskless-load disabled

@@ -1,6 +1,7 @@
 // The attributes of a <redis> resource, and the configuration file that clusterd starts its server with.
 #pragma once
 
+#include "clusterd/platform/databases/redis_configuration.hpp"
 #include "config/resource_types/redis_slots.hpp"
 #include "resources/replication/redis/config_text.hpp"
 #include "resources/replication/server_process.hpp"
@@ -15,13 +16,23 @@ namespace clusterd::redis {
 inline constexpr char const* blocked_replication_user = "clusterd-not-following";
 inline constexpr char const* replication_user = "default";
 
+inline constexpr char const* configuration_file = "clusterd.conf";
+inline constexpr std::size_t longest_configuration = 1U << 20;
+// Version 0.2.0 begins the file with another line.
+inline constexpr char const* configuration_heading = "# Written by clusterd at each start of the server. Changes are lost.\n";
+
 struct Settings {
     explicit Settings(ResourceSpec const& resource);
 
-    // The first line of the password file. It is empty if the resource has no such file.
+    // The first line of the password file. Without that file, it is the server's own `requirepass`, which may be empty.
     [[nodiscard]] Result<std::string> read_password() const;
-    // A setting of the administrator's file, for the times when there is no server to ask.
-    [[nodiscard]] std::string configured(std::string const& setting, std::string fallback) const;
+    // The file that the attribute `config` names, or else the installed one.
+    [[nodiscard]] Result<RedisConfiguration> own_configuration() const;
+    // The installed configuration for this data directory, preferably with this port. It is empty if there is none.
+    [[nodiscard]] RedisConfiguration installed_configuration() const;
+    [[nodiscard]] bool has_directory_of(RedisConfiguration const& configuration) const;
+    // A server that version 0.2.0 ran without a configuration is not given the installed one, which might load other data files.
+    [[nodiscard]] bool stays_without_configuration() const;
 
     std::string name;
     std::string data;
@@ -36,6 +47,7 @@ struct Settings {
 };
 
 // The last line for a setting wins. So the order is: clusterd's defaults, the administrator's file, and what clusterd relies on.
-std::string server_configuration(Settings const& settings, std::string const& password, std::string const& role_lines);
+std::string server_configuration(Settings const& settings, std::string const& included, std::string const& password,
+                                 std::string const& role_lines);
 
 }  // namespace clusterd::redis

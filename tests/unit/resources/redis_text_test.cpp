@@ -1,4 +1,5 @@
 // What the Redis engine reads from its server, and what it writes for it. The lab tests the engine with real servers.
+#include "clusterd/platform/databases/redis_configuration.hpp"
 #include "resources/replication/redis/config_text.hpp"
 #include "resources/replication/redis/info.hpp"
 
@@ -42,9 +43,26 @@ TEST(RedisSettings, TextCannotAddALineToTheConfiguration) {
     EXPECT_EQ(config_argument("a b\"\nreplicaof no one\\"), R"("a b\x22\x0areplicaof no one\x5c")");
 }
 
-TEST(RedisSettings, TheLastLineWins) {
-    EXPECT_EQ(last_setting("logfile /a\n logfile \"/b c\"\n# logfile /d\n", "logfile", "none"), "/b c");
-    EXPECT_EQ(last_setting("port 1\n", "logfile", "none"), "none");
+TEST(RedisSettings, LinesAreSplitAsRedisSplitsThem) {
+    using Words = std::vector<std::string>;
+    EXPECT_EQ(redis_configuration_words(R"( a "b \x41\n\"" 'c\'\n' "" #d)"), (Words{"a", "b A\n\"", "c'\\n", "", "#d"}));
+    EXPECT_EQ(redis_configuration_words(" # dir /a"), Words{});
+    EXPECT_EQ(redis_configuration_words("dir \"/a"), Words{});
+}
+
+TEST(RedisInfo, AnUnknownAnswerIsNotTakenForAValue) {
+    std::string const known = "role:slave\nmaster_replid:a\nmaster_repl_offset:0\nloading:0\nsync_full:0\n# Keyspace\n";
+    EXPECT_TRUE(Info(known).is_understood());
+    EXPECT_FALSE(Info(known + "role:primary\n").is_understood());
+    EXPECT_FALSE(Info(known + "master_repl_offset:1k\n").is_understood());
+    EXPECT_TRUE(Info("number_of_functions:0\ndb0:entries=3\n").has_data());
+}
+
+TEST(RedisInfo, OnlyUntestedVersionsGetAWarning) {
+    EXPECT_EQ(Info("redis_version:8.8.0\n").version_warning(), "");
+    EXPECT_EQ(Info("redis_version:7.2.4\nvalkey_version:9.1.0\n").version_warning(), "");
+    EXPECT_TRUE(Info("redis_version:9.0.0\n").version_warning().starts_with("Redis 9.0.0 has not"));
+    EXPECT_TRUE(Info("redis_version:7.2.4\nvalkey_version:10.0.0\n").version_warning().starts_with("Valkey 10.0.0 has not"));
 }
 
 }  // namespace

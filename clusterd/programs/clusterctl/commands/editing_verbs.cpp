@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 
+#include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/wire/api.hpp"
@@ -104,6 +105,28 @@ int edit_configuration(Options const& options, EditRequest const& request, EditF
     return apply_edit(options, original, std::move(file), request.choices);
 }
 
+// Takes the data directory and the port from the configuration of this machine's Redis, unless the command gives them.
+void complete_from_installed_redis(Addition& addition) {
+    std::map<std::string, std::string> given(addition.attributes.begin(), addition.attributes.end());
+    std::vector<RedisConfiguration> candidates;
+    if (!given.contains("config"))
+        candidates = installed_redis_configurations();
+    else if (auto named = read_redis_configuration(given["config"]))
+        candidates.push_back(std::move(*named));
+    for (RedisConfiguration const& own : candidates) {
+        std::string const data = own.value("dir");
+        std::string const port = own.value("port", "6379");
+        if (!data.starts_with('/') || (given.contains("data") && given["data"] != data)) continue;
+        if (given.contains("port") && given["port"] != port) continue;
+        if (!given.contains("data")) addition.attributes.emplace_back("data", data);
+        if (!given.contains("port") && port != "6379" && port != "0") addition.attributes.emplace_back("port", port);
+        if (!own.path.starts_with("/etc/valkey/")) return;
+        if (!given.contains("program")) addition.attributes.emplace_back("program", "valkey-server");
+        if (!given.contains("user")) addition.attributes.emplace_back("user", "valkey");
+        return;
+    }
+}
+
 int add_resource(Options const& options, EditRequest const& request) {
     Addition addition = request.addition;
     for (auto const& [name, value] : request.options)
@@ -114,7 +137,10 @@ int add_resource(Options const& options, EditRequest const& request) {
         if (equals == std::string::npos) throw Stop{exit_usage, "--set needs ATTRIBUTE=VALUE, such as --set stop-signal=TERM"};
         addition.attributes.emplace_back(setting.substr(0, equals), setting.substr(equals + 1));
     }
-    if (!options.socket.starts_with("https://")) addition.local_subnets = subnets_of_this_machine();
+    if (!options.socket.starts_with("https://")) {
+        addition.local_subnets = subnets_of_this_machine();
+        if (addition.kind == Addition::Kind::database && addition.subject == "redis") complete_from_installed_redis(addition);
+    }
     return edit_configuration(
         options, request, [&](std::string const& xml, Spec const& spec) { return editing::with_addition(xml, spec, addition); });
 }

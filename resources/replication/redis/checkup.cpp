@@ -1,0 +1,99 @@
+#include "resources/replication/redis/checkup.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::redis {
+namespace {
+
+constexpr Duration new_connection_interval = std::chrono::seconds(1);
+constexpr Duration new_connection_timeout = std::chrono::milliseconds(250);
+constexpr Duration settings_review_interval = std::chrono::seconds(5);
+constexpr int tolerated_connection_failures = 2;
+
+void add_sentences(std::string& text, std::string const& more) {
+    text += (text.empty() || more.empty() ? "" : " ") + more;
+}
+
+std::string unused_configuration_warning(Settings const& settings) {
+    if (!settings.config.empty() || !settings.stays_without_configuration()) return {};
+    RedisConfiguration const own = settings.installed_configuration();
+    auto const is_set = [&](char const* name) { return own.values.contains(name); };
+    if (!own.is_on("appendonly") && !is_set("user") && !is_set("aclfile") && !is_set("maxmemory")) return {};
+    return fmt::format("Redis runs without the settings in {}. Name that file or another one in the attribute 'config'.", own.path);
+}
+
+}  // namespace
+
+void Checkup::reset() {
+    next_connection_ = long_ago;
+    next_review_ = long_ago;
+    failed_connections_ = 0;
+}
+
+// Any answer will do, even the demand for a password.
+void Checkup::connect_anew(Instant deadline) {
+    Endpoint const address = endpoint("127.0.0.1", settings_.port);
+    Connection connection(address);
+    greeting_.clear();
+    Health const opened = connection.open(deadline).result;
+    if (opened == Health::unknown) return;
+    if (opened == Health::ok) {
+        (void)connection.say("PING\r\n", deadline);
+        (void)connection.hear(greeting_, deadline);
+    }
+    failed_connections_ = greeting_.empty() ? failed_connections_ + 1 : 0;
+}
+
+std::string Checkup::settings_warning(Instant deadline) {
+    std::string text = unused_configuration_warning(settings_);
+    std::vector<Command> const needed{settings_.slots ? Command{"CLUSTER", "FAILOVER"} : Command{"REPLICAOF", "NO", "ONE"},
+                                      {"CONFIG", "SET", "masteruser", replication_user},
+                                      {"CLIENT", "KILL", "TYPE", "normal"},
+                                      {"PSYNC", "?", "-1"},
+                                      {"REPLCONF"},
+                                      {"SHUTDOWN"}};
+    for (Command const& command : needed) {
+        Command trial{"ACL", "DRYRUN", replication_user};
+        trial.insert(trial.end(), command.begin(), command.end());
+        auto const verdict = server_.ask_once(trial, deadline);
+        if (!verdict) return settings_warning_;
+        if (verdict->error ? verdict->text.ends_with("not found") : verdict->text != "OK")
+            add_sentences(text, fmt::format("The Redis user 'default' cannot run {}, which a failover needs. Remove the "
+                                            "'rename-command' or the ACL rule.",
+                                            command.front()));
+    }
+    auto const replicas = server_.setting("min-replicas-to-write", deadline);
+    if (replicas && *replicas != "0" && settings_.replication.mode != ReplicationMode::strict)
+        add_sentences(text,
+                      "Redis will refuse writes after a failover, because 'min-replicas-to-write' is set. Set it to 0, or use "
+                      "replication=\"strict\" if you want that.");
+    return text;
+}
+
+Result<std::string> Checkup::run(Info const& info, Instant deadline) {
+    Instant const now = boot_now();
+    if (now >= next_connection_ && !info.is_loading()) {
+        next_connection_ = now + new_connection_interval;
+        connect_anew(std::min(deadline, now + new_connection_timeout));
+    }
+    if (failed_connections_ > tolerated_connection_failures && !info.is_loading())
+        return Error{fmt::format("Redis does not answer new connections on port {}", settings_.port)};
+    if (now >= next_review_ && !info.is_loading()) {
+        next_review_ = now + settings_review_interval;
+        settings_warning_ = settings_warning(deadline);
+    }
+    std::string text = info.version_warning();
+    add_sentences(text, settings_warning_);
+    if (greeting_.starts_with("-ERR max number of clients")) add_sentences(text, too_many_clients_warning);
+    if (greeting_.starts_with("+PONG") && !settings_.password_file.empty())
+        add_sentences(text,
+                      "Redis asks for no password, because its ACL rules override 'password-file'. Give the user 'default' "
+                      "that password in the rules.");
+    return text;
+}
+
+}  // namespace clusterd::redis

@@ -1,0 +1,33 @@
+// The checks of a running server that are too costly for every look.
+#pragma once
+
+#include "resources/replication/redis/client.hpp"
+
+namespace clusterd::redis {
+
+inline constexpr char const* too_many_clients_warning =
+    "Redis refuses new connections, because it has reached 'maxclients'. Close idle connections, or raise that setting.";
+
+class Checkup {
+public:
+    Checkup(Settings const& settings, Client& server) : settings_(settings), server_(server) {}
+
+    // Returns the text for CopyState::warning. It fails if the server has stopped answering new connections.
+    Result<std::string> run(Info const& info, Instant deadline);
+    // The server has stopped.
+    void reset();
+
+private:
+    void connect_anew(Instant deadline);
+    std::string settings_warning(Instant deadline);
+
+    Settings const& settings_;
+    Client& server_;
+    Instant next_connection_ = long_ago;
+    Instant next_review_ = long_ago;
+    int failed_connections_ = 0;
+    std::string greeting_;
+    std::string settings_warning_;
+};
+
+}  // namespace clusterd::redis
