@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!-- A Redis primary with its replica, in the layout of Debian's package. No shared disk is needed for the data.
-     On both nodes, run "systemctl disable redis-server", stop that service, and create the password file.
+     Create the password file on both nodes.
 
      Clients write to 10.0.0.100. The address 10.0.0.101 is for reads: it is on the replica's node, and moves to the primary
      while no replica is current. docs/types/redis.md describes which writes a failover can lose. -->

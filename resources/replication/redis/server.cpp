@@ -202,9 +202,9 @@ Result<Done> Server::finish_start(Info const& loaded, Instant deadline) {
     if (loaded_other_keys || (stop && stop->has_data && !loaded.has_data()))
         return Error{
             fmt::format("Redis loaded {} of the {} keys that it saved in {}. If you changed the setting 'appendonly' or a "
-                        "file name, undo that change. To start without the data, remove {}",
+                        "file name, undo that change. To start without the data, move that file elsewhere",
                         loaded.has_data() ? fmt::format("{} keys instead", loaded.keys()) : "none", stop->keys,
-                        instance_.directory.path(stop->snapshot), instance_.directory.path(clean_stop_file))};
+                        instance_.directory.path(stop->snapshot))};
     if (auto const forgotten = instance_.directory.forget_clean_stop(); !forgotten) return forgotten.failure();
     // Redis may have cut an incomplete command off its append-only file.
     if (instance_.layout.loads_log) instance_.record_files(Provenance::Phase::running);
