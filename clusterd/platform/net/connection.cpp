@@ -67,6 +67,7 @@ CheckOutcome Connection::open(Instant deadline) {
         error_ = errno;
         return {Health::unknown, fmt::format("{}: cannot open a socket: {}", to_.where, std::strerror(error_))};
     }
+    if (to_.mark != 0) setsockopt(fd_, SOL_SOCKET, SO_MARK, &to_.mark, sizeof to_.mark);
     if (connect(fd_, reinterpret_cast<sockaddr const*>(&to_.address), to_.size) != 0) {
         if (errno != EINPROGRESS) return refused(errno);
         if (!wait_for(fd_, POLLOUT, deadline)) {

@@ -16,6 +16,7 @@ struct Endpoint {
     socklen_t size = 0;
     std::string where;   // 10.0.0.100:80, for messages
     std::string broken;  // not empty: no address and port
+    unsigned mark = 0;   // The socket option SO_MARK, if this process may set it.
 };
 Endpoint endpoint(std::string const& address, int port);
 

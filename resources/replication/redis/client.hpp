@@ -22,7 +22,10 @@ class Client {
 public:
     enum class Trouble : std::uint8_t { unreachable, login_refused, too_many_clients, other };
 
-    Client(Settings const& settings, std::string const& address) : settings_(settings), server_(endpoint(address, settings.port)) {}
+    Client(Settings const& settings, std::string const& address, unsigned mark = 0)
+        : settings_(settings), server_(endpoint(address, settings.port)) {
+        server_.mark = mark;
+    }
 
     // An error reply is a failure. If the server has closed an idle connection, the command is sent again on a new one.
     Result<RedisReply> ask(Command const& command, Instant deadline);
@@ -47,7 +50,7 @@ private:
     Error drop(std::string const& problem);
 
     Settings const& settings_;
-    Endpoint const server_;
+    Endpoint server_;
     std::optional<Connection> connection_;
     std::string received_;
     Trouble trouble_ = Trouble::other;

@@ -1,4 +1,5 @@
 // The engine and the readiness check of <redis>.
+#include "clusterd/platform/net/sealed_port.hpp"
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/redis/checkup.hpp"
 #include "resources/replication/redis/copy_comparison.hpp"
@@ -71,9 +72,6 @@ public:
             return Error{"Redis is not running as a replica"};
         link_.reset();
         instance_.directory.archive_old_data();
-        Result<Done> promoted = instance_.roles->promote(deadline);
-        if (promoted || !instance_.roles->is_stuck(deadline)) return promoted;
-        if (auto const restarted = server_.restart(deadline); !restarted) return restarted.failure();
         return instance_.roles->promote(deadline);
     }
 
@@ -94,7 +92,7 @@ public:
 
     // With `save ""`, Redis would exit without saving.
     Result<Done> before_foreign_stop(Instant deadline) override {
-        Client server(instance_.settings, "127.0.0.1");
+        Client server(instance_.settings, "127.0.0.1", net::sealed_port_mark);
         auto const info = server.info(deadline);
         bool const is_that_server = info && info->number("process_id") == static_cast<std::uint64_t>(foreign_server().pid);
         if (is_that_server && server.run({"CONFIG", "SET", "shutdown-on-sigterm", "save"}, deadline)) return Done{};

@@ -21,8 +21,6 @@ public:
     // Whether detach() is still needed for a replica whose link is down.
     [[nodiscard]] virtual bool needs_detach(Info const& replica) const = 0;
 
-    // Whether the replica is in a state from which only a restart lets it be promoted.
-    virtual bool is_stuck(Instant /*deadline*/) { return false; }
     virtual Result<Done> promote(Instant deadline) = 0;
     // The replica stays connected, and receives the rest of the stream.
     virtual Result<Done> end_writes(Instant deadline) = 0;

@@ -154,20 +154,6 @@ Result<Done> Server::start_without_data() {
     return moved ? launch(*own) : moved;
 }
 
-Result<Done> Server::restart(Instant deadline) {
-    CopyId const id = instance_.identity.id();
-    if (auto const stopped = stop_cleanly(deadline); !stopped) return stopped.failure();
-    if (auto const started = start(); !started) return started.failure();
-    while (instance_.identity.phase() == Identity::Phase::starting && ms_left(deadline) > 0) {
-        std::this_thread::sleep_for(std::chrono::milliseconds(5));
-        auto const status = instance_.process.status();
-        if (!status || status->pid == 0) break;
-        (void)look_while_starting(status->pid, deadline);
-    }
-    if (instance_.identity.id() != id) return Error{"Redis did not load its data again after a restart; see the server's log"};
-    return Done{};
-}
-
 Result<CopyState> Server::cancel_start(std::string const& cause, Instant deadline) {
     cancelled_start_ = cause;
     if (auto const killed = kill(deadline); !killed) return killed.failure();

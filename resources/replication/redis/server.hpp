@@ -39,8 +39,6 @@ public:
 
     // Lets the peer's replica catch up, saves the data, and stops the server. No more writes may arrive.
     Result<Done> stop_cleanly(Instant deadline);
-    // A clean stop and a start. It returns when the data is loaded, and fails unless the copy has kept its id.
-    Result<Done> restart(Instant deadline);
     Result<Done> kill(Instant deadline);
 
     // Redis forgets its position when it loads an append-only file, so the position of the clean stop is reported instead.

@@ -200,3 +200,7 @@ def redis_cluster(run):
         run.alpha.power_on()
         shards.settle(shards.primaries)
         shards.use()
+        for node in pair.nodes:
+            run.expect("the promotion failed" not in node.ctl("--json", "events", "-n", "1000").stdout, "a promotion failed")
+            table = shards.ask(node, 1, lambda connection: connection("CLUSTER", "NODES"))
+            run.expect(len(table.splitlines()) == 2 * len(SHARDS), f"the table lists other servers:\n{table}")
