@@ -3,11 +3,13 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/net/macvlan.hpp"
 #include "clusterd/platform/net/neighbours.hpp"
 #include "clusterd/platform/net/subnets.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -25,6 +27,7 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <set>
 #include <utility>
 
 namespace clusterd::net {
@@ -39,6 +42,9 @@ constexpr Duration renew_again = milliseconds(20);  // where the permit known is
 constexpr Duration slow_renewal = milliseconds(5);
 constexpr Duration before_yielding = milliseconds(250);        // by then, a floating address that was just added is watched
 constexpr Duration between_yields = std::chrono::seconds(10);  // addresses in two agent hosts must not yield to each other for ever
+constexpr Duration macvlan_settings_pace = std::chrono::seconds(1);
+constexpr Duration other_settings_pace = std::chrono::seconds(10);
+constexpr Duration after_settings_event = milliseconds(10);  // One look covers a whole run of sysctl.
 
 // Every renewal of a lifetime is told to all listeners. Nothing here is to be learned from a new primary IPv4 address: it needn't wake us.
 void ignore_new_primary_addresses(int netlink_fd) {
@@ -98,7 +104,7 @@ Result<std::shared_ptr<AddressWatch>> AddressWatch::shared() {
     static std::weak_ptr<AddressWatch> current;
     std::lock_guard lock(mutex);
     if (auto watch = current.lock()) return watch;
-    auto monitor = NetlinkMonitor::open({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR});
+    auto monitor = NetlinkMonitor::open({RTNLGRP_LINK, RTNLGRP_IPV4_IFADDR, RTNLGRP_IPV6_IFADDR, RTNLGRP_IPV4_NETCONF});
     UniqueFd wake(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!monitor || !wake) return Error{"can't listen to the kernel's netlink events: " + (monitor ? errno_text() : monitor.error())};
     ignore_new_primary_addresses(monitor->fd());
@@ -134,6 +140,7 @@ std::uint64_t AddressWatch::watch(Watched watched) {
         std::lock_guard lock(mutex_);
         Instant const now = boot_now();
         id = ++last_;
+        settings_due_ = std::min(settings_due_, now + after_settings_event);
         // A driver that is replaced because the timing has changed ends in the background. It must not renew the lifetime meanwhile.
         for (auto& [former_id, former] : entries_)
             if (former.watched.address == watched.address && former.watched.link.index == watched.link.index) former.renewal = forever;
@@ -242,7 +249,7 @@ void AddressWatch::run() {
             if (ending_) return;
             take_requests();
             review_entries();
-            next = std::min({announce_due(), renew_due(), yield_due()});
+            next = std::min({announce_due(), renew_due(), yield_due(), restore_settings_due()});
         }
         pollfd fds[] = {{monitor_.fd(), POLLIN, 0}, {wake_fd_.get(), POLLIN, 0}};
         poll(fds, 2, next == forever ? -1 : ms_left(next));
@@ -271,6 +278,30 @@ Instant AddressWatch::announce_due() {
         next = std::min(next, e.next);
     }
     return next;
+}
+
+// udev applies the machine's settings to each new interface, and `sysctl --system` applies them to all. The kernel reports a change of
+// rp_filter, but not of the other settings.
+Instant AddressWatch::restore_settings_due() {
+    Instant const now = boot_now();
+    if (settings_due_ > now) return settings_due_;
+    settings_due_ = forever;
+    std::set<std::pair<int, bool>> seen;
+    for (auto& [id, e] : entries_) {
+        Watched const& w = e.watched;
+        if (e.lost || !seen.emplace(w.link.index, w.address.v6).second) continue;
+        settings_due_ = std::min(settings_due_, now + (w.parent.empty() ? other_settings_pace : macvlan_settings_pace));
+        if (!w.address.v6) keep_secondaries(w.link.index);
+        if (w.parent.empty()) continue;
+        auto const parent = find_link(w.parent);
+        if (!parent || !*parent) continue;
+        auto const restored = restore_macvlan_settings(w.link.name, **parent);
+        if (!restored)
+            lose(e, restored.error(), true);
+        else if (!restored->empty())
+            fmt::print(stderr, "cluster-agent: another program changed kernel settings that {} needs; clusterd has set {}\n", w.link.name, fmt::join(*restored, " "));
+    }
+    return settings_due_;
 }
 
 Instant AddressWatch::renew_due() {
@@ -309,6 +340,7 @@ void AddressWatch::read_events() {
 }
 
 void AddressWatch::on_message(int type, void const* body, std::size_t size) {
+    if (type == RTM_NEWNETCONF) settings_due_ = std::min(settings_due_, boot_now() + after_settings_event);
     if (type == RTM_NEWADDR && size >= sizeof(ifaddrmsg)) {
         auto const* a = static_cast<ifaddrmsg const*>(body);
         for (auto& [id, e] : entries_)

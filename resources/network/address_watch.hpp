@@ -83,6 +83,7 @@ private:
     bool is_watched(IpAddress const& address) const;
     Instant announce_due();
     Instant renew_due();
+    Instant restore_settings_due();
     Duration renew(Entry& entry);
     void wake();
 
@@ -93,6 +94,7 @@ private:
     std::uint64_t last_ = 0;
     bool ending_ = false;
     Instant yield_at_ = forever;  // a secondary IPv4 address has appeared
+    Instant settings_due_ = forever;
     std::mutex request_mutex_;
     std::map<std::uint64_t, int> requests_;  // announcements asked for
     std::thread thread_;

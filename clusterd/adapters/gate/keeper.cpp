@@ -16,6 +16,7 @@ using net::Mac;
 namespace {
 
 constexpr int burst = 5;
+constexpr Duration first_repetition = std::chrono::seconds(3);  // A burst takes two seconds.
 constexpr Duration least_between_bursts = std::chrono::milliseconds(500);
 constexpr Duration ask_soon = std::chrono::milliseconds(700);  // after a suspicion: longer than Conflicts::confirmed_after
 
@@ -36,8 +37,9 @@ void AddressKeeper::configure(std::vector<Address> addresses) {
     std::map<std::string, Kept> next;
     for (Address& a : addresses) {
         auto const old = kept_.find(a.resource);
-        Instant const since = old != kept_.end() ? old->second.online_since : forever;
-        next.insert_or_assign(a.resource, Kept{a, since});
+        Kept kept = old != kept_.end() ? old->second : Kept{};
+        kept.spec = a;
+        next.insert_or_assign(a.resource, std::move(kept));
     }
     for (auto const& [name, old] : kept_) {
         auto const it = next.find(name);
@@ -50,13 +52,14 @@ void AddressKeeper::configure(std::vector<Address> addresses) {
         return;
     }
     arm_round();
-    if (!announce_timer_) arm_announcing();
 }
 
 void AddressKeeper::online(std::string const& resource, bool here) {
     auto const it = kept_.find(resource);
     if (it == kept_.end() || here == (it->second.online_since != forever)) return;
     it->second.online_since = here ? loop_.now().mono : forever;
+    it->second.next_announcement = forever;
+    if (here) repeat_after_burst(it->second);  // The driver sends the burst of a start.
     for (auto& [place, ear] : ears_) filter(place, ear);
 }
 
@@ -76,7 +79,7 @@ void AddressKeeper::healed() {
     Instant const now = loop_.now().mono;
     if (now - last_burst_ < least_between_bursts) return;
     last_burst_ = now;
-    announce_all(burst);
+    for (auto& [name, kept] : kept_) announce_burst(kept);
 }
 
 void AddressKeeper::peer_macs(std::vector<Mac> macs) {
@@ -95,9 +98,27 @@ std::vector<AddressKeeper::Concern> AddressKeeper::concerns() const {
 
 // ---- announcing ------------------------------------------------------------------------------------------------------------------
 
-void AddressKeeper::announce_all(int times) {
-    for (auto const& [name, kept] : kept_)
-        if (kept.online_since != forever) callbacks_.announce(name, times);
+void AddressKeeper::announce_burst(Kept& kept) {
+    if (kept.online_since == forever) return;
+    callbacks_.announce(kept.spec.resource, burst);
+    repeat_after_burst(kept);
+}
+
+void AddressKeeper::repeat_after_burst(Kept& kept) {
+    kept.last_burst = loop_.now().mono;
+    kept.next_announcement = kept.last_burst + std::min(first_repetition, pace_.announce);
+    arm_announcing();
+}
+
+// Each pause is a third of the time since the burst, so clients wait at most a third longer than the network loses packets.
+void AddressKeeper::announce_due() {
+    Instant const now = loop_.now().mono;
+    for (auto& [name, kept] : kept_) {
+        if (kept.next_announcement > now) continue;
+        callbacks_.announce(name, 1);
+        kept.next_announcement = now + std::min((now - kept.last_burst) / 3, pace_.announce);
+    }
+    arm_announcing();
 }
 
 // A timer must not be replaced within its own call.
@@ -112,13 +133,9 @@ void AddressKeeper::arm_round() {
 }
 
 void AddressKeeper::arm_announcing() {
-    announce_timer_ = loop_.at(loop_.now().mono + pace_.announce, [this] {
-        thread_.back()->post([this] {
-            if (kept_.empty()) return;
-            arm_announcing();
-            announce_all(1);
-        });
-    });
+    Instant next = forever;
+    for (auto const& [name, kept] : kept_) next = std::min(next, kept.next_announcement);
+    if (next != forever) announce_timer_ = loop_.at(next, [this] { thread_.back()->post([this] { announce_due(); }); });
 }
 
 // ---- asking -------------------------------------------------------------------------------------------------------------------------
@@ -255,7 +272,7 @@ void AddressKeeper::tell_what_is_over() {
         if (it == kept_.end()) continue;
         Reason const over = reasons::address_conflict_over(format_address(it->second.spec.address.address), net::format_mac(c.mac));
         callbacks_.record(record_of(Severity::info, EventKind::stranger_gone, over, {it->second.spec.group, c.resource}));
-        if (it->second.online_since != forever) callbacks_.announce(c.resource, burst);  // who believed it is corrected
+        announce_burst(it->second);  // who believed it is corrected
     }
 }
 

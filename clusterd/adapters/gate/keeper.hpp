@@ -64,6 +64,8 @@ private:
     struct Kept {
         Address spec;
         Instant online_since = forever;  // forever: isn't online here
+        Instant last_burst = long_ago;
+        Instant next_announcement = forever;
     };
     using Place = std::pair<std::string, bool>;  // interface, IPv6
     struct Ear {
@@ -84,7 +86,9 @@ private:
     void heard(Place const& place);
     void judge(Kept const& kept, net::Mac const& mac);
     bool innocent(Kept const& kept, net::Mac const& mac, Instant now) const;
-    void announce_all(int times);
+    void announce_burst(Kept& kept);
+    void repeat_after_burst(Kept& kept);
+    void announce_due();
     void tell_what_is_over();
     Reason describe(Kept const& kept, net::Mac const& mac) const;
     bool may_look() const { return role_ != Role::seeking; }

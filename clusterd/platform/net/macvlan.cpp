@@ -12,7 +12,9 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
+#include <optional>
 
 namespace clusterd::net {
 namespace {
@@ -55,28 +57,58 @@ Result<Done> create_macvlan(std::string const& name, Link const& parent, Mac con
 struct InterfaceSetting {
     std::string path;  // Below /proc/sys/net.
     int value = 0;
-    bool keep_if_set = false;  // Any value other than 0 is good enough.
+    std::vector<int> also_good = {};
 };
 
-Result<Done> apply_setting(InterfaceSetting const& setting) {
-    std::string const path = "/proc/sys/net/" + setting.path;
-    int current = 0;
-    if (!(std::ifstream(path) >> current)) return Done{};  // The kernel has no IPv6.
-    if (current == setting.value || (setting.keep_if_set && current != 0)) return Done{};
-    if (std::ofstream(path) << setting.value << std::flush) return Done{};
-    return Error{fmt::format("cannot write {} to {}, which a virtual MAC address needs", setting.value, path)};
+// There is no value if the kernel has no IPv6, or if the interface is gone.
+std::optional<int> read_setting(std::string const& path) {
+    int value = 0;
+    return std::ifstream("/proc/sys/net/" + path) >> value ? std::optional(value) : std::nullopt;
+}
+
+Result<std::vector<std::string>> apply_settings(std::vector<InterfaceSetting> const& settings) {
+    std::vector<std::string> changes;
+    for (auto const& [path, value, also_good] : settings) {
+        int const current = read_setting(path).value_or(value);
+        if (current == value || std::ranges::count(also_good, current) != 0) continue;
+        if (std::ofstream("/proc/sys/net/" + path) << value << std::flush)
+            changes.push_back(fmt::format("net/{}={}", path, value));
+        else if (read_setting(path))
+            return Error{fmt::format("cannot write {} to /proc/sys/net/{}, which a virtual MAC address needs", value, path)};
+    }
+    return changes;
+}
+
+// An interface cannot opt out of all/arp_filter. The setting is moved to each other interface, whose behaviour stays the same.
+void move_global_arp_filter(std::vector<InterfaceSetting>& settings) {
+    std::string const global = "ipv4/conf/all/arp_filter";
+    if (read_setting(global).value_or(0) == 0) return;
+    std::error_code error;
+    for (std::filesystem::directory_iterator it("/proc/sys/net/ipv4/conf", error), end; !error && it != end; it.increment(error)) {
+        std::string const name = it->path().filename();
+        if (name != "all" && !name.starts_with("vmac")) settings.push_back({"ipv4/conf/" + name + "/arp_filter", 1});
+    }
+    if (!error) settings.push_back({global, 0});
 }
 
 // By default, Linux responds to ARP for any local address on any interface, and names any local address in its own requests.
 // Clients would then learn the parent's MAC address for the virtual IP address, or the reverse. Replies leave through the parent,
-// so the reverse path filter must be loose.
+// so the reverse path filter must be loose, and the ARP filter must be off.
 std::vector<InterfaceSetting> macvlan_settings(std::string const& name, Link const& parent) {
     std::string const own4 = "ipv4/conf/" + name;
     std::string const own6 = "ipv6/conf/" + name;
     std::string const parent4 = "ipv4/conf/" + link_name(parent.index);
-    return {{parent4 + "/arp_ignore", 1, true}, {parent4 + "/arp_announce", 2}, {own4 + "/arp_ignore", 1},
-            {own4 + "/arp_announce", 2},        {own4 + "/rp_filter", 2},       {own6 + "/accept_ra", 0},
-            {own6 + "/accept_dad", 0},          {own6 + "/addr_gen_mode", 0}};
+    std::vector<InterfaceSetting> settings{{parent4 + "/arp_ignore", 1, {2, 8}},
+                                           {parent4 + "/arp_announce", 2},
+                                           {own4 + "/arp_ignore", 1},
+                                           {own4 + "/arp_announce", 2},
+                                           {own4 + "/rp_filter", 2},
+                                           {own6 + "/accept_ra", 0},
+                                           {own6 + "/accept_dad", 0},
+                                           {own6 + "/addr_gen_mode", 0}};
+    move_global_arp_filter(settings);
+    settings.push_back({own4 + "/arp_filter", 0});  // It comes last, because a change of the default may reach the macvlan.
+    return settings;
 }
 
 // The address that the kernel derives from the MAC address (EUI-64). Neighbour discovery needs it.
@@ -100,8 +132,7 @@ Result<Link> ensure_macvlan(Link const& parent, Mac const& mac, bool with_ipv6) 
     auto settings = macvlan_settings(name, parent);
     if (!*link || with_ipv6) settings.push_back({"ipv6/conf/" + name + "/disable_ipv6", with_ipv6 ? 0 : 1});
     if (auto const created = *link ? Done{} : create_macvlan(name, parent, mac); !created) return created.failure();
-    for (InterfaceSetting const& setting : settings)
-        if (auto const applied = apply_setting(setting); !applied) return applied.failure();
+    if (auto const applied = apply_settings(settings); !applied) return applied.failure();
     ifinfomsg up{};
     up.ifi_index = static_cast<int>(if_nametoindex(name.c_str()));
     up.ifi_flags = up.ifi_change = IFF_UP;
@@ -111,6 +142,10 @@ Result<Link> ensure_macvlan(Link const& parent, Mac const& mac, bool with_ipv6) 
     if (!link) return link.failure();
     if (!*link) return Error{"interface " + name + " disappeared right after it was created"};
     return **link;
+}
+
+Result<std::vector<std::string>> restore_macvlan_settings(std::string const& name, Link const& parent) {
+    return apply_settings(macvlan_settings(name, parent));
 }
 
 Result<Done> remove_macvlan_if_unused(Link const& parent, Mac const& mac) {

@@ -18,6 +18,9 @@ std::string macvlan_name(Link const& parent, Mac const& mac);
 // addresses.
 Result<Link> ensure_macvlan(Link const& parent, Mac const& mac, bool with_ipv6);
 
+// Sets the kernel settings of ensure_macvlan() again, and returns the changes, such as "net/ipv4/conf/eth0/arp_ignore=1".
+Result<std::vector<std::string>> restore_macvlan_settings(std::string const& name, Link const& parent);
+
 Result<Done> remove_macvlan_if_unused(Link const& parent, Mac const& mac);
 
 }  // namespace clusterd::net

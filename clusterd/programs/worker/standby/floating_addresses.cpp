@@ -107,10 +107,17 @@ void FloatingAddresses::interfaces_changed() {
 // No driver watches an offline address, so the core is notified when its interface has changed.
 void FloatingAddresses::report_carrier_changes() {
     std::set<std::string> without;
+    std::set<std::pair<std::string, net::Mac>> connected;
     for (auto const& floating : floating_) {
         auto const interface = interfaces_.find(floating.interface);
-        if (!interface || !interface->enabled || !interface->carrier) without.insert(floating.resource);
+        if (!interface || !interface->enabled || !interface->carrier)
+            without.insert(floating.resource);
+        else
+            connected.emplace(floating.interface, interface->mac);
     }
+    // A switch port may drop frames for half a minute after the carrier returns, and a bond may have changed its MAC address.
+    if (!std::ranges::includes(connected_, connected)) keeper_.healed();
+    connected_ = std::move(connected);
     std::vector<std::string> changed;
     std::ranges::set_symmetric_difference(without, without_carrier_, std::back_inserter(changed));
     without_carrier_ = std::move(without);

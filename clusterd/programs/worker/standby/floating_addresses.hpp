@@ -72,8 +72,9 @@ private:
     Uses uses_;
     std::string node_name_;
     std::vector<AddressKeeper::Address> floating_;
-    std::map<std::string, std::string> gate_addresses_;  // By resource, in the form that the gate takes.
-    std::set<std::string> without_carrier_;              // The names of resources.
+    std::map<std::string, std::string> gate_addresses_;     // By resource, in the form that the gate takes.
+    std::set<std::string> without_carrier_;                 // The names of resources.
+    std::set<std::pair<std::string, net::Mac>> connected_;  // The interfaces of the other addresses.
     std::vector<NodeAddress> own_addresses_;
     std::vector<NodeAddress> peer_addresses_;
     std::pair<DecisionPtr, bool> strays_reviewed_under_;  // The decision, and whether there was a permit.
