@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- MariaDB without a shared data disk: a primary and a replica in the layout of Debian's package. On both nodes, run
-     "systemctl disable" and "systemctl stop" for mariadb.service, and write the same password into the password file.
+<!-- MariaDB without a shared data disk: a primary and a replica in the layout of Debian's package. On both nodes,
+     write the same password into the password file.
      Replication uses the first link. docs/recipes/mariadb.md describes the steps. -->
 <cluster name="shop" version="1">
   <node name="alpha"> <link address="192.168.50.1"/> <link address="10.0.0.11"/> </node>

@@ -8,6 +8,7 @@
 
 #include <sys/stat.h>
 #include <unistd.h>
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -40,16 +41,16 @@ std::string run_dir_of_agent_host() {
 
 }  // namespace
 
-UnitCondition::UnitCondition(std::string resource, std::string unit)
+UnitCondition::UnitCondition(std::string resource, std::string unit, std::string rule)
     : resource_(std::move(resource)),
       unit_(std::move(unit)),
+      rule_(std::move(rule)),
       run_dir_(run_dir_of_agent_host()),
       markers_(unit_files::marker_root(run_dir_) / resource_) {}
 
 std::string UnitCondition::drop_in_text() const {
-    return unit_files::drop_in_title(resource_, unit_) +
-           "# The unit can start only on the node where the cluster runs it, or on its owner during maintenance.\n"
-           "# clusterd removes this file when the resource is removed from the configuration.\n"
+    return unit_files::drop_in_title(resource_, unit_) + "# " + rule_ +
+           "\n# clusterd removes this file when the resource is removed from the configuration.\n"
            "[Unit]\n" +
            unit_files::condition_prefix(run_dir_) + resource_ + "\n";
 }
@@ -60,6 +61,12 @@ Result<bool> UnitCondition::install(std::string const& id) const {
         removed = remove_other_drop_ins(directory / (id + ".d"), unit_files::drop_in_name(resource_)) || removed;
     auto const written = install_on_triggered(id);
     return written ? Result<bool>(*written || removed) : written;
+}
+
+bool UnitCondition::is_installed(std::string const& id) const {
+    return std::ranges::any_of(unit_files::unit_directories(), [&](std::filesystem::path const& directory) {
+        return unit_files::read_text(directory / (id + ".d") / unit_files::drop_in_name(resource_)) == drop_in_text();
+    });
 }
 
 bool UnitCondition::belongs_to_another_resource(std::string const& id) const {

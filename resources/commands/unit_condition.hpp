@@ -10,13 +10,16 @@ namespace clusterd {
 
 class UnitCondition {
 public:
-    // `unit` is the name in the configuration.
-    UnitCondition(std::string resource, std::string unit);
+    // `unit` is the name in the configuration. `rule` explains the drop-in to its reader.
+    UnitCondition(
+        std::string resource, std::string unit,
+        std::string rule = "The unit can start only on the node where the cluster runs it, or on its owner during maintenance.");
 
     // Writes the drop-in for the unit whose Id is `id`. True if a file has changed, so that systemd has to reload.
     Result<bool> install(std::string const& id) const;
     // The same for the service that the resource's timer or socket starts. The drop-ins of other resources stay.
     Result<bool> install_on_triggered(std::string const& id) const;
+    bool is_installed(std::string const& id) const;
     // True if the unit has the condition of another resource.
     bool belongs_to_another_resource(std::string const& id) const;
     // Removes the drop-in. True if there was one.
@@ -32,6 +35,7 @@ private:
 
     std::string resource_;
     std::string unit_;
+    std::string rule_;
     std::string run_dir_;
     std::filesystem::path markers_;
 };

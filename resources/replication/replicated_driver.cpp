@@ -3,6 +3,7 @@
 #include "clusterd/core/model/replacement.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
+#include "resources/common/readiness.hpp"
 #include "resources/common/status_watch.hpp"
 #include "resources/replication/comparison_run.hpp"
 #include "resources/replication/foreign_server.hpp"
@@ -18,6 +19,10 @@ constexpr Duration copy_look_timeout = std::chrono::seconds(2);
 constexpr Duration usual_look_pace = std::chrono::milliseconds(100);
 constexpr Duration quick_look_pace = std::chrono::milliseconds(20);  // For a second after each call.
 constexpr Duration stopped_look_pace = std::chrono::seconds(1);
+constexpr Duration foreign_look_pace = std::chrono::milliseconds(200);
+constexpr Duration adoption_check_pace = std::chrono::seconds(3);
+constexpr Duration unit_blocking_timeout = std::chrono::seconds(5);
+constexpr Duration unit_blocking_pace = std::chrono::minutes(1);
 
 // A call that overruns its deadline gets the agent host killed, so time is left for reading the state afterwards.
 Instant engine_deadline(Instant deadline) {
@@ -32,11 +37,13 @@ std::string foreign_server_text(ForeignServer const& server) {
 class ReplicatedDriver final : public Driver {
 public:
     ReplicatedDriver(ResourceSpec const& resource, DriverContext context, std::unique_ptr<Engine> engine)
-        : name_(resource.name),
+        : resource_(resource),
+          name_(resource.name),
           mode_(replication_settings(resource).mode),
           hang_timeout_(Attributes(resource.attributes).duration("hang-timeout", std::chrono::seconds(10))),
           context_(std::move(context)),
           engine_(std::move(engine)),
+          units_(resource),
           exits_(context_.events.subscribe(name_, [this](GuardEvent const&) { wake_watcher(); })),
           watcher_([this] { watch(); }) {}
     ReplicatedDriver(ReplicatedDriver const&) = delete;
@@ -181,28 +188,73 @@ private:
         if (verdict == ComparisonState::Verdict::equal && std::exchange(state.unverified, false)) engine_->note_verified();
     }
 
-    // A server that was there before the first choice of a copy may be in production. The engine refuses to start beside it.
+    // A server that was there before the first choice of a copy may be in production.
     Result<Done> reclaim_data(Instant deadline) {
-        ForeignServer const server =
-            orders().adopted && state_.role == CopyRole::stopped ? engine_->foreign_server() : ForeignServer{};
+        if (state_.role != CopyRole::stopped) return Done{};
+        if (std::string const rival = orders().adopted ? "" : find_rival(); !rival.empty())
+            return Error{rival + " is running on the data"};
+        block_units(deadline);
+        ForeignServer const server = orders().adopted ? engine_->foreign_server() : ForeignServer{};
+        bool const is_adoption = std::exchange(awaited_adoption_, false);
         if (server.pid == 0) return Done{};
+        shut_out_local_clients(server);
         if (auto const ready = engine_->before_foreign_stop(deadline); !ready) return ready.failure();
-        auto const stopped = stop_foreign_server(server, deadline);
+        auto const stopped = stop_foreign_server(server, units_, deadline);
         if (!stopped) return Error{foreign_server_text(server) + " " + stopped.error()};
         auto const advice = engine_->after_foreign_server();
         if (!advice) return advice.failure();
+        if (is_adoption) return Done{};  // The operator has asked for this stop.
         context_.report_stray(foreign_server_text(server) + " was running on the data, and has been stopped. " + *advice);
         return Done{};
     }
 
+    // A failure is only a warning, because trouble with systemd must not keep the database down.
+    void block_units(Instant deadline) {
+        auto const blocked = units_.block(std::min(deadline, boot_now() + unit_blocking_timeout));
+        blocking_failure_ =
+            blocked ? ""
+                    : "The server's systemd units cannot be blocked: " + blocked.error() + ". Mask them with 'systemctl mask'.";
+        next_blocking_ = blocked ? forever : boot_now() + unit_blocking_pace;
+    }
+
+    // Describes the foreign server, if there is one. After a boot, the unit of a server in production may not have started it yet.
+    std::string find_rival() {
+        if (ForeignServer const server = engine_->foreign_server(); server.pid != 0) return foreign_server_text(server);
+        std::string const unit = orders().adopted ? "" : units_.busy_service(boot_now() + copy_look_timeout / 2);
+        return unit.empty() ? unit : "a server that clusterd did not start (" + unit + ")";
+    }
+
+    void guard_against_foreign_starts() {
+        bool const stopped = state_.role == CopyRole::stopped;
+        if (state_.foreign_server && !orders().adopted) awaited_adoption_ = true;
+        bool const blocking_is_due = boot_now() >= next_blocking_;
+        if (!(stopped || blocking_is_due) || !orders().adopted) return;
+        if (ForeignServer const server = stopped ? engine_->foreign_server() : ForeignServer{}; server.pid != 0)
+            shut_out_local_clients(server);
+        if (blocking_is_due) block_units(forever);
+    }
+
+    // A server in production must not be stopped for one that cannot start.
+    void check_adoption(CopyState& state) {
+        if (boot_now() >= next_adoption_check_) {
+            adoption_lacks_ = lacks_of(resource_, {});
+            next_adoption_check_ = boot_now() + adoption_check_pace;
+        }
+        state.cannot_start = !adoption_lacks_.empty();
+        if (!state.cannot_start) return;
+        auto const& [problem, remedy] = adoption_lacks_.front();
+        state.message = "a server that clusterd did not start is running, and cannot be adopted yet: " + problem +
+                        (remedy.empty() ? "" : "; " + remedy);
+    }
+
     void explain_stop(CopyState& state) {
-        ForeignServer const server = engine_->foreign_server();
-        state.foreign_server = server.pid != 0;
+        std::string const rival = find_rival();
+        state.foreign_server = !rival.empty();
         state.has_data = state.has_data || state.foreign_server;
         if (!start_failure_.empty())
             state.message = start_failure_;
         else if (state.foreign_server)
-            state.message = foreign_server_text(server) + " is running on the data, and its writes are not replicated";
+            state.message = rival + " is running on the data, and its writes are not replicated";
     }
 
     DriverOutcome kill_server() {
@@ -252,6 +304,8 @@ private:
         if (found->role == CopyRole::stopped && state_.role == CopyRole::starting) cannot_start_ = true;
         if (found->role == CopyRole::stopped) explain_stop(*found);
         found->cannot_start = cannot_start_ && found->role == CopyRole::stopped;
+        if (found->warning.empty()) found->warning = blocking_failure_;
+        if (found->foreign_server && !orders().adopted) check_adoption(*found);
         found->final_position = final_position_;
         if (found->role != CopyRole::primary) release_failure_.clear();
         found->commits_blocked = !release_failure_.empty() && !found->acknowledged;
@@ -283,7 +337,8 @@ private:
                 state_.role == CopyRole::stopped ? "the server has stopped" : "the server is no longer the primary";
             context_.changed({ResourceState::failed, state_.message.empty() ? what : what + ": " + state_.message});
         }
-        if (state_.role == CopyRole::stopped) return stopped_look_pace;
+        guard_against_foreign_starts();
+        if (state_.role == CopyRole::stopped) return orders().adopted ? foreign_look_pace : stopped_look_pace;
         return boot_now() < quick_until_ ? quick_look_pace : usual_look_pace;
     }
 
@@ -296,6 +351,7 @@ private:
         }
     }
 
+    ResourceSpec const resource_;
     std::string const name_;
     ReplicationMode const mode_;
     Duration const hang_timeout_;
@@ -303,6 +359,12 @@ private:
 
     std::mutex engine_mutex_;  // It guards the engine and the members up to the next blank line.
     std::unique_ptr<Engine> const engine_;
+    ServerUnits units_;
+    bool awaited_adoption_ = false;
+    std::vector<Lack> adoption_lacks_;
+    Instant next_adoption_check_ = long_ago;
+    std::string blocking_failure_;
+    Instant next_blocking_ = long_ago;
     CopyState state_;
     std::optional<LogPosition> final_position_;
     bool adopted_ = false;

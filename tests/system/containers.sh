@@ -2,9 +2,10 @@
 # clusterd as a systemd service, for real: boots two containers with systemd over this machine's own files, installs clusterd in them
 # as `cmake --install` does, and plays what happens to a service: start, reload, a killed worker, stop, power cut, a hung guard.
 #
-#   sudo tests/system/containers.sh [--services | --units | --fileserver | --guests | --package | --setup [SCENARIO...] | --example NAME | --examples] [--bin DIR] [--logs DIR]
+#   sudo tests/system/containers.sh [--services | --units | --databases | --fileserver | --guests | --package | --setup [SCENARIO...] | --example NAME | --examples] [--bin DIR] [--logs DIR]
 #     --services   resources that are systemd units, instead: start, move, failures, power cut, and the guard's hold on them
 #     --units      reboots, package upgrades, timers and sockets, with MariaDB, nginx and Samba (about ten minutes)
+#     --databases  PostgreSQL, MariaDB and Redis with their units enabled: adoption, reboots, package upgrades and removal
 #     --fileserver shares of Samba and nfs-ganesha, instead: clients read during moves, faults and a power cut
 #     --console    the web console under systemd, instead: a login with a password, actions and the fleet
 #     --guests     containers and a virtual machine, instead: moves, a frozen and a killed clusterd, a power cut and a shutdown

@@ -25,7 +25,6 @@ class ReplicatedPostgres:
     ready_for_failover = staticmethod(wait_for_current_replica)
 
     def prepare(self, world, node):
-        node.write(f"{CONFIGURATION}/start.conf", "manual\n")
         node.write("/etc/clusterd/secrets/pg", "example\n", 0o600)
         with open(f"{node.root}{CONFIGURATION}/pg_hba.conf", "a") as file:
             file.write(f"host postgres clusterd {NET}.0/24 trust\n")

@@ -28,7 +28,6 @@ class Redis(Example):
     question = accepts_write(f"{NET}.100", 6379)
 
     def prepare(self, world, node):
-        run(["systemctl", "--root", node.root, "disable", "-q", "redis-server.service"])
         node.write("/etc/clusterd/secrets/redis", PASSWORD + "\n", 0o600)
         run(["install", "-d", "-o", "redis", "-g", "redis", *(f"{node.root}/var/lib/redis/shard{n}" for n in range(1, 5))])
 
@@ -40,14 +39,18 @@ class Redis(Example):
 
 class SingleRedis(Redis):
     def fault(self, world, node):
-        """Debian's own unit, which has Restart=always, is started while the group is offline. `online` stops that unit."""
+        """A copy of Debian's unit, which has Restart=always, is started while the group is offline. `online` stops and blocks it."""
         self.ready_for_failover(world)
         node.run(["clusterctl", "offline", self.group])
         wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies(node)), 90, 0.2)
-        node.systemctl("start", "redis-server")
+        node.run(["cp", "/lib/systemd/system/redis-server.service", "/etc/systemd/system/own-redis.service"])
+        node.systemctl("start", "own-redis")
+        node.run(["clusterctl", "copy", "use", "cache-db", "--node", world.other(node.name)], input="cache-db\n")
         node.run(["clusterctl", "online", self.group])
+        node.run(["clusterctl", "copy", "rebuild", "cache-db", "--node", node.name], input="cache-db\n")
         self.ready_for_failover(world)
-        state = node.systemctl("is-active", "redis-server", check=False).stdout.strip()
+        node.systemctl("start", "own-redis")
+        state = node.systemctl("is-active", "own-redis", check=False).stdout.strip()
         expect(state == "inactive", "a stopped unit", state)
 
 

@@ -54,6 +54,12 @@ void PortGate::disarm(std::string const& resource, std::uint16_t port) {
     write_now();
 }
 
+void PortGate::seal(std::set<std::uint16_t> ports) {
+    if (ports == sealed_) return;
+    sealed_ = std::move(ports);
+    if (is_open()) written(table_->seal(sealed_));
+}
+
 void PortGate::close_all() {
     for (auto& [resource, server] : servers_) server.access.open = false;
     for (auto& [port, access] : inherited_) access.open = false;
@@ -130,6 +136,7 @@ void PortGate::open() {
     notice_watch_ = loop_.on_readable(notices_.fd(), [this] { read_notices(); });
     std::set<std::uint16_t> const permitted = reader_.ports(table_->name(), "permitted");
     for (std::uint16_t const port : reader_.ports(table_->name(), "armed")) inherited_[port].open = permitted.contains(port);
+    sealed_ = reader_.ports(table_->name(), "sealed");
     publish();
     install();
 }
@@ -150,7 +157,9 @@ void PortGate::nft_ended() {
     state_ = State::installed;
     installed_at_ = boot_now();
     problem_.clear();
+    int const sealing_error = table_->seal(sealed_);
     write_now();
+    written(sealing_error);
     restore_if_damaged();
     if (state_ == State::installed && peer_ != peer_in_nft_) install();
 }
@@ -193,7 +202,8 @@ void PortGate::read_notices() {
 
 bool PortGate::is_intact() {
     std::string const& name = table_->name();
-    return reader_.rules(NFPROTO_INET, name) == gate::PortTable::rule_count && reader_.ports(name, "armed") == armed_;
+    return reader_.rules(NFPROTO_INET, name) == gate::PortTable::rule_count && reader_.ports(name, "armed") == armed_ &&
+           reader_.ports(name, "sealed") == sealed_;
 }
 
 void PortGate::restore_if_damaged() {

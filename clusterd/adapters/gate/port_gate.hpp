@@ -23,6 +23,9 @@ public:
     // From now on the port is open only during the permit, and after `admit_until` only for the peer. The port 0 is unknown.
     void arm(std::string const& resource, std::uint16_t port, Instant admit_until);
     void disarm(std::string const& resource, std::uint16_t port);
+    // Makes exactly these ports refuse every client. Until the first call, the ports that an earlier worker has sealed stay so.
+    void seal(std::set<std::uint16_t> ports);
+    [[nodiscard]] std::set<std::uint16_t> const& sealed() const { return sealed_; }
     // Closes every armed port until its next arm() or disarm(), also those of an earlier worker.
     void close_all();
     void set_renewal_interval(Duration interval) { options_.renew_every = interval; }
@@ -67,6 +70,7 @@ private:
     std::map<std::string, Server> servers_;  // The resources that the core has spoken of.
     gate::ArmedPorts inherited_;             // Armed by an earlier worker, for a resource that is not known yet.
     std::set<std::uint16_t> armed_;          // The ports of both.
+    std::set<std::uint16_t> sealed_;
 
     Instant permit_end_ = long_ago;
     Instant written_end_ = forever;  // The kernel knows no later end of the permit.

@@ -1,9 +1,13 @@
 #include "clusterd/adapters/gate/port_table.hpp"
 
 #include "clusterd/adapters/gate/in_time.hpp"
+#include "clusterd/platform/net/sealed_port.hpp"
 
 #include <fmt/core.h>
 #include <linux/netfilter.h>
+
+#include <algorithm>
+#include <iterator>
 
 namespace clusterd::gate {
 namespace {
@@ -31,6 +35,7 @@ std::string PortTable::ruleset(std::set<Address> const& peer) const {
     constexpr auto sets = R"(add table inet {0}
 flush table inet {0}
 add set inet {0} armed {{ type inet_service; }}
+add set inet {0} sealed {{ type inet_service; }}
 add set inet {0} permitted {{ type inet_service; flags timeout; }}
 add set inet {0} admitted {{ type inet_service; flags timeout; }}
 add set inet {0} peer4 {{ type ipv4_addr; }}
@@ -50,7 +55,9 @@ add rule inet {0} {1} tcp {3} @armed tcp {3} != @admitted drop
     for (Address const& address : peer)
         text += fmt::format("add element inet {} peer{} {{ {} }}\n", name_, address.v6 ? 6 : 4, to_text(address));
     return text + fmt::format(chain, name_, "input", "iifname", "dport", "saddr") +
-           fmt::format(chain, name_, "output", "oifname", "sport", "daddr");
+           fmt::format(chain, name_, "output", "oifname", "sport", "daddr") +
+           fmt::format("insert rule inet {} input tcp dport @sealed meta mark != {} reject with tcp reset\n", name_,
+                       net::sealed_port_mark);
 }
 
 void PortTable::want_ports(ArmedPorts ports) {
@@ -69,6 +76,16 @@ int PortTable::write_all() {
 
 int PortTable::renew() {
     return write(false);
+}
+
+int PortTable::seal(std::set<std::uint16_t> const& ports) {
+    std::lock_guard const writing(writer_mutex_);
+    std::vector<std::uint16_t> differing;
+    std::ranges::set_symmetric_difference(ports, writer_.ports(name_, "sealed"), std::back_inserter(differing));
+    std::vector<ElementChange> changes;
+    changes.reserve(differing.size());
+    for (std::uint16_t const port : differing) changes.push_back(port_change("sealed", port, ports.contains(port)));
+    return writer_.change(name_, changes);
 }
 
 int PortTable::write(bool with_armed) {

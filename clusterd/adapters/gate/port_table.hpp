@@ -1,6 +1,7 @@
-// The nftables table of the port gate: its rules, and the elements of its three sets.
+// The nftables table of the port gate: its rules, and the elements of its sets.
 //
 // A port in `armed` is blocked unless it is in `permitted`. For hosts other than the peer it must also be in `admitted`.
+// A port in `sealed` refuses every client, also a local one.
 #pragma once
 
 #include "clusterd/adapters/gate/netlink.hpp"
@@ -30,7 +31,7 @@ public:
 
     // Input for nft that creates or corrects the table. It changes no element, so it neither opens nor closes a port.
     [[nodiscard]] std::string ruleset(std::set<Address> const& peer) const;
-    static constexpr int rule_count = 12;
+    static constexpr int rule_count = 13;
 
     // These two never wait for the kernel.
     void want_ports(ArmedPorts ports);
@@ -39,6 +40,8 @@ public:
     // Both write one atomic batch, and return an error number or 0. renew() leaves the set `armed` as it is.
     int write_all();
     int renew();
+    // Replaces the elements of `sealed`, and returns an error number or 0.
+    int seal(std::set<std::uint16_t> const& ports);
 
 private:
     int write(bool with_armed);

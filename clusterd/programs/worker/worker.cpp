@@ -47,6 +47,7 @@ void Worker::step(Event const& event) {
     if (node_.config() != active_config_) activate_configuration();  // The effects may be about resources that it adds.
     live_timing_->follow();
     managed_mounts_->follow(node_.config(), node_.decision(), node_.permit_end() > now.mono);  // Before a driver acts.
+    enforcement_->sealed_ports().follow(node_.decision(), std::get_if<event::CopyObserved>(&event));
     for (Effect const& effect : effects) {
         breathe();
         effects_->run(effect);

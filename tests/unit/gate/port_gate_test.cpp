@@ -113,6 +113,23 @@ TEST_F(PortGateTest, ANewPermitDoesNotReopenWhatAnEmergencyStopHasClosed) {
     EXPECT_TRUE(passes(client[1]));
 }
 
+TEST_F(PortGateTest, ASealedPortRefusesEveryClientAlsoAfterANewWorkerAndAFlush) {
+    install();
+    auto const client = connections(4);
+    auto const v6 = connections(1, test::World::address6);
+    gate->seal({port});
+    EXPECT_TRUE(is_blocked(client[0]));
+    EXPECT_TRUE(is_blocked(v6[0]));
+    world->node("timeout 10 bash -c 'exec 3<>/dev/tcp/10.91.0.100/7' 2>&1 | grep -q refused");
+    install();
+    EXPECT_TRUE(is_blocked(client[1]));
+    world->node("nft flush ruleset");
+    ASSERT_TRUE(loop.run_until([&] { return !messages.empty() && gate->is_installed(); }, 30s));
+    EXPECT_TRUE(is_blocked(client[2]));
+    gate->seal({});
+    EXPECT_TRUE(passes(client[3]));
+}
+
 TEST_F(PortGateTest, ItIsRestoredAfterAFlush) {
     install();
     auto const client = connections(2);

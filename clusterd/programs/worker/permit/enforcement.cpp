@@ -105,6 +105,7 @@ void Enforcement::configure_ports(Spec const& spec, NodeIndex self) {
     std::vector<std::string> peer_addresses;
     for (LinkSpec const& link : spec.nodes[at(other(self))].links) peer_addresses.push_back(link.address);
     port_gate_.configure(std::move(resources), peer_addresses);
+    sealed_ports_.configure(spec);
 }
 
 void Enforcement::set_copy_access(effect::CopyAccess const& access) {

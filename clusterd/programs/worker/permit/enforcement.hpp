@@ -13,6 +13,7 @@
 #include "clusterd/platform/guard/client.hpp"
 #include "clusterd/platform/guard/shared.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/programs/worker/permit/sealed_ports.hpp"
 #include "clusterd/programs/worker/permit/watchdog.hpp"
 
 #include <functional>
@@ -59,6 +60,7 @@ public:
     // Installs the port gate in the background if the configuration has a replicated resource.
     void configure_ports(Spec const& spec, NodeIndex self);
     void set_copy_access(effect::CopyAccess const& access);
+    SealedPorts& sealed_ports() { return sealed_ports_; }
     PortGate const& port_gate() const { return port_gate_; }
 
     void begin_emergency_stop();
@@ -99,6 +101,7 @@ private:
     Watchdog watchdog_;
     std::unique_ptr<IoThread> emergency_thread_;
     PortGate port_gate_;
+    SealedPorts sealed_ports_{port_gate_};
     Gate gate_;
 };
 

@@ -4,6 +4,7 @@
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/worker/standby/unit_drop_ins.hpp"
+#include "config/resource_types/server_instance.hpp"
 #include "config/types.hpp"
 
 #include <systemd/sd-daemon.h>
@@ -87,6 +88,8 @@ void ManagedUnits::update_drop_ins() {
         for (ResourceSpec const& resource : group.resources)
             if (has_unit_condition(resource))
                 titles.insert(unit_files::drop_in_title(resource.name, resource.attributes.at("unit")));
+            else if (resource.traits.replicated)
+                titles.insert(unit_files::drop_in_title(resource.name, server_instance(resource)));
     if (!thread_) thread_ = std::make_unique<IoThread>("units", loop_);
     thread_->run([titles = std::move(titles), run_dir = run_dir_, config = config_] {
         as_any_thread();
