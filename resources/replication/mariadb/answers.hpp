@@ -19,7 +19,7 @@ Result<bool> parse_read_only(std::string_view text);
 struct Series {
     std::uint64_t first = 0;
     std::uint64_t second = 0;
-    auto operator<=>(Series const&) const = default;
+    auto operator<=>(Series const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 is mistaken.
     std::string text() const { return std::to_string(first) + "." + std::to_string(second); }
 };
 // Finds a version such as "10.11.6-MariaDB" in at most max_answer bytes.

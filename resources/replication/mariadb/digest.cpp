@@ -182,12 +182,7 @@ private:
     Result<Done> take_common_snapshot(std::vector<Part> const& parts) {
         if (!link_.replica_follows()) return take_snapshot(parts);
         for (int attempt = 1;; ++attempt) {
-            if (!link_.on_primary()) {
-                auto prepared = connect_and_catch_up();
-                if (prepared) prepared = take_named_lock("replica-busy");
-                if (!prepared) return prepared;
-            }
-            if (auto const ready = exchange("ready"); !ready) return ready.failure();
+            if (auto prepared = prepare_pause(); !prepared) return prepared;
             auto const taken = link_.on_primary() ? pause_commits(parts) : join_pause(parts);
             primary_.close();
             auto const other = exchange(taken ? "" : taken.error());
@@ -199,6 +194,16 @@ private:
                              "; try again when no backup or long write is running"};
             std::this_thread::sleep_for(pause_retry_delay);
         }
+    }
+
+    Result<Done> prepare_pause() {
+        if (!link_.on_primary()) {
+            auto prepared = connect_and_catch_up();
+            if (prepared) prepared = take_named_lock("replica-busy");
+            if (!prepared) return prepared;
+        }
+        if (auto const ready = exchange("ready"); !ready) return ready.failure();
+        return Done{};
     }
 
     // The server ends the pause by itself if this process stalls.

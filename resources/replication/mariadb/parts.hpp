@@ -14,7 +14,7 @@ struct Part {
 
     std::string sql_name() const;
     std::string label() const { return (table.empty() ? "database " : "table ") + sql_name(); }
-    auto operator<=>(Part const&) const = default;
+    auto operator<=>(Part const&) const = default;  // NOLINT(modernize-use-nullptr): clang-tidy 14 is mistaken.
 };
 
 struct PartDefinition {

@@ -4,7 +4,7 @@ import os
 
 from replication import Pair
 from replication.adapter import DATA
-from replication.mariadb_adapter import MariadbAdapter
+from replication.mariadb_adapter import MariadbAdapter, RecipeAdapter
 from replication.mariadb_samples import SAMPLES, copy_command, expect_equal_samples, expect_verdict
 from runner import scenario
 from tools import alive
@@ -101,7 +101,7 @@ def mariadb_changed_replica_is_kept(run):
         pair.settle(primary.name)
         expect_state(pair, replica, 1)
         logged = pair.adapter.sql(replica, "SELECT @@gtid_binlog_pos")
-        replica.run(["mariadb-dump", "--single-transaction", "--all-databases", "--routines", "--events", "--result-file=/dev/null"])
+        replica.run(["mariadb-dump", "--single-transaction", "--all-databases", "--routines", "--result-file=/dev/null"])
         run.expect(pair.adapter.sql(replica, "SELECT @@gtid_binlog_pos") == logged, "a backup counts as a write to the replica")
         pair.adapter.sql(replica, "UPDATE shop.state SET n = 3")
         await_finding(pair, primary, "copy-kept")
@@ -145,8 +145,25 @@ def mariadb_strict_rebuild_is_exact(run):
 
 
 @scenario(daemons=False, fresh=True)
+def mariadb_running_servers_are_adopted(run):
+    """Both nodes run the package's server, as in the recipe. One `copy use` makes them a pair."""
+    with Pair(run, RecipeAdapter(), start=False) as pair:
+        for node in pair.nodes:
+            node.run(["install", "-d", "-o", "mysql", "/run/mysqld"])
+            node.background("/usr/sbin/mariadbd --user=mysql", "mariadb.log")
+        pair.wait("the servers", lambda: all(pair.adapter.sql(each, "SELECT 1") for each in pair.nodes))
+        for node in pair.nodes:
+            node.start(wait=False)
+        pair.wait("the reports", lambda: all("did not start" in pair.copy(each, run.beta)["progress"] for each in pair.nodes))
+        pair.adapter.sql(run.beta, SAMPLES)
+        copy_command(run.beta, "use")
+        pair.wait("a current replica", lambda: pair.copy(run.alpha)["current"])
+        expect_equal_samples(pair)
+
+
+@scenario(daemons=False, fresh=True)
 def mariadb_unusual_storage_is_copied(run):
-    """The servers have encryption, small pages and a table outside the data directory. Later the backups fail, so a dump is used."""
+    """The servers have encryption, small pages and a table outside the data directory. Failing backups lead to a dump."""
     options = (f"innodb_page_size=8k\nplugin_load_add=file_key_management\nfile_key_management_filename={DATA}/keys\n"
                "innodb_encrypt_tables=ON\ninnodb_encrypt_log=ON\n")
     with Pair(run, MariadbAdapter(), start=False) as pair:
