@@ -66,8 +66,8 @@ def pack(folder, archive):
     """Keeps the owners' names and the exact times. Files of the same name are stored together, so that they compress well."""
     paths = sorted(folder.rglob("*"), key=lambda path: (not path.is_dir(), "" if path.is_dir() else path.name, path))
     run(["tar", "--create", "--format=posix", "--pax-option=delete=atime,delete=ctime", "--file", archive,
-         "--use-compress-program=xz --lzma2=preset=3,dict=128M,depth=12", "--directory", folder, "--no-recursion", "--files-from=-"],
-        input="".join(f"{path.relative_to(folder)}\n" for path in paths), timeout=900)
+         "--use-compress-program=xz --lzma2=preset=3,dict=128M,depth=12", "--directory", folder, "--no-recursion",
+         "--files-from=-"], input="".join(f"{path.relative_to(folder)}\n" for path in paths), timeout=900)
 
 
 def unpack(archive, folder):

@@ -90,8 +90,8 @@ class Pair:
 
     # ---- Looking at the pair.
 
-    def wait(self, what, condition, limit=LIMIT_S):
-        return wait_for(what, condition, limit, every=POLL_S)
+    def wait(self, what, condition, limit=LIMIT_S, every=POLL_S):
+        return wait_for(what, condition, limit, every)
 
     def other(self, node):
         return next(each for each in self.nodes if each is not node)
@@ -195,7 +195,7 @@ class Pair:
             if copy["role"] == "stopped" and not seen["primary"] and self.adapter.repair(self.lab[copy["node"]], copy["progress"]):
                 self.run.step(f"  repaired by hand: {copy['progress']}")
             if copy["kept"] and seen["primary"] and copy["role"] != "unknown":
-                self._copy_command(self.lab[copy["node"]], "discard")
+                self.copy_command(self.lab[copy["node"]], "discard")
                 self.counts["discards"] += 1
 
     def refuses(self, nodes, seen=None):
@@ -210,6 +210,10 @@ class Pair:
         self._refusing_since = self._refusing_since or time.monotonic()
         if time.monotonic() - self._refusing_since < REFUSAL_STANDS_S or any(each["role"] != "replica" for each in copies):
             return False
+        self.justify_refusal(copies, seen)
+        return True
+
+    def justify_refusal(self, copies, seen):
         for copy in copies:
             ended = self.adapter.copy_ends_with_process and not alive(self._servers.get(copy["node"]))
             outdated = copy["outdated_since"] is not None and copy["node"] != seen["last_primary"]
@@ -218,18 +222,39 @@ class Pair:
         self._refusing_since = None
         self.counts["refusals"] += 1
         self.run.step(f"  justified refusal: {seen['summary']}")
-        return True
 
-    def accept_loss(self, node):
+    def accept_loss(self, node, verb="accept-loss"):
         """The next check() forgives the writes that are missing then."""
         self._loss_accepted = True
-        self._copy_command(node, "accept-loss")
+        self.copy_command(node, verb)
         self.counts["losses_accepted"] += 1
 
-    def _copy_command(self, node, verb):
-        node.ctl("copy", verb, self.adapter.resource, input=self.adapter.resource + "\n", check=True, timeout=LIMIT_S)
+    def give_up(self, keys):
+        """The operator has restored a backup that lacks these writes."""
+        self._gone.update(keys)
+        self.counts["given_up_by_restore"] += len(keys)
+
+    def copy_command(self, node, verb, *options):
+        node.ctl("copy", verb, self.adapter.resource, *options, input=self.adapter.resource + "\n", check=True, timeout=LIMIT_S)
 
     # ---- The promises.
+
+    def promised_keys(self):
+        return {ack.key for ack in self.writer.acks() if ack.confirmed} - self._gone
+
+    def stored_keys(self):
+        return set(self.wait("the primary to list its keys", lambda: self.ask(self.adapter.keys)))
+
+    def compare_copies(self):
+        """Waits until each node has every key that the other node has."""
+        def equal():
+            keys = {node: set(self.ask(self.adapter.keys, node.name)) for node in self.nodes}
+            for node in self.nodes:
+                lacking = keys[self.other(node)] - keys[node]  # The writer may have added these meanwhile.
+                if lacking and not self.ask(lambda each: all(self.adapter.contains(each, key) for key in lacking), node.name):
+                    raise LabError(f"{node.name} lacks {len(lacking)} keys, from {min(lacking)} to {max(lacking)}")
+            return True
+        self.wait("the copies to be equal", equal)
 
     def check(self):
         """Raises a Violation if the primary lacks a confirmed write, or if two primaries have accepted writes.

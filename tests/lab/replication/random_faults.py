@@ -11,13 +11,21 @@ DEFAULT_FAULTS = 10
 
 
 class Fault:
-    """One fault. Each public method injects one kind of fault on `victim`, and repairs what does not repair itself."""
+    """One fault. Each method in FAULTS injects one kind of fault on `victim`, and repairs what does not repair itself."""
 
     def __init__(self, pair, dice, primary):
         self.pair, self.dice, self.primary = pair, dice, primary
         self.adapter = pair.adapter
         self.victim = primary if dice.random() < 0.7 else pair.other(primary)
         self.lasting = dice.random() < 0.7  # A lasting fault stays until the cluster has dealt with the fault.
+        self._counts_before = pair.counts.copy()
+
+    def judge(self):
+        """Checks the promises when the pair has recovered."""
+        self.pair.check()
+
+    def _answered(self, count):
+        return self.pair.counts[count] > self._counts_before[count]
 
     def _pause(self, low, high):
         """The length of a fault is part of the fault. It is given in permits."""
@@ -112,8 +120,12 @@ class Fault:
         self._hold(survivor)
         self.primary.power_on()
         self.pair.wait("the rejoin to begin", lambda: self.pair.copy(self.primary)["role"] not in ("unknown", "stopped"))
+        self._second_fault()
+
+    def _second_fault(self):
         time.sleep(self.dice.choice([0, 0, 0.2, 1]))
-        second = self.dice.choice(["power_cut", "power_cut", "kill_server", "kill_agent_host", "kill_worker", "link_cut"])
+        second = self.dice.choice(["power_cut", "power_cut", "kill_server", "kill_agent_host", "kill_worker", "link_cut",
+                                   "freeze_clusterd"])
         self.victim = self.dice.choice(self.pair.nodes)
         self.pair.run.step(f"  then {second} on {self.victim.name}")
         getattr(self, second)()
@@ -128,28 +140,28 @@ class Fault:
         second.power_on()
 
 
-FAULTS = tuple(name for name in vars(Fault) if not name.startswith("_"))
+FAULTS = tuple(name for name in vars(Fault) if not name.startswith("_") and name != "judge")
 
 
-def run_faults(pair, count=DEFAULT_FAULTS, kinds=FAULTS, seed=1):
+def run_faults(pair, count=DEFAULT_FAULTS, kinds=FAULTS, seed=1, new_fault=Fault):
     """Injects `count` faults. No kind is repeated before all kinds were used. --faults and --seed override the arguments."""
     run = pair.run
     seed = run.notes["seed"] = seed if run.seed is None else run.seed
     order = random.Random(seed)
     injected = run.notes["faults"] = collections.Counter()
-    remaining = []
+    remaining, count = [], run.faults or count
     primary = pair.settle()
     try:
-        for number in range(1, (run.faults or count) + 1):
+        for number in range(1, count + 1):
             remaining = remaining or order.sample(list(kinds), len(kinds))
             kind = remaining.pop()
-            fault = Fault(pair, random.Random(f"{seed}/{number}"), primary)
+            fault = new_fault(pair, random.Random(f"{seed}/{number}"), primary)
             role = "primary" if fault.victim is primary else "replica"
-            run.step(f"{time.strftime('%T')} fault {number}: {kind}, {fault.victim.name} ({role})")
+            run.step(f"{time.strftime('%T')} fault {number} of {count}: {kind}, {fault.victim.name} ({role})")
             injected[kind] += 1
             getattr(fault, kind)()
             primary = pair.settle()
-            pair.check()
+            fault.judge()
             primary.ctl("reset", pair.adapter.group)  # Otherwise, the faults would add up to the restart and failover limits.
     finally:
         acks = pair.writer.acks()

@@ -1,8 +1,8 @@
 """A MariaDB primary and its replica, with a client that records every acknowledged write."""
 import signal
 
-from replication import Pair, run_faults
-from replication.mariadb_adapter import DebianAdapter, MariadbAdapter, RecipeAdapter
+from replication import Pair
+from replication.mariadb_adapter import MariadbAdapter, RecipeAdapter
 from replication.mariadb_samples import ROW, SAMPLES, expect_equal_samples, expect_verdict
 from runner import scenario
 from tools import end_process
@@ -129,11 +129,3 @@ def mariadb_restarts_lose_nothing(run):
         primary.power_on()
         pair.settle(replica.name)
         run.expect(not pair.counts["losses_accepted"], "no copy was current")
-
-
-@scenario(daemons=False, fresh=True)
-def mariadb_random_faults(run):
-    """Both nodes begin with the empty database of Debian's package. Ten random faults lose no acknowledged write, and never
-    leave two primaries."""
-    with Pair(run, DebianAdapter(), write_interval_s=0.02) as pair:
-        run_faults(pair)

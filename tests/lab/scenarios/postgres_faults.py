@@ -1,11 +1,11 @@
-"""PostgreSQL under random faults, with a client that records each acknowledged commit."""
-from replication import Pair, run_faults
+"""PostgreSQL under the short form of the random faults."""
+from replication.by_hand import PostgresByHand
+from replication.data_faults import SHORT_FORM, run_database_faults
 from replication.postgres_adapter import PostgresAdapter
 from runner import scenario
 
 
 @scenario(daemons=False, fresh=True)
 def postgres_random_faults(run):
-    """Through ten random faults, no acknowledged commit is lost, and there are never two primaries."""
-    with Pair(run, PostgresAdapter()) as pair:
-        run_faults(pair, count=10, seed=1)
+    """A power cut, an isolated node and an emptied disk lose no acknowledged commit, and never leave two primaries."""
+    run_database_faults(run, PostgresByHand(PostgresAdapter()), SHORT_FORM)

@@ -1,11 +1,11 @@
-"""A Redis primary and its replica under random faults."""
-from replication import Pair, run_faults
+"""Redis under the short form of the random faults."""
+from replication.by_hand import RedisByHand
+from replication.data_faults import SHORT_FORM, run_database_faults
 from replication.redis_adapter import RedisAdapter
 from runner import scenario
 
 
 @scenario(daemons=False, fresh=True)
 def redis_random_faults(run):
-    """With accept-loss="no", no write that WAIT has confirmed is lost in ten random faults, and there are never two primaries."""
-    with Pair(run, RedisAdapter()) as pair:
-        run_faults(pair, count=10, seed=1)
+    """A power cut, an isolated node and an emptied disk lose no write that WAIT has confirmed, and never leave two primaries."""
+    run_database_faults(run, RedisByHand(RedisAdapter()), SHORT_FORM)
