@@ -103,6 +103,9 @@ std::vector<PackagedUnit> packaged_units(ResourceSpec const& resource) {
     if (resource.type == "redis") units = redis_units(redis::Settings(resource));
     bool const owns_port = listens_on_all_addresses(resource);
     std::erase_if(units, [owns_port](PackagedUnit const& unit) { return !unit.same_data && !(unit.same_port && owns_port); });
+    // A file such as "redis-a (copy).conf" belongs to no unit.
+    constexpr char const* allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789:_-.@\\";
+    std::erase_if(units, [](PackagedUnit const& unit) { return unit.service.find_first_not_of(allowed) != std::string::npos; });
     return units;
 }
 

@@ -38,9 +38,10 @@ bool unit_starts_server(SystemdManager& systemd, std::string const& unit, int pi
     });
 }
 
+// Only systemd's answer shows that a unit is idle.
 bool unit_is_busy(SystemdManager& systemd, std::string const& unit) {
     auto const state = systemd.state(unit);
-    return state && (!state->ended() || state->job);
+    return !state || !state->ended() || state->job;
 }
 
 }  // namespace
@@ -51,24 +52,28 @@ ServerUnits::ServerUnits(ResourceSpec resource)
                  "This unit cannot start, because clusterd runs the server. Use 'clusterctl restart " + resource_.name + "'.") {}
 
 Result<Done> ServerUnits::add_unit(SystemdManager& systemd, PackagedUnit const& unit) {
+    auto const triggered_by = systemd.relations(unit.service).triggered_by;
     auto const state = systemd.state(unit.service);
-    if (!state) return unit.same_data ? Result<Done>(state.failure()) : Done{};
+    if (!state) return state.failure();
     // A running server with other data is an unrelated service, and the resource has the wrong port.
-    if (state->load == "not-found" || (!unit.same_data && unit_is_busy(systemd, state->id))) return Done{};
+    if (state->load == "not-found" || (!unit.same_data && (!state->ended() || state->job))) return Done{};
     units_.insert(state->id);
     if (unit.same_data) services_.insert(state->id);
-    for (auto const& triggers : {unit.sockets, systemd.relations(state->id).triggered_by}) {
-        for (std::string const& trigger : triggers)
-            if (auto const found = systemd.state(trigger); found && found->load != "not-found") units_.insert(found->id);
+    for (auto const& triggers : {unit.sockets, triggered_by}) {
+        for (std::string const& trigger : triggers) {
+            auto const found = systemd.state(trigger);
+            if (!found) return found.failure();
+            if (found->load != "not-found") units_.insert(found->id);
+        }
     }
     return Done{};
 }
 
 Result<Done> ServerUnits::find_units(SystemdManager& systemd) {
-    if (!services_.empty()) return Done{};
-    units_.clear();
+    if (found_all_) return Done{};
     for (PackagedUnit const& unit : packaged_units(resource_))
         if (auto added = add_unit(systemd, unit); !added) return added;
+    found_all_ = !services_.empty();  // Otherwise the package may be installed later.
     return Done{};
 }
 
@@ -97,11 +102,14 @@ Result<Done> ServerUnits::block(Instant deadline) {
 
 std::string ServerUnits::busy_service(Instant deadline) {
     if (!may_manage_units()) return {};
+    std::vector<PackagedUnit> units = packaged_units(resource_);
+    std::erase_if(units, [](PackagedUnit const& unit) { return !unit.same_data; });
+    auto const is_blocked = [this](PackagedUnit const& unit) { return condition_.is_installed(unit.service); };
+    if (units.empty() || std::ranges::any_of(units, is_blocked)) return {};
     auto const systemd = SystemdManager::connect(deadline);
-    if (!systemd || !find_units(**systemd)) return {};
-    auto const busy = std::ranges::find_if(
-        services_, [&](std::string const& unit) { return !condition_.is_installed(unit) && unit_is_busy(**systemd, unit); });
-    return busy == services_.end() ? "" : *busy;
+    for (PackagedUnit const& unit : units)
+        if (!systemd || unit_is_busy(**systemd, unit.service)) return unit.service;
+    return {};
 }
 
 // A signal would not do: Restart=always starts the server again, and a late ExecStop= would stop the resource's own server.

@@ -19,7 +19,7 @@ public:
     // Blocks the units, and stops their sockets. A running service continues.
     Result<Done> block(Instant deadline);
 
-    // An unblocked service on the resource's data that is running or is about to start, or an empty text.
+    // An unblocked service on the resource's data that may be running or about to start, or an empty text.
     std::string busy_service(Instant deadline);
 
     // Blocks the units, and stops the services on the resource's data. The unit that runs the process `server` is one of these,
@@ -35,6 +35,7 @@ private:
     UnitCondition const condition_;
     std::set<std::string> units_;     // The services and the sockets.
     std::set<std::string> services_;  // Those that use the resource's data.
+    bool found_all_ = false;
     bool reload_due_ = false;
 };
 
