@@ -105,9 +105,10 @@ void report_no_quorum(Findings& found) {
         return;
     }
     std::string const vote = found.third_vote();
-    found
-        .add(Cause::no_quorum, fmt::format("{} or the {}, and has neither.", what, vote),
-             fmt::format("Restore the {} or a link to {}.{}", vote, peer, force_advice(found)))
+    std::string const next = found.facts.disk_fault == DiskFault::no_vote
+                                 ? fmt::format("Start {}, or restore a link to that node.", peer)
+                                 : fmt::format("Restore the {} or a link to {}.", vote, peer);
+    found.add(Cause::no_quorum, fmt::format("{} or the {}, and has neither.", what, vote), next + force_advice(found))
         .summary = fmt::format("neither {} nor the {} is available", peer, vote);
 }
 

@@ -88,6 +88,13 @@ void report_failed_disk(Findings& found) {
     std::string const risk = found.status.role == Role::joined
                                  ? " Until the problem is fixed, the loss of a node or of all links stops all groups."
                                  : "";
+    for (StatusFinding& finding : found.all) {
+        if (finding.cause != Cause::quorum_unusable) continue;
+        // The daemon has named the cause and the next step in a warning.
+        finding.message += risk;
+        finding.summary = fmt::format("the {} can't be used", found.third_vote());
+        return;
+    }
     found
         .add(unreachable ? Cause::quorum_unreachable : Cause::quorum_unusable,
              fmt::format("The {} can't be used ({}).{}", found.third_vote(), found.status.quorum.message, risk),

@@ -178,6 +178,7 @@ struct Machine {
     bool disk_busy = false;
     std::uint64_t disk_request_id = 0;
     StoreId disk_known = 0;  // the disk this process has read
+    VoteMemory vote_memory;  // In the state directory.
     StoreId former_disk = 0;  // its configuration still names that one; 0: `disk`
     std::optional<Slot> wrote;  // its slot, as the disk said it took it: an older one there is a lost write
     std::deque<std::function<void(std::uint64_t)>> disk_queue;
@@ -198,6 +199,8 @@ struct QuorumDisk {
     std::array<std::array<DecisionPtr, 2>, 2> area;
     StoreId id = 0;
     Uuid cluster{};
+    bool full = false;           // Reads work, and writes fail.
+    bool known_as_copy = false;  // The witness has noticed that it was restored.
     bool used() const { return slot[0].newest.exists() || slot[1].newest.exists(); }
 };
 

@@ -2,6 +2,7 @@
 // process's write that still lands before the next process's first one.
 #include "clusterd/simulation/cluster.hpp"
 
+#include "clusterd/core/membership/disk_view.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 
 #include <utility>
@@ -50,7 +51,7 @@ void Cluster::disk_io(Machine& m, std::uint64_t request, bool is_write, std::fun
         return;
     }
     Ns const takes = draw(d.io);
-    bool const fails = d.failing || random.chance(d.error);
+    bool const fails = d.failing || random.chance(d.error) || (is_write && disk_of(m.self).full);
     Ns const lands = fails ? (random.chance(0.1) ? takes : never) : random.between(0, takes);
     if (is_write) m.ghost = effect;
     if (lands != never) {
@@ -99,6 +100,7 @@ void Cluster::disk_done(Machine& m, std::uint64_t request, Event event) {
 char const* Cluster::bad_front(NodeIndex n) const {
     QuorumDisk const& its = disk_of(n);
     if (its.torn[0] || its.torn[1]) return "a slot's MAC is bad";
+    if (its.known_as_copy) return "it was restored from a copy";
     std::optional<Slot> const& wrote = machine(n).wrote;
     if (machine(n).disk_known != its.id) return nullptr;  // another one: nothing was written to it yet
     Slot const& own = its.slot[at(n)];
@@ -173,23 +175,30 @@ void Cluster::write_slot(QuorumDisk& on, NodeIndex n, Slot const& slot) {
 }
 
 void Cluster::disk_read(Machine& m, effect::DiskRead const& e) {
-    disk_request(m, [this, &m, e](std::uint64_t request) {
+    ReadExtras const extras = m.node ? m.node->quorum_disk().read_extras() : ReadExtras{};
+    disk_request(m, [this, &m, e, extras](std::uint64_t request) {
         settle_ghost(m);
+        if (extras.accept_older) {
+            m.wrote.reset();
+            disk_with(disk_of(m.self).id).known_as_copy = false;
+        }
         event::DiskReadDone done;
         done.id = e.id;
         done.started = clock(m.self);
         struct Seen {
             QuorumDisk disk;
             char const* bad = nullptr;
+            bool older = false;
         };
         auto read = std::make_shared<Seen>();
         std::size_t const mine = at(m.self);
         disk_io(
             m, request, false, [this, self = m.self, read] {
                 *read = {disk_of(self), bad_front(self)};
+                read->older = read->bad && !read->disk.torn[0] && !read->disk.torn[1];
                 if (replaces_another(read->disk.id) && !read->disk.used() && !machine(self).stored) read->bad = "it was made for a cluster that this node doesn't know yet";
             },
-            [this, &m, request, mine, done, read](bool ok) mutable {
+            [this, &m, request, mine, done, read, extras](bool ok) mutable {
                 QuorumDisk const* seen = &read->disk;
                 done.ok = ok && seen->id != 0 && !read->bad;
                 if (done.ok) {
@@ -199,7 +208,9 @@ void Cluster::disk_read(Machine& m, effect::DiskRead const& e) {
                     done.peer = seen->slot[1 - mine];
                     done.disk = seen->id;
                     done.cluster = seen->cluster;
+                    if (extras.test_write && seen->full) done.error = "the test write failed (simulated)";
                 } else {
+                    if (ok && read->older) done.disk = seen->id;
                     done.error = !ok ? "read failed (simulated)" : read->bad ? read->bad : "the disk is not initialised";
                 }
                 disk_done(m, request, done);

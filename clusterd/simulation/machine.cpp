@@ -1,5 +1,7 @@
 // A machine: power, the worker that may crash or freeze, and the state store. Its guard: guard.cpp.
 #include "clusterd/simulation/cluster.hpp"
+
+#include "clusterd/core/membership/disk_view.hpp"
 #include "clusterd/simulation/replicated_service.hpp"
 
 #include "clusterd/core/model/fence_kind.hpp"
@@ -109,6 +111,7 @@ void Cluster::start_worker(Machine& m, bool resume) {
     s.seed = setup.config;
     s.terms = m.terms;
     s.stored = m.stored;
+    s.vote_memory = m.vote_memory;
     s.store = m.store;
     s.cluster = m.cluster;
     s.fresh_cluster[0] = 9;
@@ -252,6 +255,7 @@ void Cluster::lose_store(NodeIndex n) {
     m.store = ++next_store_;
     m.terms = {};
     m.stored = nullptr;
+    m.vote_memory = {};
     m.cluster = {};
 }
 
@@ -290,6 +294,7 @@ void Cluster::step(Machine& m, Event const& event) {
     Effects const effects = m.node->step(t, event);
     digest.add_step(now, m.self, effects);
     if (char const* const broken = checks_core_invariants ? m.node->broken_invariant() : nullptr) throw Violation("core", std::string(name_of(m.self)) + " breaks " + broken);
+    m.vote_memory = m.node->quorum_disk().memory();
     m.resume = m.node->resume_state();  // in the guard's memory before anything is done
     m.has_resume = true;
     Role const before = memory.role[at(m.self)];

@@ -3,6 +3,7 @@
 //   0      header: one 4096-byte block
 //   4096   the first node's slot, 8192 the second's (slot.hpp)
 //   12288  per node: two decision areas, two configuration areas; their sizes stand in the header
+//   then   per node: one scratch block for test writes, which nothing else reads
 //
 // An area is written before the slot that names it, alternating, so a torn one is never named. A configuration stands in the
 // node's own configuration areas under its hash; the decision names the hash.
@@ -29,6 +30,7 @@ struct DiskGeometry {
         return disk_front_bytes + at(n) * per_node() + 2 * decision_area + area * config_area;
     }
     std::uint64_t total() const { return disk_front_bytes + 2 * per_node(); }
+    std::uint64_t scratch(NodeIndex n) const { return total() + at(n) * disk_block; }
     bool operator==(DiskGeometry const&) const = default;
 
 private:

@@ -6,6 +6,7 @@
    once the other has no permit; the other then gets none before it is joined again. A node may leave its term at any moment; being
    started again is the same here, since both forget all but the store. Messages are late or lost: what was sent stays in the link.
    Left out: several groups (each moves alone), blank and replaced stores, `quorum force`, configurations.
+   With -DRESTORE, the disk may once lose all its contents, and both nodes notice that before they use it again.
 
    A decision is named by its term and its place in it, in one number that orders them. 0 is the one before all: node 0 owns the group.
    Removing a rule: -DNAME with a name that stands in an #ifdef below. */
@@ -44,6 +45,7 @@ typedef Node {
   unsigned stored : 4;     /* stored: the newest decision */
   unsigned offer : 3;
   bit learned;
+  bit distrusts;           /* stored: the disk has gone back */
   unsigned base : 4;       /* a leader builds on it */
   unsigned acting : 4;     /* what is known to be committed in its term; 0: nothing */
   /* in the link or on its way to the disk */
@@ -59,6 +61,7 @@ Node node[2];
 /* The quorum disk: each node's alone-term, and the decision its slot names. */
 typedef Area { unsigned alone : 3; unsigned named : 4 };
 Area disk[2];
+bit restored;
 
 #define my     node[me]
 #define peers  node[1 - me]
@@ -189,7 +192,7 @@ proctype Machine(bit me) {
   /* membership */
   :: d_step { my.role != SEEKING -> leave() }
   :: d_step { my.permit -> my.permit = 0; my.runs = 0; my.may_take = 0; if :: my.role == ALONE -> leave() :: else fi }
-  :: d_step { my.role == SEEKING && !(peers.role == ALONE) && NEXT_TERM(MAX(my.term, MAX(disk[0].alone, disk[1].alone))) <= TERMS -> become_alone() }
+  :: d_step { my.role == SEEKING && !my.distrusts && !(peers.role == ALONE) && NEXT_TERM(MAX(my.term, MAX(disk[0].alone, disk[1].alone))) <= TERMS -> become_alone() }
   :: d_step { (my.role == SEEKING || my.role == ALONE) && my.offer == 0 && NEXT_TERM(MAX(my.term, peers.term)) <= TERMS ->
               my.offer = NEXT_TERM(MAX(my.term, peers.term)); my.term = my.offer }
   :: d_step { my.role == SEEKING && peers.offer > my.term -> accept_offer() }
@@ -199,6 +202,17 @@ proctype Machine(bit me) {
   :: d_step { my.role == ALONE && !my.may_take -> my.may_take = 1 }
 #else
   :: d_step { my.role == ALONE && !my.may_take && !peers.permit -> my.may_take = 1 }
+#endif
+
+#ifdef RESTORE
+  :: d_step { !restored && peers.role != ALONE -> restored = 1; my.distrusts = 1; peers.distrusts = 1; my.placing = 0; peers.placing = 0;
+              disk[0].alone = 0; disk[0].named = 0; disk[1].alone = 0; disk[1].named = 0;
+              if :: my.role == ALONE -> leave() :: else fi }
+#ifdef RESTORED_DISK_VOTES
+  :: d_step { my.distrusts -> my.distrusts = 0 }
+#else
+  :: d_step { my.distrusts && my.role >= LEADS && peers.in == my.in && TERM_OF(my.stored) == my.in && TERM_OF(peers.stored) == my.in -> my.distrusts = 0 }
+#endif
 #endif
 
   /* the leader learns */

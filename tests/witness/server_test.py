@@ -138,9 +138,36 @@ class Witness(unittest.TestCase):
 
     def test_a_failed_write_is_not_acknowledged(self):
         _, etag, _ = self.ask("/shop/slot-1", b"old")
-        (self.directory / "pairs/shop/slot-1.tmp").mkdir()
+        (self.directory / "pairs/shop/spare-5096").mkdir()
         self.assertEqual(self.ask("/shop/slot-1", b"new", {"If-Match": etag})[0], 507)
         self.assertEqual(self.ask("/shop/slot-1"), (200, etag, b"old"))
+
+    def test_a_short_object_keeps_its_length_in_a_longer_file(self):
+        for content in (b"long" * 1000, b"long" * 900, b"short\0"):
+            _, etag, _ = self.ask("/shop/slot-1", content)
+        self.kill()
+        (self.directory / "pairs/shop/slot-2").write_bytes(b"0" * 32 + b"\nof version 0.2.0")
+        self.start()
+        self.assertEqual(self.ask("/shop/slot-1"), (200, etag, b"short\0"))
+        self.assertEqual(self.ask("/shop/slot-2")[2], b"of version 0.2.0")
+
+    def test_a_restored_copy_is_marked_until_the_header_is_rewritten(self):
+        for name in ("header", "slot-1"):
+            self.ask("/shop/" + name, b"x")
+        slot = self.directory / "pairs/shop/slot-1"
+        if subprocess.check_output(["stat", "-c", "%W", slot]).strip() == b"0":
+            self.skipTest("the filesystem records no creation times")
+        os.utime(slot, (1, 1))
+        for _ in range(2):
+            self.kill()
+            self.start()
+            self.ask("/shop/slot-1", b"y")
+            _, etag, _ = self.ask("/shop/header")
+            self.assertIn("restored-", etag)
+        self.assertEqual(self.ask("/shop/header", b"x", {"If-Match": etag})[0], 200)
+        self.kill()
+        self.start()
+        self.assertNotIn("restored-", self.ask("/shop/header")[1])
 
     def test_a_pair_reaches_only_its_own_objects(self):
         self.ask("/mail/header", b"mail", pair="mail")

@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/disk_file.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
@@ -142,6 +143,17 @@ BlockBuffer::BlockBuffer(std::size_t bytes)
     std::memset(data_.get(), 0, size_);
 }
 BlockBuffer::BlockBuffer(std::string_view content) : BlockBuffer(content.size()) { std::copy(content.begin(), content.end(), data_.get()); }
+
+Result<Done> DiskFile::test_write(std::uint64_t offset, std::string const& content) {
+    BlockBuffer const block(content);
+    if (auto const written = write(offset, block); !written) return written;
+    BlockBuffer back(block.size());
+    if (auto const got = read(offset, back); !got) return got;
+    return back.view() == block.view() ? Result<Done>(Done{}) : Error{"the device acknowledged the write, but did not store it"};
+}
+
+Error as_write_failure(Error error) { return {std::move(error.message), ReasonCode::decision_unwritable}; }
+bool is_write_failure(Error const& error) { return error.code == ReasonCode::decision_unwritable; }
 
 Result<std::unique_ptr<DiskFile>> open_disk(std::string const& path, DiskAccess access) {
     int const flags = (access == DiskAccess::read ? O_RDONLY : O_RDWR | O_DSYNC) | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;

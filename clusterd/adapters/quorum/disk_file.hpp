@@ -49,11 +49,20 @@ public:
     // Before the first write: nobody else of this machine has I/O pending at this disk, and nobody will before this process is gone. `name`: a file of the
     // disk's own. Where all I/O is this process's, the caller sees to it.
     virtual Result<Done> lock(std::string const& name) { return (void)name, Done{}; }
+    // Writes `content` to this node's scratch record, and reads it back. On a disk, the record is the block at `offset`.
+    virtual Result<Done> test_write(std::uint64_t offset, std::string const& content);
+    // At the last read, the storage itself said that it was restored from a copy. It says so until the copy is accepted.
+    virtual bool is_restored_copy() const { return false; }
+    virtual Result<Done> accept_restored_copy() { return Done{}; }
     Facts const& facts() const { return facts_; }
 
 protected:
     Facts facts_;
 };
+
+// Marks the error of a write to storage that has just been read. Opening and reading a witness involve writes too.
+Error as_write_failure(Error error);
+bool is_write_failure(Error const& error);
 
 enum class DiskAccess : std::uint8_t { read, read_write };
 using DiskOpener = std::function<Result<std::unique_ptr<DiskFile>>(std::string const& path, DiskAccess access)>;

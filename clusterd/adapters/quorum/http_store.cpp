@@ -234,6 +234,7 @@ Error refused(std::string const& url, long status, std::string const& body, bool
     if (status == 401 || status == 403) return Error{what + ": access is denied. Check the attributes 'header-file', 'certificate-file' and 's3-key-file' in <quorum>, and see the server's log. Signed requests also need a correct clock on this node"};
     if (status == 404 || status == 409) return Error{what + ". Check that the directory exists and that the server can write to the directory"};
     if (status == 405 || status == 501) return Error{what + ": the server does not accept writes (WebDAV PUT) at this URL"};
+    if (status == 507) return Error{what + ": the server's disk is full, read-only or failing"};
     return Error{what};
 }
 

@@ -109,6 +109,7 @@ struct QuorumDisk::State {
     std::string message, warning;
     DiskFault fault = DiskFault::other;
     bool last_slow = false;
+    bool only_writes_fail = false;
 
     void report(Event event) {
         back->post([this, event = std::move(event)] {
@@ -144,11 +145,37 @@ struct QuorumDisk::State {
         return Done{};
     }
 
+    event::DiskReadDone read(std::uint64_t id, ReadExtras extras) {
+        event::DiskReadDone done;
+        done.id = id;
+        auto usable = ready();
+        if (usable && extras.accept_older) usable = session.accept_older_contents();
+        Instant const began = options.clock();
+        auto const slots = usable ? session.read_slots() : Result<DiskSession::Slots>(usable.failure());
+        Duration const taken = options.clock() - began;
+        done.ok = bool(slots);
+        if (slots) {
+            done.own = slots->own;
+            done.peer = slots->peer;
+            done.disk = slots->disk;
+            done.cluster = slots->cluster;
+            bool const tests = (extras.test_write || session.writes_fail()) && !session.only_looks();
+            if (auto const writable = tests ? session.test_write() : session.boot_wait_is_over(); !writable) done.error = writable.error();
+        } else {
+            done.error = slots.error();
+            if (session.went_back()) done.disk = session.disk();
+        }
+        done.started = options.clock() - taken;  // The latency that the core calculates is that of the read alone.
+        note(done.ok && done.error.empty(), done.error, taken, &reads);
+        return done;
+    }
+
     void note(bool ok, std::string const& error, Duration taken, LatencyHistogram* histogram) {
         std::lock_guard const guard(mutex);
         message = error;
         last_slow = ok && taken > options.slow;
         if (!ok) fault = session.fault();
+        only_writes_fail = !ok && session.only_writes_fail();
         if (!ok) result = session.uninitialised() ? QuorumState::uninitialised : QuorumState::failed;
         else result = last_slow ? QuorumState::slow : QuorumState::ok;
         if (last_slow) message = "the last request took " + std::to_string(to_ms(taken)) + " ms";
@@ -209,26 +236,17 @@ void QuorumDisk::cycle(std::uint64_t id, Slot const& mine) {
     });
 }
 
-void QuorumDisk::read(std::uint64_t id) {
+void QuorumDisk::read(std::uint64_t id, ReadExtras extras) {
     state_->owed.push_back(event::DiskReadDone{.id = id, .ok = false, .error = replaced});
-    enqueue([id](State& s) {
-        event::DiskReadDone done;
-        done.id = id;
-        auto const ready = s.ready();
-        done.started = s.options.clock();
-        auto const slots = ready ? s.session.read_slots() : Result<DiskSession::Slots>(Error{ready.error()});
-        done.ok = bool(slots);
-        if (slots) {
-            done.own = slots->own;
-            done.peer = slots->peer;
-            done.disk = slots->disk;
-            done.cluster = slots->cluster;
-            if (auto const usable = s.session.boot_wait_is_over(); !usable) done.error = usable.error();
-        } else {
-            done.error = slots.error();
-        }
-        s.note(done.ok && done.error.empty(), done.error, s.options.clock() - done.started, &s.reads);
-        s.report(std::move(done));
+    enqueue([id, extras](State& s) { s.report(s.read(id, extras)); });
+}
+
+void QuorumDisk::test_write(std::function<void()> done) {
+    enqueue([done = std::move(done)](State& s) {
+        // It does not read the slots, because only a read that the core sees may make a new disk writable.
+        if (s.session.is_open() && s.session.may_write_at_all())
+            if (auto const tested = s.session.test_write(); !tested) s.note(false, tested.error(), {}, nullptr);
+        s.back->post(done);
     });
 }
 
@@ -283,9 +301,10 @@ QuorumHealth QuorumDisk::health() const {
     health.message = state_->message;
     health.warning = state_->warning;
     health.fault = state_->fault;
+    health.only_writes_fail = state_->only_writes_fail;
     if (!health.in_flight || *health.in_flight <= state_->options.slow) return health;
     bool const hung = *health.in_flight > state_->options.hung;
-    if (hung) health.fault = DiskFault::unreachable;
+    if (hung) health.fault = DiskFault::unreachable, health.only_writes_fail = false;
     if (hung || health.state == QuorumState::ok) {
         health.state = hung ? QuorumState::failed : QuorumState::slow;
         health.message = "the " + disk_or_witness(state_->options.path) + " " + state_->options.path + " has not responded for " + std::to_string(to_ms(*health.in_flight)) + " ms";

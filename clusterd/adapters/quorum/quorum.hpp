@@ -5,6 +5,7 @@
 // I/O can be pending; no call here ever blocks, whatever the disk does; each request is answered once, in order.
 #pragma once
 
+#include "clusterd/core/membership/vote_memory.hpp"
 #include "clusterd/core/model/latency.hpp"
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/adapters/quorum/session.hpp"
@@ -18,6 +19,7 @@ struct QuorumHealth {
     std::string warning;                    // it works, but isn't as it should be (no O_DIRECT)
     std::optional<Duration> in_flight;      // how long the request under way has been waiting
     DiskFault fault = DiskFault::other;     // Why the state is `failed`.
+    bool only_writes_fail = false;
 };
 
 class QuorumDisk {
@@ -48,9 +50,12 @@ public:
     void set_expected_uuid(Uuid const& cluster);
 
     void cycle(std::uint64_t id, Slot const& mine);                                       // -> event::CycleDone
-    void read(std::uint64_t id);                                                          // -> event::DiskReadDone
+    void read(std::uint64_t id, ReadExtras extras = {});                                  // -> event::DiskReadDone
     void store_decision(std::uint64_t id, DecisionPtr decision, std::uint8_t area);       // -> event::DiskDecisionStored
     void load_decisions(std::uint64_t id, DecisionId known = {});                                                // -> event::DiskDecisionsLoaded
+
+    // Writes the scratch record now. When `done` is called on the loop, health() has the result.
+    void test_write(std::function<void()> done);
 
     // From now on: these keys. `sealed` is called, on the loop, once all that this node has on the disk is sealed with `keys.key`, or with why not.
     void use_keys(KeyRing const& keys, std::function<void(Result<Done>)> sealed);

@@ -31,11 +31,11 @@ DiskSession::DiskSession(Settings settings) : settings_(std::move(settings)), ke
 
 Result<Done> DiskSession::open() {
     if (file_) return Done{};
-    uninitialised_ = false;
+    uninitialised_ = went_back_ = write_failed_last_ = false;
     fault_ = DiskFault::unreachable;
     auto file = settings_.opener(settings_.path, DiskAccess::read_write);
     if (!file && settings_.only_look && !is_local_fault(file.failure().code)) return Error{file.error() + ". Check that the disk is attached to both nodes and has the same path on both nodes"};
-    if (!file) return file.failure();
+    if (!file) return note_failure(file.failure());
     auto const bytes = (*file)->facts().bytes;
     BlockBuffer block(disk_block);
     if (bytes >= disk_block)
@@ -68,8 +68,11 @@ Result<Done> DiskSession::check_header(std::string_view block) {
 Result<DiskSession::Slots> DiskSession::read_front_once() {
     BlockBuffer front(disk_front_bytes);
     fault_ = DiskFault::unreachable;
-    if (auto const got = file_->read(0, front); !got) return about(got.error());
+    went_back_ = write_failed_last_ = false;
+    if (auto const got = file_->read(0, front); !got) return note_failure(about(got.failure()));
     if (auto const good = check_header(front.view().substr(0, disk_block)); !good) return good.failure();
+    went_back_ = file_->is_restored_copy() && expected_ != Uuid{};  // A pair that has never started could not accept the copy.
+    if (went_back_) return about("its data was restored from a copy");
     Slots slots;
     slots.disk = header_.disk;
     slots.cluster = header_.uuid;
@@ -103,19 +106,51 @@ Result<DiskSession::Slots> DiskSession::read_front() {
     }
 }
 
-Result<Done> DiskSession::check_not_back(NodeIndex node, Slot const& slot) const {
+Result<Done> DiskSession::check_not_back(NodeIndex node, Slot const& slot) {
     Seen const& seen = seen_[at(node)];
     if (seen.of != header_.disk) return Done{};
     std::string const whose = "the record of " + node_text(node);
-    if (node == settings_.self && attempted_.of == header_.disk && slot.incarnation != attempted_.incarnation && slot.incarnation != seen.incarnation)
-        return about(whose + " (this node) does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
-    if (slot.incarnation == 0 && seen.incarnation != 0) return about(whose + " was wiped. The disk lost a write or was erased");
-    bool const older = slot.alone_term < seen.alone_term || (slot.incarnation == seen.incarnation && slot.beat < seen.beat);
-    if (older) return about(whose + " has gone back to an older state (write counter " + std::to_string(slot.beat) + " after " + std::to_string(seen.beat) + "). The disk lost a write or was restored from an old copy. When the storage is healthy and both nodes are up, run 'systemctl reload clusterd' on both nodes");
+    bool const wiped = slot.incarnation == 0 && seen.incarnation != 0;
+    bool const foreign = node == settings_.self && attempted_.of == header_.disk && slot.incarnation != attempted_.incarnation && slot.incarnation != seen.incarnation;
+    // A second clusterd would have continued the write counter.
+    went_back_ = wiped || slot.alone_term < seen.alone_term || slot.newest < seen.newest || ((foreign || slot.incarnation == seen.incarnation) && slot.beat < seen.beat);
+    if (foreign) return about(whose + " (this node) does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
+    if (wiped) return about(whose + " was wiped. The disk lost a write or was erased");
+    if (went_back_) return about(whose + " has gone back to an older state (write counter " + std::to_string(slot.beat) + " after " + std::to_string(seen.beat) + ")");
     return Done{};
 }
 
-void DiskSession::remember(NodeIndex node, Slot const& slot) { seen_[at(node)] = Seen{header_.disk, slot.incarnation, slot.beat, slot.alone_term}; }
+void DiskSession::remember(NodeIndex node, Slot const& slot) { seen_[at(node)] = Seen{header_.disk, slot.incarnation, slot.beat, slot.alone_term, slot.newest}; }
+
+Error DiskSession::note_failure(Error error) {
+    write_failed_last_ = is_write_failure(error);
+    if (write_failed_last_) failed_writes_ = 2;
+    return error;
+}
+
+Result<Done> DiskSession::accept_older_contents() {
+    if (auto const opened = open(); !opened) return opened;
+    if (auto const accepted = file_->accept_restored_copy(); !accepted) {
+        close();
+        return note_failure(about(accepted.failure()));
+    }
+    seen_ = {};
+    attempted_ = {};
+    config_there_ = {};
+    return Done{};
+}
+
+Result<Done> DiskSession::test_write() {
+    if (auto const allowed = may_write_at_all(); !allowed) return allowed;
+    std::string const content = std::to_string((settings_.clock() - Instant{}).count()) + "\n";
+    if (auto const written = file_->test_write(header_.geometry.scratch(settings_.self), content); !written) {
+        fault_ = DiskFault::unreachable;
+        close();
+        return note_failure(as_write_failure(about("a test write failed: " + written.error())));
+    }
+    failed_writes_ = 0;
+    return Done{};
+}
 
 Result<DiskSession::Slots> DiskSession::read_slots() {
     if (auto const opened = open(); !opened) return opened.failure();
@@ -171,9 +206,12 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     started = settings_.clock();  // the permit counts from here
     if (auto const written = file_->write(header_.geometry.slot(settings_.self), block); !written) {
         fault_ = DiskFault::unreachable;
+        write_failed_last_ = true;
+        failed_writes_ = std::min(failed_writes_ + 1, 2);
         close();
         return about(written.error());
     }
+    failed_writes_ = 0;
     remember(settings_.self, mine);  // from now on an older one there is a lost write
     auto const front = read_front();
     if (!front) return front.failure();

@@ -53,6 +53,10 @@ public:
     // After an error: the disk is there and never was initialised.
     bool uninitialised() const { return uninitialised_; }
     DiskFault fault() const { return fault_; }  // After an error: its kind.
+    bool went_back() const { return went_back_; }  // After an error: the disk has older contents than it had before.
+    // Since the last successful write, a test write has failed, or two cycles in a row could not write.
+    bool writes_fail() const { return failed_writes_ >= 2; }
+    bool only_writes_fail() const { return write_failed_last_ && writes_fail(); }  // After an error: the disk can be read.
     DiskFile::Facts const* facts() const { return file_ ? &file_->facts() : nullptr; }
     StoreId disk() const { return header_.disk; }  // 0: none was read yet
 
@@ -62,8 +66,13 @@ public:
         Uuid cluster{};
     };
     Result<Slots> read_slots();
+    // After read_slots(): writes this node's scratch record in the same way as a slot.
+    Result<Done> test_write();
+    // The next read accepts the slots, however old they are.
+    Result<Done> accept_older_contents();
     // Of an open disk: an error while commands from before the machine's boot may still be pending, and nothing is written.
     Result<Done> boot_wait_is_over() const;
+    Result<Done> may_write_at_all() const;  // Of an open disk.
     // Write my slot, then read both: the peer's, and mine as a proof that the write arrived. `started` is taken just before the
     // write, also where it fails.
     Result<Slot> cycle(Slot const& mine, Instant& started);
@@ -85,15 +94,16 @@ private:
         Incarnation incarnation = 0;
         std::uint64_t beat = 0;
         Term alone_term = 0;
+        DecisionId newest = {};
     };
 
     Result<Slots> read_front();  // with retries; checks header and both slots, and remembers them
     Result<Slots> read_front_once();
     Result<Done> check_header(std::string_view block);
-    Result<Done> check_not_back(NodeIndex node, Slot const& slot) const;
+    Result<Done> check_not_back(NodeIndex node, Slot const& slot);
+    Error note_failure(Error error);
     void remember(NodeIndex node, Slot const& slot);
     Result<Done> is_known() const;
-    Result<Done> may_write_at_all() const;
     Result<Done> may_write(Slot const& mine) const;
     Result<Slot> opened_slot(std::string_view bytes, NodeIndex node) const;  // sealed with either key
     Result<AreaHeader> opened_area(std::string_view head, AreaKind kind, NodeIndex node) const;
@@ -116,6 +126,9 @@ private:
     std::unique_ptr<DiskFile> file_;
     DiskHeader header_;  // as read last; valid while disk != 0
     bool uninitialised_ = false;
+    bool went_back_ = false;
+    bool write_failed_last_ = false;
+    int failed_writes_ = 0;
     DiskFault fault_ = DiskFault::other;
     StoreId accepted_ = 0;  // the disk that read_slots() last told; cycles on another one are refused until it told that
     std::array<Seen, 2> seen_{};

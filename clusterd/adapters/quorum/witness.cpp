@@ -107,12 +107,37 @@ public:
             std::string again = object_of(object.bytes);
             while (again == object.bytes) again = object_of(object.bytes);  // the same bytes may have the same ETag, and refuse nobody
             auto const answer = store_->put(p.name, again, Unless::changed(object.etag));
-            if (!answer) return answer.failure();
+            if (!answer) return as_write_failure(answer.failure());
             if (!answer->taken) continue;
             settled_.insert(p.name);
             return Done{};
         }
         return Error{p.name + " is repeatedly changed by another writer. Check whether a second clusterd is running as this node"};
+    }
+
+    // The content is not padded, because etcd keeps every value until it is compacted.
+    Result<Done> test_write(std::uint64_t /*offset*/, std::string const& content) override {
+        if (!self_) return Error{"the witness is open only for reading"};
+        Place const scratch{"probe-" + node_number(*self_), 0, disk_block, self_};
+        if (!seen_.contains(scratch.name))
+            if (auto const looked = look(scratch); !looked) return looked;
+        for (int n = 0; n < tries; ++n) {
+            auto const answer = store_->put(scratch.name, content, Unless::changed(seen_[scratch.name].etag));
+            if (!answer) return answer.failure();
+            if (auto const looked = look(scratch); !looked) return looked;
+            if (seen_[scratch.name].bytes == content) return Done{};
+        }
+        return Error{"the server does not store what is written to " + scratch.name};
+    }
+
+    // See programs/witness/pair_store.hpp.
+    bool is_restored_copy() const override { return seen_.contains("header") && seen_.at("header").etag.starts_with("\"restored-"); }
+
+    Result<Done> accept_restored_copy() override {
+        if (!is_restored_copy()) return Done{};
+        StoredObject const& header = seen_["header"];
+        auto const answer = store_->put("header", header.bytes, Unless::changed(header.etag));  // It is refused if the peer was first.
+        return answer ? Result<Done>(Done{}) : as_write_failure(answer.failure());
     }
 
     ObjectStore& store() { return *store_; }

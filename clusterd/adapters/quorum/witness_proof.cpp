@@ -30,7 +30,7 @@ struct Proof {
 
     Result<Done> refuses(std::string const& condition, char const* what) const {
         auto const answer = store.put(name, object_of("written although it wasn't to be\n"), condition);
-        if (!answer) return Error{answer.error()};
+        if (!answer) return as_write_failure(answer.failure());
         return answer->taken ? Result<Done>(no(what)) : Done{};
     }
 
@@ -38,7 +38,7 @@ struct Proof {
     Result<bool> takes_one_of_two(std::string const& etag) const {
         std::array<std::string, 2> const bytes{object_of("first\n"), object_of("second\n")};
         auto const answers = store.put_both(name, bytes, Unless::changed(etag));
-        if (!answers) return Error{answers.error()};
+        if (!answers) return as_write_failure(answers.failure());
         bool const first = (*answers)[0].taken, second = (*answers)[1].taken;
         if (first && second) return no("does not perform the If-Match check and the write as one atomic step (a delayed write could overwrite a newer one)");
         if (!first && !second) return false;
@@ -60,7 +60,7 @@ Result<Done> prove_server(HttpStore& store, std::string const& name) {
     if (auto const good = proof.refuses(Unless::there(), "ignores If-None-Match"); !good) return good;
     for (int n = 0; n < tries; ++n) {
         auto const one = proof.takes_one_of_two(object->etag);
-        if (!one) return Error{one.error()};
+        if (!one) return one.failure();
         if (*one) return Done{};
         object = proof.look();
         if (!object) return Error{object.error()};

@@ -11,6 +11,7 @@ namespace clusterd {
 
 namespace {
 constexpr Duration health_read_pace = std::chrono::seconds(1);
+constexpr Duration write_test_pace = std::chrono::seconds(10);
 }
 
 // ---- the quorum disk ---------------------------------------------------------------------------------------------------------
@@ -77,6 +78,21 @@ void Membership::start_cycle_if_due(Now now, Effects& out) {
     out.push_back(effect::DiskCycle{f.id, f.mine});
 }
 
+ReadExtras Membership::next_read_extras(Now now) const {
+    if (role_ != Role::joined) return {};
+    // While grants are late, the first cycle of an arbitration must not have to wait for a routine test.
+    bool const routine = now.mono >= disk_.tested_at() + write_test_pace && now.mono - last_grant_ <= 2 * around.timing.heartbeat;
+    // Whatever the disk has lost is then obsolete: both nodes have a later decision, and neither has been alone since.
+    bool const both_current = around.newest.term == terms_.joined() && peer().newest.term == terms_.joined();
+    return {.test_write = routine || disk_.owes_write_test(), .accept_older = both_current && newest_echoed_ > disk_.went_back_at()};
+}
+
+void Membership::test_disk(Now now, Effects& out) {
+    disk_.want_write_test(now);
+    next_read_ = now.mono;
+    start_read_if_due(now, out);
+}
+
 void Membership::start_read_if_due(Now now, Effects& out) {
     if (!self_.has_disk || disk_busy()) return;
     bool const first = disk_.must_read();
@@ -85,6 +101,7 @@ void Membership::start_read_if_due(Now now, Effects& out) {
     read_id_ = next_id_++;
     disk_since_ = now.mono;
     next_read_ = now.mono + health_read_pace;
+    disk_.begin_read(now, next_read_extras(now));
     out.push_back(effect::DiskRead{read_id_});
 }
 
@@ -97,6 +114,11 @@ void Membership::on_read(Now now, event::DiskReadDone const& done, Effects& out)
     lapse(now);
     if (done.id != read_id_) return;
     read_id_ = 0;
+    if (disk_.shows_older_contents(done)) {
+        disk_.note_older_contents(now);
+        next_read_ = now.mono + around.timing.suspect;
+        return advance(now, out);
+    }
     if (done.ok && disk_.is_new(done)) {
         heartbeat_owed_ = heartbeat_owed_ || disk_.was_read();  // another disk has no vote before the peer knows that this node reads it
         terms_.learn_from_own_slot(done.own);

@@ -4,6 +4,8 @@
 #pragma once
 
 #include "clusterd/core/membership/recent_durations.hpp"
+#include "clusterd/core/membership/vote_memory.hpp"
+#include "clusterd/core/membership/voter.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/invariant.hpp"
 
@@ -20,6 +22,20 @@ public:
     std::string const& error() const { return error_; }  // Why it did not, for display.
     Duration last_latency() const { return last_latency_; }
     Duration slowest_cycle() const { return cycles_.longest(); }
+
+    // Test writes.
+    void want_write_test(Now now) { test_wanted_at_ = now.mono; }
+    bool owes_write_test() const { return tested_at_ < test_wanted_at_; }
+    Instant tested_at() const { return tested_at_; }  // The start of the last successful test.
+
+    // Older contents. The shell reports them as a read that has failed but names the disk.
+    VoteMemory const& memory() const { return memory_; }
+    void restore_memory(VoteMemory const& memory) { memory_ = memory; }
+    void note_votes(Now now, Votes const& listed);
+    bool shows_older_contents(event::DiskReadDone const& done) const;
+    void note_older_contents(Now now);
+    bool has_gone_back() const { return went_back_at_ != forever; }
+    Instant went_back_at() const { return went_back_at_; }  // When this node noticed it.
 
     // Identity.
     StoreId id() const { return id_; }
@@ -45,8 +61,10 @@ public:
     void restore_beat(std::uint64_t beat) { own_slot_.beat = beat; }
     void note_peer_slot(Slot const& slot) { peer_slot_ = slot; }
     void note_replaced();
-    // Whether this is the first successful read, or the first of another disk.
-    bool is_new(event::DiskReadDone const& done) const { return !was_read() || done.disk != id_; }
+    // Whether this is the first successful read, the first of another disk, or the first since the disk went back.
+    bool is_new(event::DiskReadDone const& done) const { return !was_read() || done.disk != id_ || has_gone_back(); }
+    void begin_read(Now now, ReadExtras extras);
+    ReadExtras read_extras() const { return extras_; }  // Of the read that is in progress.
     void note_read(Now now, event::DiskReadDone const& done);
     void begin_cycle(Slot const& mine) { own_slot_ = mine; }
     void note_failed_cycle(event::CycleDone const& done);
@@ -62,11 +80,20 @@ public:
 
 private:
     void meet(Slot const& own);
+    void remember(Slot const& own, Slot const& peer);
 
     bool ok_ = false;
     std::string error_;
     Duration last_latency_{0};
     RecentDurations cycles_;
+
+    ReadExtras extras_;
+    Instant read_began_ = long_ago;
+    Instant test_wanted_at_ = long_ago;
+    Instant tested_at_ = long_ago;
+
+    VoteMemory memory_;
+    Instant went_back_at_ = forever;
 
     StoreId id_ = 0;
     Uuid cluster_{};

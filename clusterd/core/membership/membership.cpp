@@ -373,6 +373,7 @@ void Membership::advance(Now now, Effects& out) {
     keep_permit_without_peer(now, out);
     go_on_by_itself(now, out);
     make_offer_if_due(now);
+    disk_.note_votes(now, around.listed);
     start_cycle_if_due(now, out);
     start_read_if_due(now, out);
     // Never two of one moment: send times are their order. Nor one from the future: a permit is counted from it.

@@ -91,6 +91,10 @@ public:
     bool by_itself() const { return role_ == Role::alone && (forced_ || only_vote() || tiebreaker_.peer_off() || on_gateway_vote()); }
     // The quorum disk is another one from now on: it is read before anything is written to it.
     void disk_elsewhere(Now now);
+    // Writes the scratch record as soon as the disk is free. disk().owes_write_test() holds until that has succeeded.
+    void test_disk(Now now, Effects& out);
+    void restore_vote_memory(VoteMemory const& memory) { disk_.restore_memory(memory); }
+    QuorumDiskView const& disk() const { return disk_; }
     void set_has_disk(bool has_disk) { self_.has_disk = has_disk; }
     // The permit was taken by another timing than the present one.
     void limit_permit_to_last_grant(Effects& out) {
@@ -227,6 +231,7 @@ private:
     void decide_step_two(Now now, event::CycleDone const& done, Effects& out);
     void decide_alone(Now now, event::CycleDone const& done, Effects& out);
     void start_cycle_if_due(Now now, Effects& out);
+    ReadExtras next_read_extras(Now now) const;
     void start_read_if_due(Now now, Effects& out);
     void go_on_by_itself(Now now, Effects& out);
     void end_force_if_carried(event::CycleDone const& done);

@@ -34,8 +34,9 @@ void CleanLeave::advance(bool moves_in_progress, Effects& out) {
         // The leader stays until its groups are online on the peer. It records the moves, and its grants renew the peer's permit.
         if (membership_.leads() && moves_in_progress && may_wait()) return;
         Votes const votes = node_.replication.acting() ? node_.replication.acting()->stores : Votes{};
-        if (disk_may_be_hanging() || waits_to_return_vote(votes)) return;
+        if (waits_to_return_vote(votes)) return;
         bool const disk_votes = node_.spec().quorum_disk && votes[at(Voter::quorum_disk)] != 0;
+        if (disk_votes && waits_for_disk_tests(out)) return;
         if (!disk_votes || !membership_.disk_answers(node_.now)) return finish(out);
     }
     if (state_ == State::draining) begin_marking_disk(out);
@@ -66,15 +67,29 @@ bool CleanLeave::groups_remain() const {
     return peer_takes_groups() && std::any_of(node_.spec().groups.begin(), node_.spec().groups.end(), could_move);
 }
 
-// Whether a slow request hangs is known within one permit. If it does, the peer may need this node's vote. The peer reads the disk
-// once a second at its own time, so its heartbeats may report the same hang that much later.
-bool CleanLeave::disk_may_be_hanging() const {
-    if (!node_.spec().quorum_disk || !membership_.disk_busy()) return false;
-    Timing const& timing = node_.spec().timing;
-    Duration const busy_for = node_.now.mono - membership_.disk_busy_since();
-    if (membership_.disk_answers(node_.now)) return busy_for > timing.permit / 5;
-    Duration const peer_knows_after = timing.permit + std::chrono::seconds(1) + timing.suspect;
-    return membership_.peer().disk_ok && busy_for > timing.permit && busy_for <= peer_knows_after;
+// A test that fails or hangs shows in the heartbeats, and the vote is then returned. A test may have to wait for one earlier
+// request, and each request can take one permit. The time limit is therefore reached only if the peer's answer is missing.
+bool CleanLeave::waits_for_disk_tests(Effects& out) {
+    Report const* const theirs = node_.known_reports()[at(node_.peer())];
+    if (!theirs || theirs->leaving || !node_.channel.connected() || node_returning_its_vote(node_, true)) return false;
+    if (testing_since_ == long_ago) {
+        testing_since_ = node_.now.mono;
+        membership_.test_disk(node_.now, out);
+        out.push_back(effect::Say{Word::do_you_store});
+    }
+    if (!membership_.disk().owes_write_test() && peer_has_tested_) return false;
+    return node_.now.mono - testing_since_ < 2 * node_.spec().timing.permit + node_.spec().timing.suspect;
+}
+
+void CleanLeave::test_disk_for_peer(Effects& out) {
+    testing_for_peer_ = true;
+    membership_.test_disk(node_.now, out);
+}
+
+bool CleanLeave::has_tested_disk_for_peer() {
+    if (!testing_for_peer_ || (node_.joined() && membership_.disk().owes_write_test())) return false;
+    testing_for_peer_ = false;
+    return node_.joined() && membership_.disk_votes();
 }
 
 bool CleanLeave::waits_to_return_vote(Votes const& votes) {

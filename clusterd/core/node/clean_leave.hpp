@@ -1,6 +1,7 @@
 // How a node leaves the pair when clusterd is stopped (SIGTERM).
 //
-//   staying -> draining        The groups move to the peer or go offline. If the peer needs it, the node returns its vote.
+//   staying -> draining        The groups move to the peer or go offline. Both nodes then test the quorum disk.
+//                              If either test fails, the node returns its vote.
 //   draining -> marking_disk   The node releases its permit, and writes the stop mark to the quorum disk.
 //   draining -> left           The node is joined, and no quorum disk could take a stop mark.
 //   marking_disk -> left       The mark is written, or the time for that is over.
@@ -24,6 +25,12 @@ public:
     // Call this in every round of a step. `moves_in_progress` says that the timeline of some move is still open.
     void advance(bool moves_in_progress, Effects& out);
 
+    void note_peer_can_store() { peer_has_tested_ = testing_since_ != long_ago; }
+
+    // The part of the node that stays. The second function returns true once for each successful test.
+    void test_disk_for_peer(Effects& out);
+    bool has_tested_disk_for_peer();
+
     BrokenInvariant broken_invariant() const {
         CLUSTERD_INVARIANT(requested() == (requested_at_ != long_ago));
         CLUSTERD_INVARIANT(state_ == State::left || has_released_permit() == (state_ == State::marking_disk));
@@ -39,7 +46,7 @@ private:
 
     bool may_wait() const;
     bool groups_remain() const;
-    bool disk_may_be_hanging() const;
+    bool waits_for_disk_tests(Effects& out);
     bool waits_to_return_vote(Votes const& votes);
 
     NodeView const& node_;
@@ -47,6 +54,9 @@ private:
 
     State state_ = State::staying;
     Instant requested_at_ = long_ago;
+    Instant testing_since_ = long_ago;
+    bool peer_has_tested_ = false;
+    bool testing_for_peer_ = false;
     Instant returning_vote_since_ = long_ago;
     Instant released_at_ = long_ago;
 };

@@ -34,6 +34,7 @@ Node::Impl::Impl(StartState s, Now now)
       membership(make_membership(start, now)),
       replication(start.store, start.stored, start.terms),
       reconciler(start.self, start.incarnation) {
+    membership.restore_vote_memory(start.vote_memory);
     reconciler.limit_effects_per_slice(effects_per_slice);
     reconciler.configure(shared_spec(), now);
     copies.configure(shared_spec(), now);
@@ -241,6 +242,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     if (emergency.stops_admitting_peer(membership.surroundings().can_start)) step_down.release_disk_if_leftovers(out);
     membership.advance(now, out);
     peer_loss.observe(view);
+    if (leave.has_tested_disk_for_peer()) replication.prove();
     replication.advance(now, membership, channel.connected(), out);
     tiebreak.reunite_decisions(replication);
     adopt(now, out);
@@ -282,8 +284,9 @@ void Node::Impl::on(Now now, event::SyncDown const&, Effects& out) {
 
 void Node::Impl::on(Now, event::PeerLetsGo const&, Effects&) { handover.peer_supports_release(); }
 
-void Node::Impl::on(Now, event::PeerSays const& e, Effects&) {
-    if (e.word == Word::this_is_stored) step_down.note_peer_can_store();
+void Node::Impl::on(Now, event::PeerSays const& e, Effects& out) {
+    if (e.word == Word::this_is_stored) step_down.note_peer_can_store(), leave.note_peer_can_store();
+    else if (view.peer_left()) leave.test_disk_for_peer(out);
     else if (membership.disk_votes()) replication.prove();  // who asks would go: not for a node that wouldn't claim this disk
 }
 
@@ -442,6 +445,7 @@ Spec const& Node::spec() const { return impl_->spec(); }
 Timing const& Node::timing() const { return impl_->membership.surroundings().timing; }
 DecisionPtr const& Node::stored() const { return impl_->replication.stored(); }
 ConfigPtr Node::config() const { return impl_->config; }
+QuorumDiskView const& Node::quorum_disk() const { return impl_->membership.disk(); }
 Instant Node::permit_end() const { return impl_->membership.permit_end(); }
 bool Node::idle() const { return !impl_->reconciler.anything_running() && !impl_->emergency.in_progress(); }
 DecisionId Node::stored_id() const { return id_of(impl_->replication.stored()); }

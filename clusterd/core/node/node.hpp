@@ -6,6 +6,7 @@
 // will find it *before* the effects are performed.
 #pragma once
 
+#include "clusterd/core/membership/vote_memory.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/resume.hpp"
 #include "clusterd/core/model/status.hpp"
@@ -16,6 +17,7 @@ namespace clusterd {
 
 struct ForecastInput;
 struct RoleFacts;
+class QuorumDiskView;
 
 // What a node finds when it starts.
 struct StartState {
@@ -30,6 +32,7 @@ struct StartState {
     std::optional<ResumeState> resume;    // set: go on as the same incarnation (see resume.hpp)
     bool stop_under_way = false;          // the guard's emergency stop, since before this process: something that was killed may still be there
     Instant permit_before = long_ago;     // of a worker before this one, under the same guard: until then what that one started may be there
+    VoteMemory vote_memory = {};          // As last saved.
 };
 
 class Node {
@@ -50,6 +53,7 @@ public:
     Timing const& timing() const;  // in force; it differs from spec().timing while the timing changes
     DecisionPtr const& stored() const;  // the newest decision in this node's store; null = none
     RoleFacts role_facts() const;  // for hooks (placement/group_role.hpp); valid until the next step
+    QuorumDiskView const& quorum_disk() const;
     Instant permit_end() const;    // long_ago: none
     bool idle() const;             // no resource does, or may do, anything here
     DecisionId stored_id() const;    // newest stored here

@@ -224,7 +224,8 @@ Status Node::status(Now now) const {
     s.quorum.state = quorum_state(m, spec, now, acting.get());
     if (s.quorum.state == QuorumState::failed) s.quorum.message = m.disk_error();
     if (s.quorum.state == QuorumState::failed && m.disk_usable() && acting && acting->stores[at(Voter::quorum_disk)] != m.disk_id()) {
-        s.quorum.message = m.disk_fresh() ? "the disk is new, and has no vote until both nodes are joined and can read the disk" : "this disk is not the quorum disk that the cluster has registered";
+        s.quorum.message = m.disk_fresh() ? "it is new, and has no vote until both nodes are joined and can read it"
+                                          : "it is not the " + disk_or_witness(s.quorum.disk) + " that the cluster has registered";
         s.facts.disk_fault = DiskFault::no_vote;
     }
     if (s.quorum.state == QuorumState::failed && s.quorum.message.empty()) s.quorum.message = "does not respond";

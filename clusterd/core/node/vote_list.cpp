@@ -14,6 +14,15 @@ bool disk_may_vote_again(NodeView const& node) {
     return membership.disk_cluster() == base->cluster && on_disk <= base->id;
 }
 
+// The disk gets its vote back even while it is unreachable. Otherwise a disk that returns after a node has failed would be useless.
+StoreId absent_disk_to_list(NodeView const& node) {
+    QuorumDiskView const& disk = node.membership.disk();
+    if (!node.joined() || disk.memory().withdrawn_wall_ms == 0 || node.membership.disk_answers(node.now)) return 0;
+    DecisionId const on_disk = std::max(disk.memory().own.newest, disk.memory().peer.newest);
+    bool const same_disk = !disk.was_read() || disk.id() == disk.memory().disk;
+    return same_disk && on_disk <= id_of(node.replication.base()) ? disk.memory().disk : 0;
+}
+
 // Both nodes see an unused disk in place of the listed one, as after `clusterctl quorum replace`.
 bool disk_was_replaced(NodeView const& node, StoreId listed) {
     Membership const& membership = node.membership;
@@ -35,6 +44,7 @@ StoreId next_disk_vote(NodeView const& node, StoreId listed) {
     if (!node.joined() && membership.only_vote() && !(membership.disk_fresh() && membership.disk_answers(node.now))) return 0;
     // A fresh disk is listed even if it is failing now. After the first decision it is no longer fresh, and never would be.
     if (listed == 0 && (membership.disk_fresh() || disk_may_vote_again(node))) return membership.disk_id();
+    if (listed == 0) return absent_disk_to_list(node);
     // One decision removes the old disk, and the next one adds the new disk.
     if (disk_was_replaced(node, listed)) return 0;
     return listed;
@@ -48,8 +58,8 @@ std::optional<NodeIndex> node_returning_its_vote(NodeView const& node, bool leav
     Membership const& membership = node.membership;
     DecisionPtr const& acting = node.replication.acting();
     bool const disk_votes = node.spec().quorum_disk && acting && acting->stores[at(Voter::quorum_disk)] != 0;
-    bool const stayer_has_disk = leaving ? membership.peer().disk_ok : membership.disk_answers(node.now) && membership.disk_votes();
-    if (disk_votes && stayer_has_disk) return {};
+    bool const usable_here = membership.disk_answers(node.now) && (leaving || membership.disk_votes());
+    if (disk_votes && usable_here && membership.peer().disk_ok) return {};
     if (leaving) return node.reconciler.anything_running() ? std::nullopt : std::optional(node.self());
     return node.peer_left() ? std::optional(node.peer()) : std::nullopt;
 }

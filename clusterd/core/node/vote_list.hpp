@@ -7,7 +7,7 @@
 
 namespace clusterd {
 
-// If no quorum disk could give the remaining node quorum, the node that leaves returns its vote as its last act.
+// Unless both nodes can use the quorum disk, the node that leaves returns its vote as its last act.
 std::optional<NodeIndex> node_returning_its_vote(NodeView const& node, bool leaving);
 
 // The votes for the decision that follows one with the votes `current`.

@@ -1,16 +1,10 @@
 #include "clusterd/programs/witness/pair_store.hpp"
 
-#include "clusterd/core/model/text.hpp"
-#include "clusterd/platform/os/files.hpp"
-#include "clusterd/programs/witness/directory.hpp"
-
-#include <fcntl.h>
 #include <thread>
 
 namespace clusterd::witness {
 namespace {
 
-constexpr std::size_t version_length = 32;
 constexpr std::size_t largest_small_object = 8U << 10U;
 constexpr auto time_per_written_byte = std::chrono::nanoseconds(100);  // One pair may write large objects at 10 MB/s.
 
@@ -28,22 +22,21 @@ void PairStore::remember(std::string const& name, std::optional<PairObject> cons
     if (object && object->bytes.size() <= largest_small_object) small_objects_.emplace(name, *object);
 }
 
+Result<bool> PairStore::is_restored() {
+    if (restored_) return *restored_;
+    auto found = files_.is_restored_copy();
+    if (found) restored_ = *found;
+    return found;
+}
+
 Result<PairObject> PairStore::load(std::string const& name) {
     if (auto known = cached(name)) return std::move(*known);
-    std::string const path = path_ + "/" + name;
-    // A write that failed, or whose server was killed, may be visible without being durable.
-    if (::fsync(directory_.get()) != 0) return Error{path_ + " cannot be synced: " + errno_text()};
-    UniqueFd const file(::openat(directory_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-    if (!file && errno != ENOENT) return Error{path + " cannot be opened: " + errno_text()};
-    PairObject object;
-    if (file) {
-        auto const content = os::read_up_to(file.get(), version_length + 1 + object_limit(name));
-        if (!content) return Error{path + " cannot be read: " + content.error()};
-        if (content->find_first_not_of("0123456789abcdef") != version_length || (*content)[version_length] != '\n')
-            return Error{path + " is damaged. On a node of the pair, run 'clusterctl quorum replace' with --force"};
-        object = {'"' + content->substr(0, version_length) + '"', content->substr(version_length + 1)};
-    }
-    remember(name, object);
+    auto const restored = is_restored();
+    if (!restored) return restored.failure();
+    auto object = files_.read(name);
+    if (!object) return object;
+    if (*restored && name == "header" && !object->etag.empty()) object->etag.insert(1, "restored-");
+    remember(name, *object);
     return object;
 }
 
@@ -71,14 +64,18 @@ Result<std::string> PairStore::write(std::string const& name, std::string const&
         if (condition.only_if_absent && !current->etag.empty()) return std::string();
         if (!condition.if_match.empty() && condition.if_match != current->etag) return std::string();
     }
-    std::string const version = random_hex(version_length);
-    if (auto const written = os::replace_file_in(directory_.get(), path_, name, version + "\n" + bytes); !written) {
-        remember(name, std::nullopt);
-        return written.failure();
+    auto const restored = is_restored();
+    if (!restored) return restored.failure();
+    // A node's test write must not succeed while the larger writes of a takeover would fail.
+    if (auto const reserved = files_.reserve(); !reserved && name.starts_with("probe-")) return reserved.failure();
+    if (*restored && name == "header") {
+        if (auto const accepted = files_.accept_copy(); !accepted) return accepted.failure();
+        restored_ = false;
     }
-    PairObject const object{'"' + version + '"', bytes};
-    remember(name, object);
-    return object.etag;
+    auto const object = files_.write(name, bytes);
+    remember(name, object ? std::optional(*object) : std::nullopt);
+    if (!object) return object.failure();
+    return object->etag;
 }
 
 }  // namespace clusterd::witness

@@ -1,12 +1,14 @@
-// The objects of one pair. Each object is a file that holds the object's version and then the object's bytes.
+// The objects of one pair.
 //
 // The condition of a write is checked and the write is performed in one step. A write is on the disk before it is acknowledged,
 // and before any reader sees it. A version is random, so it never returns, and it survives a restart. All functions are
 // thread-safe.
+//
+// If the files were restored from a backup, the header's ETag begins with "restored-" until the header is written again. Nodes do
+// not count such a witness as a vote, and rewrite the header when they are joined.
 #pragma once
 
-#include "clusterd/core/model/result.hpp"
-#include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/programs/witness/object_files.hpp"
 
 #include <chrono>
 #include <map>
@@ -16,11 +18,6 @@
 
 namespace clusterd::witness {
 
-struct PairObject {
-    std::string etag;  // With its quotes. It is empty if the object does not exist.
-    std::string bytes;
-};
-
 struct WriteCondition {
     std::string if_match;  // Empty means any version, or none.
     bool only_if_absent = false;
@@ -28,8 +25,7 @@ struct WriteCondition {
 
 class PairStore {
 public:
-    // `path` is used only in messages.
-    PairStore(UniqueFd directory, std::string path) : directory_(std::move(directory)), path_(std::move(path)) {}
+    PairStore(UniqueFd directory, std::string path) : files_(std::move(directory), std::move(path)) {}
 
     // Never waits for the disk. Small objects are kept in memory after their first use.
     std::optional<PairObject> cached(std::string const& name);
@@ -38,12 +34,13 @@ public:
     Result<std::string> write(std::string const& name, std::string const& bytes, WriteCondition const& condition);
 
 private:
+    Result<bool> is_restored();
     Result<PairObject> load(std::string const& name);
     void remember(std::string const& name, std::optional<PairObject> const& object);
     void throttle(std::size_t bytes);
 
-    UniqueFd const directory_;
-    std::string const path_;
+    ObjectFiles files_;
+    std::optional<bool> restored_;  // It is determined before the first access.
     std::mutex disk_mutex_;    // One pair has only one access to the disk in progress.
     std::mutex memory_mutex_;  // It protects the members below, and is never held during an access to the disk.
     std::map<std::string, PairObject> small_objects_;

@@ -23,7 +23,7 @@ void EffectRunner::perform(effect::DiskCycle const& cycle) {
 }
 
 void EffectRunner::perform(effect::DiskRead const& read) {
-    if (QuorumDisk* const disk = uses_.quorum.disk()) disk->read(read.id);
+    uses_.quorum.read(read.id);
 }
 
 void EffectRunner::perform(effect::DiskStoreDecision const& store) {

@@ -7,6 +7,7 @@
 #include "clusterd/programs/worker/farewell/run.hpp"
 #include "clusterd/programs/worker/history/log.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
+#include "clusterd/programs/worker/votes/vote_memory_file.hpp"
 #include "clusterd/programs/worker/worker.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/node_name.hpp"
@@ -173,6 +174,7 @@ int run(int argc, char** argv) {
     node.incarnation = node.resume ? node.resume->incarnation : random_number();
     node.terms = loaded.terms;
     node.stored = loaded.decision;
+    node.vote_memory = load_vote_memory(options->state_dir);
     node.store = loaded.id;
     node.cluster = loaded.cluster;
     randombytes_buf(node.fresh_cluster.data(), node.fresh_cluster.size());

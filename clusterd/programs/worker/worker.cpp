@@ -169,7 +169,7 @@ void Worker::route_peer_messages() {
     peer_.on(PeerMessage::change_facts, [this](Line line) { live_links_->take_peer_facts(line.payload); });
     peer_.on(PeerMessage::macs, [this](Line line) { addresses_->take_peer_macs(line.payload); });
     peer_.on(PeerMessage::own_addresses, [this](Line line) { addresses_->take_peer_addresses(line.payload); });
-    peer_.on(PeerMessage::readiness_request, [this](Line) { standby_->look(); });
+    peer_.on(PeerMessage::readiness_request, [this](Line) { standby_->test_vote_and_look(); });
     peer_.on(PeerMessage::readiness, [this](Line line) { standby_->take_peer_report(line.payload); });
     for (auto const type : {PeerMessage::key_news, PeerMessage::new_key})
         peer_.on(type, [this](Line line) { key_change_->take(line.text); });
@@ -341,7 +341,8 @@ void Worker::create_standby() {
                            .decision = [this] { return node_.decision(); },
                            .node = [this] { return report_->takeover_problems(); },
                            .tell = [this](std::string const& line) { peer_.send_line(line); },
-                           .peer_reported = [this](Readiness const& peer) { managed_mounts_->identify(peer); }},
+                           .peer_reported = [this](Readiness const& peer) { managed_mounts_->identify(peer); },
+                           .test_vote = [this](std::function<void()> done) { quorum_->test_write(std::move(done)); }},
         std::vector{options_.state_dir, options_.run_dir});
 }
 

@@ -4,6 +4,7 @@
 #include "clusterd/adapters/gate/pace.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/third_vote.hpp"
+#include "clusterd/programs/worker/votes/vote_trouble.hpp"
 
 #include <fmt/format.h>
 
@@ -123,6 +124,7 @@ void StatusReport::add_quorum(Now now, Status& status) const {
     QuorumDisk const* const disk = from_.quorum.disk();
     if (disk == nullptr) return;
     QuorumHealth const health = disk->health();
+    auto const trouble = trouble_of_readable_vote(from_.node, status, health);
     status.facts.disk_checked = health.state != QuorumState::none;
     if (health.state == QuorumState::uninitialised || (health.state == QuorumState::failed && !health.message.empty())) {
         status.quorum.state = health.state;
@@ -133,6 +135,12 @@ void StatusReport::add_quorum(Now now, Status& status) const {
         status.quorum.message = health.message;
     }
     if (status.facts.disk_fault != DiskFault::no_vote) status.facts.disk_fault = health.fault;
+    if (trouble) {
+        status.quorum.message = trouble->what;
+        if (!health.only_writes_fail) status.facts.disk_fault = DiskFault::no_vote;
+        status.warn(Cause::quorum_unusable, fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->what),
+                    trouble->todo + ".");
+    }
     from_.observations.complete(now, from_.node.spec().timing, status);
     if (!health.warning.empty()) status.warn(Cause::quorum_setup, disk_or_witness(status.quorum.disk) + ": " + health.warning);
     auto const cycles = disk->latency();
@@ -226,9 +234,13 @@ std::vector<Lack> StatusReport::takeover_problems() const {
     };
     Status const status = from_.node.status(from_.loop.now());
     std::string const vote = disk_or_witness(status.quorum.disk);
-    if (status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
+    QuorumHealth const health = from_.quorum.disk() != nullptr ? from_.quorum.disk()->health() : QuorumHealth{};
+    bool const request_failed = health.state == QuorumState::failed;  // The core does not see the check's own test write.
+    if (auto const trouble = trouble_of_readable_vote(from_.node, status, health))
+        lacks.push_back({fmt::format("the {} can't be used: {}", vote, trouble->what), trouble->todo});
+    else if (request_failed || status.quorum.state == QuorumState::failed || status.quorum.state == QuorumState::uninitialised)
         lacks.push_back(
-            {fmt::format("the {} can't be used: {}", vote, status.quorum.message),
+            {fmt::format("the {} can't be used: {}", vote, request_failed ? health.message : status.quorum.message),
              fmt::format("restore access to the {}; until then, this node cannot take over if the other node fails", vote)});
     add_unless_empty(from_.enforcement.address_refusal());
     if (from_.enforcement.has_leftovers())

@@ -154,7 +154,11 @@ void Standby::take_peer_report(std::string_view json) {
 
 void Standby::look_on_both() {
     callbacks_.tell(peer_line(PeerMessage::readiness_request));
-    look();
+    test_vote_and_look();
+}
+
+void Standby::test_vote_and_look() {
+    callbacks_.test_vote([this] { look(); });
 }
 
 std::vector<Warning> Standby::warnings(bool peer_up) const {

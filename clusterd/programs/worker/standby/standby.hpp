@@ -26,6 +26,7 @@ public:
         std::function<std::vector<Lack>()> node;   // what the node itself lacks
         std::function<void(std::string)> tell;     // a line for the peer; lost where it can't be reached
         std::function<void(Readiness const&)> peer_reported;
+        std::function<void(std::function<void()> done)> test_vote;  // Makes a test write to the third vote.
     };
     // The loop, the hosts and all that the callbacks use outlive it.
     // A takeover has to write to `directories`.
@@ -34,6 +35,7 @@ public:
     void look();                        // now; again every minute
     void peer_up() { tell_own(); }      // it may have missed what was told
     void take_peer_report(std::string_view json);
+    void test_vote_and_look();
     void look_on_both();                // an operator asks
     Readinesses both() const;           // with what follows from comparing the nodes, and from the decision
     std::vector<Warning> warnings(bool peer_up) const;  // what a takeover would meet, a line each; of a peer that isn't up nothing: that says more

@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/votes/quorum_access.hpp"
 
 #include "clusterd/adapters/quorum/witness.hpp"
+#include "clusterd/core/membership/disk_view.hpp"
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
 #include "config/parse.hpp"
 
@@ -21,7 +22,8 @@ QuorumAccess::QuorumAccess(NodeIndex self, std::string state_dir, Uuid const& cl
       next_(uses.loop, uses.node.spec().nodes[at(self)].name, uses.node.spec().nodes[at(other(self))].name,
             {.open = [this](QuorumPlace const& place) { return open(place, callbacks_.keys(), Purpose::inspect); },
              .tell = [this](std::string const& line) { uses_.peer.send_line(line); },
-             .told = callbacks_.next_disk_reported}) {}
+             .told = callbacks_.next_disk_reported}),
+      memory_file_(uses.loop, state_dir_, uses.node.quorum_disk().memory()) {}
 
 void QuorumAccess::configure(KeyRing const& keys) {
     Spec const& spec = uses_.node.spec();
@@ -48,7 +50,22 @@ void QuorumAccess::use_keys(KeyRing const& keys, std::function<void(Result<Done>
     disk_->use_keys(keys, std::move(done));
 }
 
+void QuorumAccess::read(std::uint64_t id) {
+    if (disk_) disk_->read(id, uses_.node.quorum_disk().read_extras());
+}
+
+void QuorumAccess::test_write(std::function<void()> done) {
+    if (!disk_ || !uses_.node.quorum_disk().ok() || uses_.node.resume_state().role != Role::joined) return done();
+    auto const once = [pending = std::make_shared<std::function<void()>>(std::move(done))] {
+        if (auto const call = std::exchange(*pending, nullptr)) call();
+    };
+    // The disk may hang or be replaced. After one permit, its health shows the hang.
+    test_timeout_ = uses_.loop.at(uses_.loop.now().mono + std::min<Duration>(permit_ + permit_ / 10, std::chrono::seconds(3)), once);
+    disk_->test_write(once);
+}
+
 void QuorumAccess::after_step() {
+    memory_file_.update(uses_.node.quorum_disk().memory());
     DecisionPtr const decision = uses_.node.decision();
     if (!disk_ || !decision || decision->cluster == cluster_) return;
     cluster_ = decision->cluster;

@@ -6,6 +6,7 @@
 #include "clusterd/programs/worker/event_queue.hpp"
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 #include "clusterd/programs/worker/votes/next_disk.hpp"
+#include "clusterd/programs/worker/votes/vote_memory_file.hpp"
 
 #include <functional>
 #include <memory>
@@ -32,8 +33,11 @@ public:
     // requests fail after the current step.
     void configure(KeyRing const& keys);
     void use_keys(KeyRing const& keys, std::function<void(Result<Done>)> done);
-    // Learns the cluster's identity from the decision.
+    // Learns the cluster's identity from the decision, and saves what the core remembers about the disk.
     void after_step();
+    void read(std::uint64_t id);
+    // Makes a test write if this node is joined and the disk seems to work. `done` is always called, possibly at once.
+    void test_write(std::function<void()> done);
 
     QuorumDisk* disk() { return disk_.get(); }  // Null if the cluster has none.
     QuorumDisk const* disk() const { return disk_.get(); }
@@ -53,6 +57,8 @@ private:
     Duration permit_;  // When the disk was opened.
     std::unique_ptr<QuorumDisk> disk_;
     NextDisk next_;
+    VoteMemoryFile memory_file_;
+    Loop::HandlePtr test_timeout_;
 };
 
 }  // namespace clusterd
