@@ -54,7 +54,8 @@ void report_earlier_cluster(Findings& found) {
              fmt::format("Both nodes have empty state directories, but the {} holds the data of an earlier cluster of this name. "
                          "The usual cause is that both nodes were reinstalled or restored.",
                          found.third_vote()),
-             "If no other cluster uses the disk or witness, stop clusterd on both nodes. Then run this command on one node, and "
+             "Check that the state directories are mounted, and restore them if you can. Otherwise, copy the disk or witness, "
+             "which may hold the last copy of the configuration. If no other cluster uses it, stop clusterd on both nodes. Then run this command on one node, and "
              "start clusterd on both nodes again: " +
                  init_command(found.status, true))
         .summary = fmt::format("the {} is from an earlier cluster", found.third_vote());

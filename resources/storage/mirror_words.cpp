@@ -102,7 +102,7 @@ std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
 std::string mirror_trouble(MirrorState const& s, std::string const& name, double kib_per_second) {
     if (s.frozen) return "writes are suspended: DRBD has lost the connection to the other node and is waiting for the cluster's permission to continue alone";
     if (s.connection == "StandAlone")
-        return fmt::format("not mirrored: DRBD has stopped connecting to the other node, usually because of a split brain (see dmesg). A split brain is not repaired automatically. On the node whose changes you want to discard, run: "
+        return fmt::format("not mirrored: DRBD has stopped connecting to the other node, usually because of a split brain (see dmesg). A split brain is not repaired automatically. Each copy may have changes that exist nowhere else. On the node whose changes you want to discard, back up the disk, and run: "
                            "drbdadm disconnect {0}; drbdadm connect --discard-my-data {0}. Then run on this node: drbdadm connect {0}", name);
     if (s.connection != "Connected") return fmt::format("not mirrored: DRBD cannot reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);
     if (s.disk != "UpToDate") return fmt::format("this node's own disk is {}, so DRBD is using the other node's disk. See dmesg, or move the group", s.disk.empty() ? "not attached" : s.disk);

@@ -47,7 +47,7 @@ void remove_stale(std::string const& path) {
     struct stat found {};
     if (lstat(path.c_str(), &found) != 0) return;
     if (!S_ISSOCK(found.st_mode))
-        throw cannot(path, "the path exists but is not a socket. Remove the file, or specify another --run-dir", 0);
+        throw cannot(path, "the path exists but is not a socket. Rename the file, or specify another --run-dir", 0);
     if (unlink(path.c_str()) != 0 && errno != ENOENT) throw cannot(path, "cannot remove the old socket", errno);
 }
 

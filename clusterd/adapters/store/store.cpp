@@ -33,8 +33,8 @@ std::optional<Hash> config_of(std::string const& name) {
 
 // What helps when the store can't be used. Never an older copy: a node that forgets a term can break the cluster's promise.
 std::string advice(std::string const& dir) {
-    return ". clusterd refuses to start, because an older state could bring a group online on both nodes. If the disk is healthy, empty the directory " + dir +
-           ". The node then starts with an empty state and gets the current state from the other node";
+    return ". clusterd refuses to start, because an older state could bring a group online on both nodes. If the disk is healthy and the other node is running, move the contents of " + dir +
+           " to another directory, and keep them. The node then starts with an empty state and gets the current state from the other node";
 }
 
 // A file of a newer format isn't damaged, so the state directory must not be emptied.

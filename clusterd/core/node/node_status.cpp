@@ -113,7 +113,7 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
     std::string const port = std::to_string(s.facts.port);
     if (m.peer_heard(now) && m.peer_is_of_another_cluster()) {
         s.warn(Cause::other_cluster, peer + " has the stored state of a different cluster with the same name, so the two nodes cannot join.",
-               "Decide which node's state to discard. On that node, stop clusterd, empty the state directory, and start clusterd again.");
+               "Decide which node's state and configuration to keep. On the other node, stop clusterd, move the contents of the state directory to another directory, and start clusterd again.");
     }
     if (m.peer_heard(now) && m.peer().abstains && !s.nodes[at(n.peer())].leaving) {
         s.warn(Cause::peer_released_permit, peer + " released its permit to run resources.", "Run 'clusterctl status' on " + peer + " to see why.");

@@ -55,7 +55,7 @@ Result<KeyRing> load_keys(std::string const& path) {
     if (!ring)
         return Error{
             fmt::format("the key file {} does not contain a valid key (64 hexadecimal digits). Copy the file again from the "
-                        "other node, or create a new key for both nodes with: clusterctl key new",
+                        "other node. Only if neither node has a valid key, rename the file and run: clusterctl key new",
                         path)};
     return *ring;
 }
@@ -65,7 +65,7 @@ Result<Done> write_key(std::string const& path) {
     if (!file && errno == EEXIST)
         return Error{
             fmt::format("{} already exists and was not changed. Both nodes need the same key, so copy this file to the "
-                        "other node. To replace the cluster's key, remove the file first",
+                        "other node if that node has no key. To replace the cluster's key, run: clusterctl key rotate",
                         path)};
     if (!file) return key_file_error("create", path, errno_text());
     (void)::fchmod(file.get(), 0600);  // The umask may have removed the owner's permissions.

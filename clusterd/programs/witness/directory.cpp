@@ -27,7 +27,7 @@ WitnessSettings read_settings(std::string const& directory) {
     for (auto const& address : console::array_member(document, "addresses"))
         if (address.is_string()) settings.addresses.emplace_back(address.get_string());
     if (port < 1 || port > 65535 || settings.addresses.empty())
-        throw Failure{Failure::failed, path + " is damaged. Remove the file, and run 'clusterctl witness init ADDRESS' again"};
+        throw Failure{Failure::failed, path + " is damaged. Rename the file, and run 'clusterctl witness init ADDRESS' again"};
     return settings;
 }
 

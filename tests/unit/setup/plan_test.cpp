@@ -17,6 +17,15 @@ std::string comparison_error(void (*vary)(MachineFacts& peer)) {
     return error_text(machines ? compare_units(facts, false, warnings) : machines);
 }
 
+TEST(SetupPlan, AReinstalledMachineIsToldToCopyFromItsPeer) {
+    PairFacts facts;
+    facts[0].name = "alpha";
+    facts[1].name = "beta";
+    EXPECT_TRUE(check_peer_is_unused(facts));
+    facts[1].cluster_remnant = "/etc/clusterd/cluster.xml";
+    EXPECT_THAT(check_peer_is_unused(facts).error(), HasSubstr("copy /etc/clusterd from beta to alpha"));
+}
+
 TEST(SetupPlan, MachinesThatCannotFormAPairAreRefused) {
     EXPECT_EQ(comparison_error([](MachineFacts&) {}), "no error");
     EXPECT_THAT(comparison_error([](MachineFacts& peer) { peer.boot_id = "1"; }), HasSubstr("names this machine"));

@@ -290,7 +290,7 @@ TEST_F(Store, OneThatIsDamagedAllOverIsRefused) {
     std::string const good = read_bytes(file(newest), 0, store::block);
     for (std::string const& bad : {std::string(store::block, '\0'), std::string(store::block, 'x')}) {
         write_bytes(file(newest), 0, bad);
-        EXPECT_THAT(open_error(), testing::AllOf(HasSubstr(newest), HasSubstr("clusterd refuses to start"), HasSubstr("empty the directory " + dir)));
+        EXPECT_THAT(open_error(), testing::AllOf(HasSubstr(newest), HasSubstr("clusterd refuses to start"), HasSubstr("move the contents of " + dir)));
     }
     std::string const older = newest == "terms.0" ? "terms.1" : "terms.0";
     write_bytes(file(older), 0, std::string(store::block, 'x'));

@@ -88,7 +88,7 @@ void write_secret_file(std::string const& path, std::string const& content) {
     if (lstat(path.c_str(), &existing) == 0) {
         auto const present = os::read_file(path, importing::max_input_bytes);
         if (S_ISREG(existing.st_mode) && (existing.st_mode & 0077) == 0 && present && *present == content) return;
-        throw Stop{exit_failed, path + " exists with another content or mode. Remove the file, or use --secrets DIRECTORY"};
+        throw Stop{exit_failed, path + " exists with another content or mode. Rename the file, or use --secrets DIRECTORY"};
     }
     UniqueFd const file{open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
     if (!file || fchmod(file.get(), 0600) != 0 || !os::write_all(file.get(), content) || fsync(file.get()) != 0)

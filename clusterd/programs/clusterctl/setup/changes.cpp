@@ -84,7 +84,7 @@ void Changes::write_file(std::string const& name, std::string const& content, bo
     std::string const path = configuration_directory + name;
     if (fs::exists(fs::symlink_status(path))) {
         if (auto const present = os::read_file(path, longest_setup_line); present && *present == content) return;
-        throw Stop{exit_refused, path + " already exists with other content. If nothing uses that file, delete it"};
+        throw Stop{exit_refused, path + " already exists with other content. If nothing uses that file, rename it"};
     }
     undo_steps_.emplace_back([path] { fs::remove(path); });
     value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));

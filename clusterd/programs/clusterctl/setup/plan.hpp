@@ -51,6 +51,8 @@ struct Plan {
     Warnings warnings;
 };
 
+// Call this first, because the advice of every other check assumes that the peer runs no cluster.
+Result<Done> check_peer_is_unused(PairFacts const& facts);
 // Fails if the two machines cannot form a pair.
 Result<Done> compare_machines(PairFacts const& facts, Warnings& warnings);
 

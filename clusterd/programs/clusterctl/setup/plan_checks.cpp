@@ -40,6 +40,14 @@ double in_seconds(Duration time) {
 
 }  // namespace
 
+Result<Done> check_peer_is_unused(PairFacts const& facts) {
+    if (facts[1].cluster_remnant.empty()) return Done{};
+    return Error{fmt::format("{1} already has {2}, so it belongs to a cluster, and may have the only copy of that cluster's key and "
+                             "configuration. Change nothing on {1}. If {0} was reinstalled, copy /etc/clusterd from {1} to {0}, and "
+                             "start clusterd on {0}. \"Replace a node\" in /usr/share/doc/clusterd/tasks.md has the commands",
+                             facts[0].name, facts[1].name, facts[1].cluster_remnant)};
+}
+
 Result<Done> compare_machines(PairFacts const& facts, Warnings& warnings) {
     if (facts[0].boot_id == facts[1].boot_id) return Error{"--peer names this machine. Name the other machine of the pair"};
     for (MachineFacts const& machine : facts) {
@@ -55,7 +63,7 @@ Result<Done> compare_machines(PairFacts const& facts, Warnings& warnings) {
     if (std::equal(facts[0].name.begin(), facts[0].name.end(), facts[1].name.begin(), facts[1].name.end(), same_letter))
         return Error{fmt::format("both machines are called {}. Rename one with 'hostnamectl set-hostname NAME'", facts[0].name)};
     if (!facts[1].key_id.empty() && facts[0].key_id != facts[1].key_id)
-        return Error{fmt::format("{} has a key that {} does not have. If no cluster uses that key, delete /etc/clusterd/key on {}",
+        return Error{fmt::format("{} has a key that {} does not have. If no cluster uses that key, rename /etc/clusterd/key on {}",
                                  facts[1].name, facts[0].name, facts[1].name)};
     if (facts[0].revision != facts[1].revision)
         warnings.push_back(fmt::format("{} has revision {} of clusterd, and {} has revision {}. Install the same package on both.",

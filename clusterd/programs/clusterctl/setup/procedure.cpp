@@ -93,10 +93,6 @@ std::optional<std::string> make_plan(Session& session) {
     ask_for_peer(session);
     connect_to_peer(session);
     session.nodes[1]->call({.action = Action::lock});
-    if (MachineFacts const& peer = session.facts[1]; !peer.cluster_remnant.empty())
-        throw Stop{exit_refused, fmt::format("{} already has {}. To add this machine to that cluster, see \"Replace a node\" in "
-                                             "/usr/share/doc/clusterd/tasks.md. Otherwise see \"Start again\" in setup.md",
-                                             peer.name, peer.cluster_remnant)};
     session.step.clear();
     ask_for_service(session);
     ask_for_vote(session);

@@ -164,6 +164,7 @@ void connect_to_peer(Session& session) {
     session.nodes[1] = connect_to(session.answers.peer, session.connect_options, session.dialog);
     inspect_nodes(session, {});
     session.step = "compare the machines";
+    if (auto const unused = check_peer_is_unused(session.facts); !unused) throw Stop{exit_refused, unused.error()};
     value_or_stop(compare_machines(session.facts, session.plan.warnings));
     session.dialog.say(
         fmt::format("Connected to {}. Both machines have clusterd {}.", session.facts[1].name, session.facts[1].version));
