@@ -105,13 +105,13 @@ TEST(SetupPlan, ASocketThatListensOnBothMachinesRepresentsItsService) {
 TEST(SetupPlan, TheTimingFollowsTheMeasurementsAndTheKindOfMachine) {
     PairFacts facts = sample_machines();
     Delays const quick{1ms, 3ms, 1ms, 1ms};
-    EXPECT_EQ(proposed_timing(quick, facts, Vote::disk).choice, "default");
-    EXPECT_EQ(proposed_timing(quick, facts, Vote::etcd).choice, "5s");
-    EXPECT_EQ(proposed_timing({1ms, 50ms, 1ms, 1ms}, facts, Vote::disk).choice, "2s");
-    EXPECT_EQ(proposed_timing({150ms, 3ms, 1ms, 1ms}, facts, Vote::disk).choice, "3s");
-    EXPECT_EQ(proposed_timing({1ms, 3ms, 1ms, 200ms}, facts, Vote::witness).choice, "wan");
+    EXPECT_EQ(proposed_timing(quick, facts, ThirdVote::disk).choice, "default");
+    EXPECT_EQ(proposed_timing(quick, facts, ThirdVote::etcd).choice, "5s");
+    EXPECT_EQ(proposed_timing({1ms, 50ms, 1ms, 1ms}, facts, ThirdVote::disk).choice, "2s");
+    EXPECT_EQ(proposed_timing({150ms, 3ms, 1ms, 1ms}, facts, ThirdVote::disk).choice, "3s");
+    EXPECT_EQ(proposed_timing({1ms, 3ms, 1ms, 200ms}, facts, ThirdVote::witness).choice, "wan");
     facts[1].hypervisor = "kvm";
-    EXPECT_EQ(proposed_timing(quick, facts, Vote::disk).choice, "vm");
+    EXPECT_EQ(proposed_timing(quick, facts, ThirdVote::disk).choice, "vm");
     for (char const* const choice : {"vm", "default", "fast", "wan", "1s", "2.5s", "1min"}) {
         Plan plan = sample_plan();
         plan.timing = *parse_timing_choice(choice);
@@ -155,7 +155,7 @@ TEST(SetupPlan, FenceSecretsGoToFilesAndEachNodeNeedsItsOwnDevice) {
                     .fence_parameters = {"username=u", "alpha:ip=10.0.0.201", "beta:ip=10.0.0.202"}};
     answers.fence_secrets = {"password=s3cret"};
     Plan plan = sample_plan();
-    plan.vote = Vote::fence;
+    plan.vote = ThirdVote::fence;
     plan.vote_target = answers.fence_agent;
     Plan const empty = plan;
     ASSERT_TRUE(plan_fence_devices(answers, plan));
@@ -173,9 +173,9 @@ TEST(SetupPlan, FenceSecretsGoToFilesAndEachNodeNeedsItsOwnDevice) {
 
 TEST(SetupPlan, OnlyTheGatewayHasAWeakerPromise) {
     Plan plan = sample_plan();
-    for (Vote const vote : {Vote::disk, Vote::witness, Vote::etcd, Vote::fence, Vote::gateway}) {
+    for (ThirdVote const vote : {ThirdVote::disk, ThirdVote::witness, ThirdVote::etcd, ThirdVote::fence, ThirdVote::gateway}) {
         plan.vote = vote;
-        EXPECT_EQ(promise_of(plan).starts_with("WEAKER"), vote == Vote::gateway);
+        EXPECT_EQ(promise_of(plan).starts_with("WEAKER"), vote == ThirdVote::gateway);
     }
     plan.timing = *parse_timing_choice("wan");
     EXPECT_FALSE(tests_a_takeover(plan));
@@ -197,7 +197,7 @@ TEST(SetupPlan, EveryThirdVoteGivesAValidConfigurationThatASecondRunRecognises) 
         plan.vote = answers.vote();
         plan.vote_target = target;
         plan.shares_data = answers.shares_data == "yes";
-        EXPECT_EQ(static_cast<bool>(plan_fence_devices(answers, plan)), plan.vote == Vote::fence);
+        EXPECT_EQ(static_cast<bool>(plan_fence_devices(answers, plan)), plan.vote == ThirdVote::fence);
         ParseResult const result = parse_config(configuration_of(plan), "cluster.xml");
         ASSERT_TRUE(result.spec) << configuration_of(plan);
         EXPECT_THAT(differences_from(*result.spec, answers, "10.0.0.13"), IsEmpty()) << target;

@@ -19,7 +19,7 @@ inline PairFacts sample_machines() {
 
 inline Plan sample_plan(PairFacts const& facts = sample_machines(), std::string const& address = "10.0.0.100") {
     Plan plan{.cluster = "shop", .group = "web", .nodes = {facts[0].name, facts[1].name}, .units = {"nginx.service"}, .port = 80};
-    plan.vote = Vote::disk;
+    plan.vote = ThirdVote::disk;
     plan.vote_target = "/dev/disk/by-id/quorum";
     EXPECT_TRUE(place_address(address, facts, plan));
     plan.links = *candidate_links({}, facts, plan);

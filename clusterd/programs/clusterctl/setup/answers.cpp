@@ -74,12 +74,12 @@ std::optional<Error> check_fence_choices(Answers const& answers) {
 
 }  // namespace
 
-Vote Answers::vote() const {
-    if (!quorum_disk.empty()) return Vote::disk;
-    if (!witness.empty()) return Vote::witness;
-    if (!etcd.empty()) return Vote::etcd;
-    if (!fence_agent.empty()) return Vote::fence;
-    return gateway.empty() ? Vote::none : Vote::gateway;
+ThirdVote Answers::vote() const {
+    if (!quorum_disk.empty()) return ThirdVote::disk;
+    if (!witness.empty()) return ThirdVote::witness;
+    if (!etcd.empty()) return ThirdVote::etcd;
+    if (!fence_agent.empty()) return ThirdVote::fence;
+    return gateway.empty() ? ThirdVote::none : ThirdVote::gateway;
 }
 
 std::vector<std::string> Answers::units() const {
@@ -210,7 +210,7 @@ std::optional<Error> check_complete(Answers const& answers) {
     if (answers.peer.empty()) return Error{"--peer is missing. Name the other machine, as in --peer 10.0.0.12"};
     if (answers.address.empty())
         return Error{"--address is missing. Name an unused address for clients, as in --address 10.0.0.100"};
-    if (answers.vote() == Vote::none)
+    if (answers.vote() == ThirdVote::none)
         return Error{
             "the third vote is missing, and setup does not choose one for you. Add one of these options:\n"
             "  --witness HOST        any third Linux machine with the clusterd package\n"
@@ -218,7 +218,7 @@ std::optional<Error> check_complete(Answers const& answers) {
             "  --etcd URLS           an etcd cluster\n"
             "  --fence-agent AGENT   a fence device for each node\n"
             "  --gateway ADDRESS     only a router. This vote is weaker: it does not prevent every split brain"};
-    if (answers.vote() == Vote::gateway && !answers.services.empty() && answers.shares_data.empty())
+    if (answers.vote() == ThirdVote::gateway && !answers.services.empty() && answers.shares_data.empty())
         return Error{
             "--shares-data is missing. With --gateway, both nodes can run the service at once in one kind of network fault. Add "
             "'--shares-data yes' if the service writes to shared or replicated data, and '--shares-data no' otherwise"};

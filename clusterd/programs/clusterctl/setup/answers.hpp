@@ -3,6 +3,7 @@
 
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/spec.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "config/text/values.hpp"
 
 #include <optional>
@@ -10,8 +11,6 @@
 #include <vector>
 
 namespace clusterd::tool::setup {
-
-enum class Vote : std::uint8_t { none, disk, witness, etcd, fence, gateway };
 
 // An empty text means that the user has not chosen yet.
 struct Answers {
@@ -30,7 +29,7 @@ struct Answers {
 
     bool yes = false, dry_run = false, join = false, skip_test = false;
 
-    Vote vote() const;
+    ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.
 };
 

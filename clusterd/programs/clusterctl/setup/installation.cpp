@@ -43,7 +43,7 @@ void initialise_vote(Session& session) {
     Plan const& plan = session.plan;
     WitnessSpec const& access = plan.access;
     Request request{.action = Action::init_vote,
-                    .target = plan.vote == Vote::etcd ? "etcd:" + plan.vote_target : plan.vote_target,
+                    .target = plan.vote == ThirdVote::etcd ? "etcd:" + plan.vote_target : plan.vote_target,
                     .source = plan.cluster,
                     .list = {access.header_file, access.ca_file, access.certificate_file, access.certificate_key_file},
                     .flag = !session.answers.overwrite.empty()};
@@ -51,7 +51,7 @@ void initialise_vote(Session& session) {
     try {
         uuid = session.nodes[0]->call(request).text;
     } catch (Stop const& stop) {
-        if (stop.code != exit_refused || plan.vote == Vote::disk) throw;
+        if (stop.code != exit_refused || plan.vote == ThirdVote::disk) throw;
         throw Stop{exit_refused,
                    fmt::format("{0} is already in use by a cluster. Choose another name with --name. If that cluster no "
                                "longer exists, add '--overwrite {1}'",
@@ -63,7 +63,7 @@ void initialise_vote(Session& session) {
     try {
         if (session.nodes[1]->call(request).text == uuid) return;
     } catch (Stop const& stop) {
-        if (stop.code == exit_interrupted || plan.vote != Vote::disk || session.nodes[1]->is_lost()) throw;
+        if (stop.code == exit_interrupted || plan.vote != ThirdVote::disk || session.nodes[1]->is_lost()) throw;
         cause = "the disk is not shared, or a hypervisor caches it";
     }
     throw Stop{exit_failed,
@@ -89,9 +89,9 @@ Diagnosis diagnosis_of(Status const& status) {
     return diagnose(status, [](std::int64_t wall_ms) { return local_time(wall_ms, wall_now_ms()); });
 }
 
-bool vote_works(Status const& status, Vote vote) {
-    if (vote == Vote::gateway) return status.quorum.gateway_responds;
-    if (vote != Vote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
+bool vote_works(Status const& status, ThirdVote vote) {
+    if (vote == ThirdVote::gateway) return status.quorum.gateway_responds;
+    if (vote != ThirdVote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
     auto const can_fence_peer = [&](FenceStatus const& fence) {
         return fence.node != status.self && fence.state == FenceState::ready;
     };
@@ -202,10 +202,10 @@ bool tell_both_nodes(Session& session, Action action) {
 
 void install(Session& session) {
     Plan& plan = session.plan;
-    if (plan.vote == Vote::witness) add_pair_to_witness(session);
+    if (plan.vote == ThirdVote::witness) add_pair_to_witness(session);
     session.step = "copy the credentials of the third vote";
     for (PlannedFile const& file : plan.files) write_on_both(session, file);
-    if (plan.vote != Vote::fence && plan.vote != Vote::gateway) initialise_vote(session);
+    if (plan.vote != ThirdVote::fence && plan.vote != ThirdVote::gateway) initialise_vote(session);
 
     begin_step(session, "write the key and the configuration", "Writing the key and the configuration");
     write_on_both(session,

@@ -41,7 +41,7 @@ struct Plan {
     bool shares_data = false;
     Timing timing;
 
-    Vote vote = Vote::none;
+    ThirdVote vote = ThirdVote::none;
     std::string vote_target;  // The device, the witness's URL, etcd's URLs, the fence agent or the gateway.
     WitnessSpec access;
     std::array<std::vector<PlannedFenceParameter>, 2> fence_parameters;  // Of the device that fences this node.
@@ -88,7 +88,7 @@ struct TimingProposal {
     std::string choice;  // As for --timing.
     std::string reason;
 };
-TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, Vote vote);
+TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, ThirdVote vote);
 
 // Sets the plan's fence parameters, and adds the files that hold the secret ones.
 Result<Done> plan_fence_devices(Answers const& answers, Plan& plan);

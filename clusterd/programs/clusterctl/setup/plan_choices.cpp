@@ -55,22 +55,22 @@ bool is_same_address(std::string const& first, std::string const& second) {
 bool has_vote(Spec const& spec, Answers const& answers, std::string const& witness_address) {
     std::string const configured = spec.quorum_disk.value_or("");
     switch (answers.vote()) {
-        case Vote::disk:
+        case ThirdVote::disk:
             return configured == answers.quorum_disk;
-        case Vote::witness: {
+        case ThirdVote::witness: {
             auto const url = parse_url(configured);
             return url && (witness_address.empty() || url->host == host_without_user(answers.witness) ||
                            is_same_address(url->host, witness_address));
         }
-        case Vote::etcd: {
+        case ThirdVote::etcd: {
             auto const urls = etcd_urls(answers.etcd, spec.cluster);
             return urls && configured == "etcd:" + *urls;
         }
-        case Vote::fence:
+        case ThirdVote::fence:
             return has_fence_devices(spec, answers);
-        case Vote::gateway:
+        case ThirdVote::gateway:
             return is_same_address(spec.tiebreaker.gateway, answers.gateway);
-        case Vote::none:
+        case ThirdVote::none:
             break;
     }
     return true;
@@ -140,14 +140,14 @@ bool timing_is_enough(Timing const& timing, Delays const& delays) {
            timing_safety_factor * arbitration < timing.permit - timing.suspect - timing.heartbeat - timing.kill;
 }
 
-TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, Vote vote) {
+TimingProposal proposed_timing(Delays const& delays, PairFacts const& facts, ThirdVote vote) {
     for (MachineFacts const& machine : facts)
         if (!machine.hypervisor.empty() && timing_is_enough(*parse_timing_choice("vm"), delays))
             return {"vm", fmt::format("{} runs on a virtual machine ({}). This timing rides out a pause of 4 s for a snapshot or a "
                                       "live migration, and a failover takes about 6 s. If your machines are never paused, choose "
                                       "'default' for a failover in about 1 s.",
                                       machine.name, machine.hypervisor)};
-    if (vote == Vote::etcd && timing_is_enough(*parse_timing_choice("5s"), delays))
+    if (vote == ThirdVote::etcd && timing_is_enough(*parse_timing_choice("5s"), delays))
         return {"5s", "etcd does not respond for 1 to 2 s while it elects a leader, and this permit outlasts an election."};
     if (timing_is_enough(*parse_timing_choice("default"), delays)) return {"default", "The measured delays leave a wide margin."};
     for (char const* const permit : {"2s", "3s", "5s"})
@@ -179,7 +179,7 @@ Result<Done> plan_fence_devices(Answers const& answers, Plan& plan) {
 bool tests_a_takeover(Plan const& plan) {
     // systemd restarts a clusterd that is frozen for 10 s, so a longer permit would not expire during the test.
     if (plan.timing.permit > std::chrono::seconds(6)) return false;
-    return plan.vote != Vote::fence && !(plan.vote == Vote::gateway && plan.shares_data);
+    return plan.vote != ThirdVote::fence && !(plan.vote == ThirdVote::gateway && plan.shares_data);
 }
 
 std::vector<std::string> differences_from(Spec const& spec, Answers const& answers, std::string const& witness_address) {

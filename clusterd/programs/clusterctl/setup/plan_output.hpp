@@ -22,7 +22,4 @@ std::vector<std::string> describe_changes(Plan const& plan, Answers const& answe
 // The units that setup stops and disables on this machine: first the sockets, timers and paths, and then the services.
 std::vector<std::string> units_to_release(MachineFacts const& machine);
 
-// The word for the vote in JSON.
-std::string_view vote_name(Vote vote);
-
 }  // namespace clusterd::tool::setup

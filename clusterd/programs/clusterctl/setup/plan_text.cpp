@@ -11,16 +11,16 @@ namespace {
 
 std::string vote_description(Plan const& plan) {
     switch (plan.vote) {
-        case Vote::disk:
+        case ThirdVote::disk:
             return "the quorum disk " + plan.vote_target;
-        case Vote::witness:
+        case ThirdVote::witness:
             return "the witness " + plan.vote_target;
-        case Vote::etcd:
+        case ThirdVote::etcd:
             return "etcd at " + plan.vote_target;
-        case Vote::fence:
+        case ThirdVote::fence:
             return "a fence device for each node, through " + plan.vote_target;
-        case Vote::gateway:
-        case Vote::none:
+        case ThirdVote::gateway:
+        case ThirdVote::none:
             break;
     }
     return "the gateway " + plan.vote_target;
@@ -40,14 +40,14 @@ std::string group_description(Plan const& plan) {
 }  // namespace
 
 std::string promise_of(Plan const& plan) {
-    if (plan.vote == Vote::fence)
+    if (plan.vote == ThirdVote::fence)
         return "The group never runs on both nodes. A node takes over only after a fence device has powered off the other node. "
                "The standby first waits for as long as a fencing may take (--fence-timeout). If "
                "a device loses power together with its node, the takeover waits for 'clusterctl fence confirm'.";
-    if (plan.vote == Vote::gateway && plan.shares_data)
+    if (plan.vote == ThirdVote::gateway && plan.shares_data)
         return "WEAKER: the group does not fail over when a node is lost, because its service shares data and a gateway cannot "
                "prove that the other node has stopped. The group still moves if its service fails, or when you move it.";
-    if (plan.vote == Vote::gateway)
+    if (plan.vote == ThirdVote::gateway)
         return "WEAKER: the group fails over when a node is lost, but it can run on both nodes if both reach the gateway and not "
                "each other. One owner remains when the nodes meet again.";
     return "The group never runs on both nodes, and it fails over when a node is lost.";
@@ -76,12 +76,12 @@ std::vector<std::string> units_to_release(MachineFacts const& machine) {
 
 std::vector<std::string> describe_changes(Plan const& plan, Answers const& answers, PairFacts const& facts) {
     std::vector<std::string> changes;
-    if (plan.vote == Vote::witness) changes.push_back("Start the witness on " + answers.witness + ", and add this pair to it.");
-    if (plan.vote != Vote::fence && plan.vote != Vote::gateway)
+    if (plan.vote == ThirdVote::witness) changes.push_back("Start the witness on " + answers.witness + ", and add this pair to it.");
+    if (plan.vote != ThirdVote::fence && plan.vote != ThirdVote::gateway)
         changes.push_back("Initialise " + vote_description(plan) +
                           (answers.overwrite.empty() ? "." : ". ITS PRESENT CONTENT IS DESTROYED, and setup cannot undo that."));
     std::vector<std::string> files{"key", "cluster.xml"};
-    if (plan.vote == Vote::witness) files.insert(files.end(), {"witness-header", "witness.crt"});
+    if (plan.vote == ThirdVote::witness) files.insert(files.end(), {"witness-header", "witness.crt"});
     for (PlannedFile const& file : plan.files) files.push_back(file.name);
     changes.push_back(fmt::format("Write these files to /etc/clusterd on both nodes: {}.", fmt::join(files, ", ")));
     std::vector<std::string> units = units_to_release(facts[0]);
@@ -99,11 +99,6 @@ std::vector<std::string> describe_changes(Plan const& plan, Answers const& answe
                                         plan.nodes[0], plan.nodes[1])
                           : fmt::format("Test a move of the group to {} and back. No node is powered off.", plan.nodes[1]));
     return changes;
-}
-
-std::string_view vote_name(Vote vote) {
-    constexpr std::array names{"none", "disk", "witness", "etcd", "fence", "gateway"};
-    return names.at(static_cast<std::size_t>(vote));
 }
 
 }  // namespace clusterd::tool::setup

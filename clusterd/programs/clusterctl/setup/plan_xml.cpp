@@ -47,14 +47,14 @@ std::string fences_xml(Plan const& plan) {
 }
 
 std::string quorum_xml(Plan const& plan) {
-    if (plan.vote == Vote::fence)
+    if (plan.vote == ThirdVote::fence)
         return "  <!-- A node that loses its peer powers the peer off before it takes over. -->\n  <quorum fence=\"yes\"/>\n" +
                fences_xml(plan);
-    if (plan.vote == Vote::gateway)
+    if (plan.vote == ThirdVote::gateway)
         return "  <!-- The router is the third vote. Split brain is possible if both nodes reach it, but not each other. -->\n"
                "  <quorum" +
                xml_attribute("gateway", plan.vote_target) + "/>\n";
-    char const* const kind = plan.vote == Vote::disk ? "disk" : plan.vote == Vote::etcd ? "etcd" : "url";
+    char const* const kind = plan.vote == ThirdVote::disk ? "disk" : plan.vote == ThirdVote::etcd ? "etcd" : "url";
     return "  <!-- The third vote decides which node continues if the nodes lose contact. -->\n  <quorum" +
            xml_attribute(kind, plan.vote_target) + xml_attribute("header-file", plan.access.header_file) +
            xml_attribute("ca-file", plan.access.ca_file) + xml_attribute("certificate-file", plan.access.certificate_file) +

@@ -56,7 +56,7 @@ std::string result_json(Session const& session) {
     return fmt::format(R"({{"changed":{},"dry_run":{},"cluster":{},"nodes":[{},{}],"group":{},"third_vote":"{}","promise":{},)"
                        R"("permit_ms":{},"test":{},"warnings":[{}],"configuration":{}}})",
                        !session.answers.dry_run, session.answers.dry_run, json_text(plan.cluster), json_text(plan.nodes[0]),
-                       json_text(plan.nodes[1]), json_text(plan.group), vote_name(plan.vote), json_text(promise_of(plan)),
+                       json_text(plan.nodes[1]), json_text(plan.group), third_vote_word(plan.vote), json_text(promise_of(plan)),
                        plan.timing.permit / std::chrono::milliseconds(1), test, warnings, json_text(configuration_of(plan)));
 }
 

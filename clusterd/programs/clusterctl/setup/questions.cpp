@@ -101,9 +101,9 @@ void ask_for_service(Session& session) {
 void ask_for_vote(Session& session) {
     Answers& answers = session.answers;
     if (!session.dialog.asks()) return;
-    if (answers.vote() == Vote::none) choose_vote(session);
-    if (answers.vote() == Vote::fence) ask_for_fence_devices(session);
-    if (answers.vote() != Vote::gateway || answers.services.empty() || !answers.shares_data.empty()) return;
+    if (answers.vote() == ThirdVote::none) choose_vote(session);
+    if (answers.vote() == ThirdVote::fence) ask_for_fence_devices(session);
+    if (answers.vote() != ThirdVote::gateway || answers.services.empty() || !answers.shares_data.empty()) return;
     session.dialog.say(
         "Split brain can destroy data that both machines write to, such as a shared disk, a network share or a replicated "
         "database. "

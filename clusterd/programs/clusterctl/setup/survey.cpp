@@ -117,7 +117,7 @@ void choose_timing(Session& session) {
         delays.disk_sync = std::max<Duration>(delays.disk_sync, microseconds(measured.numbers.at(0)));
         delays.scheduling = std::max<Duration>(delays.scheduling, microseconds(measured.numbers.at(1)));
     }
-    std::string const vote = session.plan.vote == Vote::fence ? "" : ", third vote " + in_milliseconds(delays.vote);
+    std::string const vote = session.plan.vote == ThirdVote::fence ? "" : ", third vote " + in_milliseconds(delays.vote);
     session.dialog.say(fmt::format("The longest measured delays are: disk sync {}, scheduling {}{}.",
                                    in_milliseconds(delays.disk_sync), in_milliseconds(delays.scheduling), vote));
     std::string choice = session.answers.timing;
@@ -145,7 +145,7 @@ void check_configuration(Plan& plan) {
         if (problem.warning) plan.warnings.push_back(problem.message);
         if (!problem.warning) errors += "\n  " + problem.message;
     }
-    char const* const advice = plan.vote == Vote::fence ? "\nGive a secret parameter as --fence-secret NAME=FILE" : "";
+    char const* const advice = plan.vote == ThirdVote::fence ? "\nGive a secret parameter as --fence-secret NAME=FILE" : "";
     if (!result.spec) throw Stop{exit_failed, "the configuration would not be valid:" + errors + advice};
 }
 

@@ -133,19 +133,19 @@ void survey_gateway(Session& session) {
 }  // namespace
 
 void survey_vote(Session& session) {
-    Vote const vote = session.plan.vote = session.answers.vote();
+    ThirdVote const vote = session.plan.vote = session.answers.vote();
     std::string const& overwrite = session.answers.overwrite;
-    std::string const& expected = vote == Vote::disk ? session.answers.quorum_disk : session.plan.cluster;
-    if (!overwrite.empty() && (vote == Vote::fence || vote == Vote::gateway))
+    std::string const& expected = vote == ThirdVote::disk ? session.answers.quorum_disk : session.plan.cluster;
+    if (!overwrite.empty() && (vote == ThirdVote::fence || vote == ThirdVote::gateway))
         throw Stop{exit_usage, "--overwrite applies only to a quorum disk, a witness and etcd"};
     if (!overwrite.empty() && overwrite != expected)
         throw Stop{exit_usage, fmt::format("--overwrite must repeat the {}, which is {}",
-                                           vote == Vote::disk ? "path of the quorum disk" : "name of the cluster", expected)};
-    if (vote == Vote::disk) survey_disk(session);
-    if (vote == Vote::witness) survey_witness(session);
-    if (vote == Vote::etcd) survey_etcd(session);
-    if (vote == Vote::fence) survey_fence_devices(session);
-    if (vote == Vote::gateway) survey_gateway(session);
+                                           vote == ThirdVote::disk ? "path of the quorum disk" : "name of the cluster", expected)};
+    if (vote == ThirdVote::disk) survey_disk(session);
+    if (vote == ThirdVote::witness) survey_witness(session);
+    if (vote == ThirdVote::etcd) survey_etcd(session);
+    if (vote == ThirdVote::fence) survey_fence_devices(session);
+    if (vote == ThirdVote::gateway) survey_gateway(session);
 }
 
 }  // namespace clusterd::tool::setup
