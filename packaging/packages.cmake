@@ -34,7 +34,7 @@ set(CPACK_DEBIAN_PACKAGE_MAINTAINER "clusterd maintainers <maintainers@users.nor
 set(CPACK_DEBIAN_PACKAGE_SECTION admin)
 set(CPACK_DEBIAN_PACKAGE_PRIORITY optional)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libcurl4t64 | libcurl4, libmount1, libpq5, nftables, procps, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
+set(CPACK_DEBIAN_PACKAGE_DEPENDS "iproute2, libblkid1, libcurl4t64 | libcurl4, libmount1, libpq5, nftables, procps, systemd")  # run, or loaded when needed, not linked; shlibdeps knows the rest
 set(CPACK_DEBIAN_PACKAGE_RECOMMENDS "mariadb-backup")
 set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/conffiles ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst

@@ -49,7 +49,7 @@ unity_batch(clusterd/diagnosis causes diagnosis diagnosis_groups diagnosis_pair 
 # These keep libraries out of the programs that do not need them: libsystemd, libmount, libsodium, libnl and libresolv.
 unity_batch(clusterd/platform/os unit_journal)
 unity_batch(clusterd/platform/os systemd_manager)
-unity_batch(clusterd/platform/os mount_table)
+unity_batch(clusterd/platform/os disk_signatures mount_table)
 unity_batch(clusterd/platform/os key_file)
 unity_batch(clusterd/platform/net netlink_monitor)
 unity_batch(clusterd/platform/net netlink subnets)

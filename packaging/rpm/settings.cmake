@@ -19,9 +19,9 @@ set(CPACK_RPM_PACKAGE_DESCRIPTION "${CPACK_PACKAGE_DESCRIPTION}")
 set(CPACK_PACKAGE_RELOCATABLE OFF)  # The units name the programs by their full paths.
 set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none\nRecommends: mariadb-backup")  # CMake 3.25 has no variable for that tag.
 
-# rpmbuild finds the linked libraries. These are the programs that clusterd and its unit run, and libcurl, libmount and libpq, which are loaded
+# rpmbuild finds the linked libraries. These are the programs that clusterd and its unit run, and the libraries that are loaded
 # on demand.
-set(CPACK_RPM_PACKAGE_REQUIRES "gzip, iproute, libcurl, libmount, libpq, nftables, systemd, util-linux")
+set(CPACK_RPM_PACKAGE_REQUIRES "gzip, iproute, libblkid, libcurl, libmount, libpq, nftables, systemd, util-linux")
 set(CPACK_RPM_PACKAGE_REQUIRES_POST systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")

@@ -129,6 +129,7 @@ private:
         if (size_ != 0 && device.size != size_) return fmt::format("{} has {} bytes, not {}: the device is a different disk, or the disk was resized", path_, device.size, size_);
         if (uuid_.empty()) return {};
         DiskIdentity const is = identify_disk(device.first_bytes);
+        if (!is.error.empty()) return path_ + ": " + is.error;
         if (is.kind.empty()) return fmt::format("{} has no ext2/3/4 or xfs filesystem and no GPT, so the device is not the disk with the UUID {}", path_, uuid_);
         if (is.uuid != uuid_) return fmt::format("the UUID of the {} on {} is {}, not {}: the device is a different disk, or the disk was reformatted", is.kind == "GPT" ? is.kind : is.kind + " filesystem", path_, is.uuid, uuid_);
         return {};

@@ -104,6 +104,7 @@ private:
         auto const seen = BlockReader(device_).look(boot_now() + std::chrono::seconds(10));
         if (!seen.device || seen.device->first_bytes.size() < identity_bytes) return std::nullopt;
         DiskIdentity const identity = identify_disk(seen.device->first_bytes);
+        if (!identity.error.empty()) return std::nullopt;
         if (!identity.uuid.empty()) found_.settings.push_back({Setting::filesystem, device_, identity.uuid});
         return identity;
     }

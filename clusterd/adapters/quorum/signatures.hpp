@@ -1,4 +1,4 @@
-// What a device carries already: filesystems, partition tables, volume managers, known by their magic numbers. Asked by
+// What a device carries already: filesystems, partition tables, volume managers, as libblkid recognises them. Asked by
 // `quorum init` before it writes anything.
 #pragma once
 
@@ -12,8 +12,7 @@
 namespace clusterd {
 
 struct Signature {
-    std::string name;      // "an ext2, ext3 or ext4 filesystem"
-    std::uint64_t offset;  // where its magic number stands
+    std::string name;  // "an ext2, ext3 or ext4 filesystem"
 };
 // All that are found. `data_at`: the first byte of the device's first MiB that isn't zero; none: it is empty there.
 struct Contents {

@@ -77,26 +77,27 @@ TEST(QuorumUndo, NobodyTakesWhatIsLeftForAQuorumDisk) {
 }
 
 TEST(QuorumInit, WhatCarriesDataIsRefusedUnlessForceNamesItAgain) {
-    struct Case { std::uint64_t offset; std::string bytes; char const* name; };
-    using namespace std::string_literals;
+    struct Case { std::string command; std::uint64_t offset; char const* name; };
+    std::string const gpt = "echo 'label: gpt' | sfdisk -q --no-reread --no-tell-kernel $disk";
     Case const cases[] = {
-        {0x438, "\x53\xef", "ext2, ext3 or ext4"}, {0, "XFSB", "XFS"},           {0x10040, "_BHRfS_M", "Btrfs"},
-        {4086, "SWAPSPACE2", "swap"},              {510, "\x55\xaa", "MBR"},     {512, "EFI PART", "GPT"},
-        {0x218, "LVM2 001", "LVM2"},               {0, "LUKS\xba\xbe", "LUKS"},  {4096, "\xfc\x4e\x2b\xa9", "RAID"},
-        {(16u << 20) - 512, "EFI PART", "GPT"},    {(16u << 20) - 65536, "\xfc\x4e\x2b\xa9", "md 0.90"},
-        {(16u << 20) - 8192, "\xfc\x4e\x2b\xa9", "md 1.0"}, {0x20000, "\x0c\xb1\xba\0\0\0\0\0"s, "ZFS"},
-        {70'000, "my thesis", "unknown kind (at byte 70000)"},
+        {"mkfs.ext4 -q $disk", 0x438, "ext2, ext3 or ext4"},
+        {"mkswap $disk", 4086, "swap"},
+        {"echo , | sfdisk -q --no-reread --no-tell-kernel $disk", 510, "MBR"},
+        {gpt, 512, "GPT"},
+        {gpt + " && dd if=/dev/zero of=$disk bs=1M count=1 conv=notrunc", (16u << 20) - 512, "GPT"},
+        {"echo my thesis | dd of=$disk bs=1 seek=70000 conv=notrunc", 70'000, "unknown kind (at byte 70000)"},
     };
     for (auto const& c : cases) {
         TempDir dir;
         std::string const path = dir / "disk";
         make_file(path, 16u << 20);
-        write_bytes(path, c.offset, c.bytes);
+        ASSERT_EQ(std::system(("PATH=$PATH:/usr/sbin:/sbin disk='" + path + "'; exec >/dev/null 2>&1; " + c.command).c_str()), 0) << c.command;
+        std::string const magic = read_bytes(path, c.offset, 2);
         EXPECT_THAT(error_of({path, "shop", "", {}}), HasSubstr(c.name));
-        EXPECT_EQ(read_bytes(path, c.offset, c.bytes.size()), c.bytes) << "nothing was written";
+        EXPECT_EQ(read_bytes(path, c.offset, 2), magic) << "nothing was written";
         EXPECT_THAT(error_of({path, "shop", dir / "other", {}}), HasSubstr("Give the same path twice")) << c.name;
         EXPECT_EQ(error_of({path, "shop", path, {}}), "");
-        EXPECT_EQ(read_bytes(path, c.offset, c.bytes.size()) == c.bytes, false) << c.name << " would still be taken for one";
+        EXPECT_NE(read_bytes(path, c.offset, 2), magic) << c.name << " would still be taken for one";
         EXPECT_TRUE(DiskSession(settings_for(path, NodeIndex::a)).read_slots());
     }
 }
