@@ -108,8 +108,8 @@ void report_no_quorum(Findings& found) {
     std::string const next = found.facts.disk_fault == DiskFault::no_vote
                                  ? fmt::format("Start {}, or restore a link to that node.", peer)
                                  : fmt::format("Restore the {} or a link to {}.", vote, peer);
-    found.add(Cause::no_quorum, fmt::format("{} or the {}, and has neither.", what, vote), next + force_advice(found))
-        .summary = fmt::format("neither {} nor the {} is available", peer, vote);
+    found.add(Cause::no_quorum, fmt::format("{} or the {}, and has neither.", what, vote), next + force_advice(found)).summary =
+        fmt::format("neither {} nor the {} is available", peer, vote);
 }
 
 // This node has no permit, and the peer shows no sign of life.

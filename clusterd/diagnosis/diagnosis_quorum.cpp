@@ -55,7 +55,8 @@ void report_earlier_cluster(Findings& found) {
                          "The usual cause is that both nodes were reinstalled or restored.",
                          found.third_vote()),
              "Check that the state directories are mounted, and restore them if you can. Otherwise, copy the disk or witness, "
-             "which may hold the last copy of the configuration. If no other cluster uses it, stop clusterd on both nodes. Then run this command on one node, and "
+             "which may hold the last copy of the configuration. If no other cluster uses it, stop clusterd on both nodes. Then "
+             "run this command on one node, and "
              "start clusterd on both nodes again: " +
                  init_command(found.status, true))
         .summary = fmt::format("the {} is from an earlier cluster", found.third_vote());

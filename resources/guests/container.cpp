@@ -43,11 +43,13 @@ std::optional<Lack> existing_container_problem(ToolRunner const& tool, std::stri
                     engine == "docker" ? "on both nodes, run: docker update --restart=no " + name
                                        : "on both nodes, rename the container, and create the container again without --restart"};
     if (rows.front()[2] == "true")
-        return Lack{"the container " + name + " would be deleted when it stops", "copy its data out while it still runs, then create the container again without --rm"};
+        return Lack{"the container " + name + " would be deleted when it stops",
+                    "copy its data out while it still runs, then create the container again without --rm"};
     if (rows.front()[3] == "stopping")
         return Lack{"podman cannot start the container " + name +
                         ", which remains in the state 'stopping', probably because its monitor (conmon) was killed",
-                    "reboot the node, or save the container's files with podman export, then run podman rm --force " + name + " and create the container again"};
+                    "reboot the node, or save the container's files with podman export, then run podman rm --force " + name +
+                        " and create the container again"};
     return std::nullopt;
 }
 

@@ -75,13 +75,13 @@ void check_mirror_is_synchronized(std::string const& name, ReadinessCheck& check
         return;
     }
     if (state.connection == "Connected" && state.disk == "UpToDate") return;
-    check.fail(
-        fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
-        state.connection == "StandAlone"
-            ? fmt::format("the cause may be a DRBD split brain. This node's changes may exist nowhere else, so back up its disk first. To discard them, run: drbdadm disconnect {0}; "
-                          "drbdadm connect --discard-my-data {0}",
-                          name)
-            : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
+    check.fail(fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
+               state.connection == "StandAlone"
+                   ? fmt::format("the cause may be a DRBD split brain. This node's changes may exist nowhere else, so back up its "
+                                 "disk first. To discard them, run: drbdadm disconnect {0}; "
+                                 "drbdadm connect --discard-my-data {0}",
+                                 name)
+                   : "wait for the resync, or check DRBD's network connection; see drbdadm status " + name);
 }
 
 }  // namespace

@@ -30,6 +30,11 @@ def refusals(world):
         fails(world, QUICK, 2, "the third vote is missing")
         fails(world, replaced("--peer", "10.0.0.12;touch /etc/clusterd/x"), 2, "--peer")
         fails(world, replaced("--peer", "10.0.0.11"), 1, "names this machine")
+        for name in ("key", "cluster.xml"):  # As if alpha had been reinstalled.
+            beta.write("/etc/clusterd/" + name, "ab" * 32 + "\n")
+            os.chmod(f"{beta.root}/etc/clusterd/{name}", 0o600)
+        fails(world, WITH_DISK, 5, "Change nothing on beta")
+        beta.run(["rm", "/etc/clusterd/key", "/etc/clusterd/cluster.xml"])
         fails(world, replaced("--service", "ngnix"), 1, "check the service", "not installed on alpha")
         fails(world, replaced("--address", CLIENT), 1, "another host")
         fails(world, replaced("--quorum-disk", "/dev/$(touch /etc/clusterd/x)"), 1, "check the third vote")

@@ -43,7 +43,8 @@ bool probe_image(int image, unsigned sector_size, std::vector<DiskSignature>& fo
     blkid_probe_set_partitions_flags(probe, BLKID_PARTS_FORCE_GPT);
     while (blkid_do_probe(probe) == 0) {
         DiskSignature signature{probed_value(probe, "PTTYPE"), "partition table", probed_value(probe, "PTUUID")};
-        if (signature.type.empty()) signature = {probed_value(probe, "TYPE"), probed_value(probe, "USAGE"), probed_value(probe, "UUID")};
+        if (signature.type.empty())
+            signature = {probed_value(probe, "TYPE"), probed_value(probe, "USAGE"), probed_value(probe, "UUID")};
         if (!signature.type.empty() && std::ranges::count(found, signature.type, &DiskSignature::type) == 0)
             found.push_back(std::move(signature));
     }
@@ -57,8 +58,9 @@ Result<std::vector<DiskSignature>> find_signatures(DiskExcerpt const& disk) {
     auto const image = memory_file("disk-excerpt", disk.head);
     std::vector<DiskSignature> found;
     bool const probed = image && ::ftruncate(image->get(), static_cast<off_t>(disk.size)) == 0 &&
-                        ::lseek(image->get(), static_cast<off_t>(disk.tail_offset), SEEK_SET) >= 0 && write_all(image->get(), disk.tail) &&
-                        probe_image(image->get(), 512, found) && probe_image(image->get(), 4096, found);
+                        ::lseek(image->get(), static_cast<off_t>(disk.tail_offset), SEEK_SET) >= 0 &&
+                        write_all(image->get(), disk.tail) && probe_image(image->get(), 512, found) &&
+                        probe_image(image->get(), 4096, found);
     if (!probed) return Error{"cannot examine the disk's contents: " + errno_text()};
     return found;
 }

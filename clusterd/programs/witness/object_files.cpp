@@ -44,7 +44,8 @@ std::optional<timespec> creation_after_last_write(UniqueFd const& file) {
     struct statx facts = {};
     if (!file || ::statx(file.get(), "", AT_EMPTY_PATH, STATX_BTIME | STATX_MTIME, &facts) != 0) return std::nullopt;
     auto const &created = facts.stx_btime, &written = facts.stx_mtime;
-    if ((facts.stx_mask & STATX_BTIME) == 0 || std::tie(created.tv_sec, created.tv_nsec) <= std::tie(written.tv_sec, written.tv_nsec))
+    if ((facts.stx_mask & STATX_BTIME) == 0 ||
+        std::tie(created.tv_sec, created.tv_nsec) <= std::tie(written.tv_sec, written.tv_nsec))
         return std::nullopt;
     return timespec{created.tv_sec, created.tv_nsec};
 }

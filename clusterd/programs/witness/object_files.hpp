@@ -1,9 +1,9 @@
 // The files of one pair's objects, which can be rewritten while the filesystem is full. The class is not thread-safe.
 //
 // A file holds a version of 32 hexadecimal digits, a newline and the object's bytes. A write overwrites a spare file, and then
-// exchanges that file with the object's file. No file ever shrinks, because another program could take the freed blocks. The version
-// therefore contains the object's length, and zeros fill the rest of the file. Nodes ignore such zeros, so version 0.2.0 of the
-// witness can serve the same files.
+// exchanges that file with the object's file. No file ever shrinks, because another program could take the freed blocks. The
+// version therefore contains the object's length, and zeros fill the rest of the file. Nodes ignore such zeros, so version 0.2.0 of
+// the witness can serve the same files.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"

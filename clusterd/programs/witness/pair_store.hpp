@@ -41,8 +41,8 @@ private:
 
     ObjectFiles files_;
     std::optional<bool> restored_;  // It is determined before the first access.
-    std::mutex disk_mutex_;    // One pair has only one access to the disk in progress.
-    std::mutex memory_mutex_;  // It protects the members below, and is never held during an access to the disk.
+    std::mutex disk_mutex_;         // One pair has only one access to the disk in progress.
+    std::mutex memory_mutex_;       // It protects the members below, and is never held during an access to the disk.
     std::map<std::string, PairObject> small_objects_;
     std::chrono::steady_clock::time_point next_large_write_;
 };

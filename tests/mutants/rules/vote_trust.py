@@ -1,5 +1,5 @@
 """When the quorum disk is trusted: test writes, a node that leaves, a disk that returns, and a disk that was restored."""
-from .listing import mutant
+from rules.listing import mutant
 
 ARBITRATION = "arbitration.cpp"
 DISK = "disk_view.cpp"

@@ -23,8 +23,7 @@ struct TrustingPair : Pair {
         run(6 * s);
     }
     void links_cut(bool cut) {
-        for (NodeIndex const from : {a, b})
-            for (auto& link : c.conditions.link[at(from)]) link.cut = cut;
+        for (NodeIndex const from : {a, b}) c.cut(from, cut);
         run(5 * s);
     }
     // Leaves newer slots on the disk, and returns the older contents.

@@ -76,7 +76,8 @@ std::vector<std::string> units_to_release(MachineFacts const& machine) {
 
 std::vector<std::string> describe_changes(Plan const& plan, Answers const& answers, PairFacts const& facts) {
     std::vector<std::string> changes;
-    if (plan.vote == ThirdVote::witness) changes.push_back("Start the witness on " + answers.witness + ", and add this pair to it.");
+    if (plan.vote == ThirdVote::witness)
+        changes.push_back("Start the witness on " + answers.witness + ", and add this pair to it.");
     if (plan.vote != ThirdVote::fence && plan.vote != ThirdVote::gateway)
         changes.push_back("Initialise " + vote_description(plan) +
                           (answers.overwrite.empty() ? "." : ". ITS PRESENT CONTENT IS DESTROYED, and setup cannot undo that."));

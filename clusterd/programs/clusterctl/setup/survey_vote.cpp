@@ -33,9 +33,9 @@ void survey_disk(Session& session) {
     if (disks[0].numbers[0] != disks[1].numbers[0] || disks[0].text != disks[1].text)
         throw Stop{exit_failed, path + " is a different disk on each machine. Use the shared disk's path in /dev/disk/by-id"};
     if (!disks[0].text.empty() && session.answers.overwrite.empty())
-        throw Stop{exit_refused,
-                   fmt::format("{0} contains {1}. Use an empty disk. Only if nothing uses or needs that content, add '--overwrite {0}' to destroy it", path,
-                               disks[0].text)};
+        throw Stop{exit_refused, fmt::format("{0} contains {1}. Use an empty disk. Only if nothing uses or needs that content, add "
+                                             "'--overwrite {0}' to destroy it",
+                                             path, disks[0].text)};
     if (session.plan.links.size() == 1)
         session.plan.warnings.emplace_back(
             "The pair has only one link. If the owner's cable is unplugged, the owner can still win the "

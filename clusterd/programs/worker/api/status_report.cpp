@@ -138,7 +138,8 @@ void StatusReport::add_quorum(Now now, Status& status) const {
     if (trouble) {
         status.quorum.message = trouble->what;
         if (!health.only_writes_fail) status.facts.disk_fault = DiskFault::no_vote;
-        status.warn(Cause::quorum_unusable, fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->what),
+        status.warn(Cause::quorum_unusable,
+                    fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->what),
                     trouble->todo + ".");
     }
     from_.observations.complete(now, from_.node.spec().timing, status);

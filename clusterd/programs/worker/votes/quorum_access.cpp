@@ -60,7 +60,8 @@ void QuorumAccess::test_write(std::function<void()> done) {
         if (auto const call = std::exchange(*pending, nullptr)) call();
     };
     // The disk may hang or be replaced. After one permit, its health shows the hang.
-    test_timeout_ = uses_.loop.at(uses_.loop.now().mono + std::min<Duration>(permit_ + permit_ / 10, std::chrono::seconds(3)), once);
+    test_timeout_ =
+        uses_.loop.at(uses_.loop.now().mono + std::min<Duration>(permit_ + permit_ / 10, std::chrono::seconds(3)), once);
     disk_->test_write(once);
 }
 

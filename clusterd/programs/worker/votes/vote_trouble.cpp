@@ -24,7 +24,8 @@ std::optional<Lack> trouble_of_readable_vote(Node const& node, Status const& sta
         return std::nullopt;
     std::int64_t const when = disk.memory().withdrawn_wall_ms;
     if (when == 0)
-        return Lack{"it lost its vote when a node was stopped while it was unusable, or when a change of the third vote began", rejoin};
+        return Lack{"it lost its vote when a node was stopped while it was unusable, or when a change of the third vote began",
+                    rejoin};
     return Lack{fmt::format("it lost its vote at {}, because a node was stopped while it was unusable", rfc3339(when)), rejoin};
 }
 
