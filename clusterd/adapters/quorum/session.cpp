@@ -146,7 +146,7 @@ Result<Done> DiskSession::test_write() {
     if (auto const written = file_->test_write(header_.geometry.scratch(settings_.self), content); !written) {
         fault_ = DiskFault::unreachable;
         close();
-        return note_failure(as_write_failure(about("a test write failed: " + written.error())));
+        return note_failure(as_write_failure(written.failure()));
     }
     failed_writes_ = 0;
     return Done{};

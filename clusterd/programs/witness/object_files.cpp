@@ -129,7 +129,12 @@ Result<Done> ObjectFiles::reserve() {
 Result<bool> ObjectFiles::is_restored_copy() {
     if (open(restored_marker, O_RDONLY)) return true;
     if (errno != ENOENT) return failure(restored_marker, "opened");
-    auto const is_copy = [this](char const* name) { return creation_after_last_write(open(name, O_RDONLY)).has_value(); };
+    // A file of version 0.2.0 may have been moved here long ago, and an upgrade must not cost the witness its vote.
+    auto const is_copy = [this](char const* name) {
+        UniqueFd const file = open(name, O_RDONLY);
+        auto const beginning = os::read_up_to(file.get(), sized_version.size());
+        return beginning && *beginning == sized_version && creation_after_last_write(file).has_value();
+    };
     if (std::ranges::none_of(slot_names, is_copy)) return false;
     if (!open(restored_marker, O_WRONLY | O_CREAT)) return failure(restored_marker, "created");
     synced_ = false;

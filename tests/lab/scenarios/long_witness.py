@@ -28,6 +28,7 @@ def standby_boots_first(run):
     """beta lacks alpha's last decisions, and so does the witness."""
     run.beta.power_on()
     wait_for("beta to judge the witness", lambda: run.permit(run.beta) == "alone" or "older state" in screen(run.beta), every=0.3)
+    wait_for("beta's start to be over", lambda: "has just started" not in screen(run.beta), every=0.5)
     run.step(screen(run.beta))
     run.expect(run.permit(run.beta) == "none", "the restored witness has voted")
     run.lab.heal()
@@ -128,7 +129,8 @@ def etcd_out_of_space(run):
 def older_witness_full_disk(run):
     """The disk of a witness of version 0.2.0 is full. Both nodes notice that unasked, and recover when there is space."""
     filler = serve_from_small_disk(run, OwnWitness(run.lab), os.path.join(run.older, "clusterctl"))
-    start_with(run, None)
+    run.start_both()
+    wait_until_usable(run)
     fill(run, filler)
     for node in (run.alpha, run.beta):
         wait_for_text(node, "read but not written")
