@@ -75,7 +75,7 @@ bool DataDirectory::is_initialized() const {
 }
 
 bool DataDirectory::is_empty() const {
-    auto const empty = as_user(user_, [&] { return !fs::exists(path_) || holds_nothing(path_); });
+    auto const empty = as_user(user_, [&] { return holds_nothing(path_); });
     return empty && *empty && !is_being_replaced();
 }
 

@@ -23,7 +23,7 @@ public:
     // Checks that the directory belongs to the user, and that it is empty or holds a database.
     Result<Done> check() const;
     bool is_initialized() const;
-    // A directory that cannot be read is not empty.
+    // A directory that is missing or cannot be read is not empty.
     bool is_empty() const;
     bool is_being_replaced() const;
     bool is_nearly_full() const;

@@ -264,16 +264,15 @@ private:
         return sealed;
     }
 
-    // Finds out from the files whose data this is. The server is stopped.
+    // Finds out from the files whose data this is. The server is stopped. A copy that cannot be read has no id, but is not
+    // foreign, because a failed disk must not hold up the failover.
     Result<Done> examine() {
         identity_ = {};
         if (directory_.is_being_replaced() || directory_.is_empty()) return Done{};
         if (distrusted_) distrust_copy();
-        identity_ = {.origin = Origin::foreign};
         if (!directory_.is_initialized()) return directory_.check();
         if (distrusted_) return Error{"cannot store the copy's id in " + settings_.data};
-        if (!directory_.has_file(identity_file))
-            if (auto marked = directory_.set_marker(adopted_marker, true); !marked) return marked;
+        if (!directory_.has_file(identity_file)) (void)directory_.set_marker(adopted_marker, true);
         auto const found = provenance_.examine(server_on_data(settings_) != 0);
         if (!found) return found.failure();
         identity_ = *found;

@@ -159,8 +159,7 @@ Result<CopyIdentity> Provenance::examine(bool foreign_server_runs) const {
         }
     }
     CopyIdentity const foreign{.id = draw_copy_id(), .origin = Origin::foreign};
-    if (auto const stored = store(foreign); !stored) return stored.failure();
-    return foreign;
+    return store(foreign) ? foreign : CopyIdentity{.origin = Origin::foreign};
 }
 
 // The seal is written before the records that refer to it, so a power cut between the steps changes no verdict.

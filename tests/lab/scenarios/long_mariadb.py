@@ -1,13 +1,14 @@
 """MariaDB copies that something other than clusterd has changed, and the less usual ways to rebuild or compare a copy."""
 import ctypes
 import os
+import signal
 
 from replication import Pair
 from replication.adapter import DATA
 from replication.mariadb_adapter import MariadbAdapter, RecipeAdapter
 from replication.mariadb_samples import SAMPLES, copy_command, expect_equal_samples, expect_verdict
 from runner import scenario
-from tools import alive
+from tools import alive, end_process
 
 PTRACE_DETACH, PTRACE_SEIZE, PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
@@ -127,6 +128,19 @@ def mariadb_emptied_primary_is_rebuilt(run):
         pair.settle(replica.name)
         expect_state(pair, primary, 1)
         run.expect(not pair.counts["discards"], "the empty copy was preserved")
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_unreadable_primary_fails_over(run):
+    """Files that cannot be read are no sign of a restore, so the replica is promoted without a question."""
+    with Pair(run, MariadbAdapter(), start=False) as pair:
+        primary, replica = start_without_writer(pair)
+        primary.run(["chmod", "0", pair.adapter.data])
+        end_process(pair.server(primary), signal.SIGKILL)
+        pair.wait("the promotion", lambda: pair.copy(replica)["role"] == "primary")
+        primary.run(["chmod", "700", pair.adapter.data])
+        expect_state(pair, pair.settle(replica.name), 1)
+        run.expect(not pair.counts["discards"], "the copy was taken for foreign")
 
 
 @scenario(daemons=False, fresh=True)
