@@ -79,7 +79,9 @@ private:
             report(Cause::copy_unverified, fmt::format("the copies of {} may differ", resource_),
                    fmt::format("The copy of {} on {} may have been built from a logical dump, which can change values.", resource_,
                                name(node)),
-                   "Compare the copies: clusterctl copy verify " + resource_);
+                   fmt::format(
+                       "Move the group to the node that had the data first. Then compare the copies: clusterctl copy verify {}",
+                       resource_));
     }
 
     void report_foreign_server(NodeIndex node) {

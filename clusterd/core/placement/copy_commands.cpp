@@ -18,6 +18,7 @@ public:
         if (command.verb == Verb::rebuild) return rebuild(node, command.id);
         if (command.verb == Verb::verify) return verify(command.id);
         if (!entries_.record || entries_.record->kept != node) return reasons::copy_is_not_kept(resource_.name, name(node));
+        if (copy(node) != nullptr && copy(node)->state.foreign && copy(node)->state.id == 0) return rebuild(node, command.id);
         give_up(node, command.id);
         return {};
     }

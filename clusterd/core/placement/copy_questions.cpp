@@ -33,6 +33,10 @@ private:
             change_orders([](CopyOrders& changed) { changed.chosen = {}; });
         else if (open.chosen[at(node)] && can_become_current(copy(node)))
             choose(node);
+        // Without an id, the order could not tell this data from a later restore.
+        CopyState const& state = copy(node)->state;
+        if (state.foreign && state.id == 0 && open.replace[at(node)].covers(state) && !has_role(other(node), CopyRole::primary))
+            keep(node);
         if (open.replace[at(node)] && Replacement::is_finished(open.replace[at(node)], copy(node)->state))
             change_orders([node](CopyOrders& changed) { changed.replace[at(node)] = {}; });
     }

@@ -98,8 +98,8 @@ private:
             if (has_data(NodeIndex::a) && has_data(NodeIndex::b)) return;
             bool const peer_is_better = has_data(other(owner())) || (!has_data(owner()) && !can_become_current(copy(owner())));
             chosen = peer_is_better ? other(owner()) : owner();
-        } else if (view_.forced || !has_data(chosen)) {
-            return;
+        } else if (view_.forced || !has_data(chosen) || copy(chosen)->state.foreign) {
+            return;  // The absent node may have the production data.
         }
         if (!can_become_current(copy(chosen))) return;
         choose(chosen);
@@ -185,7 +185,8 @@ private:
         // An absent copy that turns out to have been current is the only one with every acknowledged write.
         if (record.kept != other(chosen) && (view_.forced || record.is_current(other(chosen))))
             keep(other(chosen), record.ids[at(other(chosen))]);
-        if (!has_data(chosen) && !is_known_to_be_empty(other(chosen))) keep(other(chosen));
+        bool const may_lack_data = !has_data(chosen) || chosen != record.last_primary;
+        if (may_lack_data && !is_known_to_be_empty(other(chosen))) keep(other(chosen));
         choose(chosen);
         explain(Severity::critical, EventKind::loss_accepted, reasons::loss_accepted_automatically(resource_.name, name(chosen)));
     }

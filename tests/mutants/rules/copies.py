@@ -66,7 +66,7 @@ mutant("order-covers-any-copy", "An order to replace a copy also covers data tha
 mutant("unknown-copy-chosen-automatically", "A loss is accepted automatically although a copy has unknown data.",
        (LEADER, "if («open.undecided[0] || open.undecided[1]» ||", "false"))
 mutant("empty-copy-replaces-unseen", "An empty copy is chosen, and a copy whose server cannot start is not kept.",
-       (LEADER, "if («!has_data(chosen)» && !is_known_to_be_empty(other(chosen)))", "false"))
+       (LEADER, "if («may_lack_data» && !is_known_to_be_empty(other(chosen)))", "false"))
 mutant("continued-log-ignored", "The replica stays current although another server has continued the primary's log.",
        (QUESTIONS, "if («state.foreign» && record.last_primary == node", "false"))
 mutant("production-server-stopped", "A running server is stopped before an operator has adopted it.",
@@ -77,3 +77,5 @@ mutant("given-up-copy-current", "A copy that is kept or awaits its replacement b
        (LEADER, "if («entries_.record->kept == standby || orders().replace[at(standby)]») return;", "false"))
 mutant("different-copy-current", "A replica stays current although it differs from the primary.",
        (QUESTIONS, "if («result.verdict != Verdict::different») return;", "true"))
+mutant("lone-node-adopts-its-data", "At the first start, a node that is alone chooses data that clusterd did not write.",
+       (LEADER, "!has_data(chosen) || «copy(chosen)->state.foreign»)", "false"))

@@ -117,13 +117,15 @@ TEST(ForeignData, AServerInProductionRunsUntilItIsAdopted) {
     }
 }
 
-TEST(ForeignData, ANodeStopsPromptlyWhileItsServerAwaitsAdoption) {
+TEST(ForeignData, ARebootBeforeTheAdoptionIsPromptAndPromotesNothing) {
     ReplicatedPair pair(replicated_config({}, false));
-    pair.server(alpha).foreign_server = true;
+    pair.server(alpha).foreign_server = pair.server(beta).foreign = true;
+    pair.server(beta).log = {{1000001, 0}};
     pair.start();
     pair.run(10 * second);
     pair.cluster.leave(alpha);
     EXPECT_TRUE(pair.run_until([&] { return !pair.cluster.machine(alpha).node; }, 10 * second));
+    EXPECT_FALSE(any_is_promoted(pair));
 }
 
 TEST(CopyCommands, AReplicaThatDiffersIsNotCurrentUntilItIsRebuilt) {

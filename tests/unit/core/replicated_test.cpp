@@ -341,6 +341,22 @@ TEST_F(ReplicaTarget, AnEmptyCopyDoesNotReplaceOneThatCannotStart) {
     EXPECT_EQ(planned_record().kept, beta);
 }
 
+TEST_F(ReplicaTarget, ALastPrimaryWhoseDiskIsNotMountedIsKept) {
+    config = replicated_config({.accepts_loss = true}, false);
+    primary = {.state = {.role = CopyRole::stopped, .cannot_start = true}};
+    replica.state.has_data = true;
+    EXPECT_EQ(planned_record().kept, alpha);
+}
+
+TEST_F(ReplicaTarget, AnOrderWithoutAnIdEndsWithThePrimary) {
+    primary = {.state = {.role = CopyRole::stopped, .id = 10}};
+    replica.state = {.role = CopyRole::stopped, .has_data = true, .foreign = true, .takes_orders = true};
+    CopyOrders orders;
+    orders.replace[at(beta)] = {"order", 0};
+    orders.write(decision.copies["store"].properties);
+    EXPECT_EQ(planned_record().kept, beta);
+}
+
 TEST_F(ReplicaTarget, CountsOnlyUnderItsOwnMark) {
     decision.old_copies["store"].mark = "later mark";
     EXPECT_FALSE(replica_becomes_current());

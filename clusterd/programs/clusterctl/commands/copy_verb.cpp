@@ -34,11 +34,11 @@ std::string use_warning(Status const& status, std::string const& resource, NodeI
     std::string const& peer = status.nodes[at(other(node))].name;
     CopyRole const role = replication.copies[at(node)].state.role;
     if (role == CopyRole::unknown || role == CopyRole::rebuilding) refuse_copy_command(reasons::copy_is_not_usable(resource, name));
-    if (CopyState const& state = replication.copies[at(node)].state;
-        !replication.last_primary && state.foreign_server && state.cannot_start)
-        throw Stop{exit_refused,
-                   fmt::format("refused: the server on {} keeps running, because clusterd could not start it again: {}", name,
-                               printable(state.message))};
+    CopyState const& state = replication.copies[at(node)].state;
+    bool const stops_service = primary_of(replication) == other(node) || (!replication.last_primary && state.foreign_server);
+    if (stops_service && state.cannot_start)
+        throw Stop{exit_refused, fmt::format("refused: nothing was stopped, because clusterd cannot start the server on {}: {}",
+                                             name, printable(state.message))};
     std::string text = fmt::format("The copy of {} on {} will be the primary. {} Any data on {} is preserved until you discard it.",
                                    resource, name, copy_text(status, resource).loss_on(node), peer);
     if (primary_of(replication) == other(node))
@@ -52,11 +52,13 @@ std::string use_warning(Status const& status, std::string const& resource, NodeI
 
 std::string overwrite_warning(Status const& status, std::string const& resource, NodeIndex node) {
     CopyState const& source = status.replicated.at(resource).copies[at(other(node))].state;
-    bool const empty = source.role != CopyRole::unknown && !source.has_data;
+    std::string doubt;
+    if (source.unverified) doubt = ", which may have been built from a dump and may have ROUNDED VALUES";
+    if (source.role != CopyRole::unknown && !source.has_data) doubt = ", whose copy is EMPTY";
     return fmt::format(
         "The copy of {0} on {1} will be overwritten with the data on {2}{3}. Everything that exists only on {1} will be lost "
         "permanently.",
-        resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name, empty ? ", whose copy is EMPTY" : "");
+        resource, status.nodes[at(node)].name, status.nodes[at(other(node))].name, doubt);
 }
 
 std::string rebuild_warning(Status const& status, std::string const& resource, NodeIndex node) {
