@@ -71,6 +71,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(os clusterd/platform/os config wire PkgConfig::SYSTEMD PkgConfig::MOUNT fmt::fmt Threads::Threads)
   room(loop clusterd/platform/loop os Boost::headers Threads::Threads)
   room(net clusterd/platform/net os PkgConfig::NLROUTE resolv ${CMAKE_DL_LIBS})   # libcurl is loaded when it is first needed
+  room(daemonclient clusterd/platform/daemon core Boost::headers Threads::Threads)
   room(guardclient clusterd/platform/guard os)
   room(databases clusterd/platform/databases net ${CMAKE_DL_LIBS})   # the client libraries are loaded when they are first needed
   target_include_directories(databases SYSTEM INTERFACE ${PQ_INCLUDE_DIRS})
@@ -115,7 +116,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   program(clusterd-worker clusterd/programs/worker libexec/clusterd worker)   # only the guard starts it
   program(clusterd-disk clusterd/programs/disk libexec/clusterd quorum)   # only the worker starts it
   program(cluster-agent clusterd/programs/agent libexec/clusterd agenthost)
-  room(console clusterd/programs/console os diagnosis Boost::headers PkgConfig::SSL Threads::Threads)
+  room(console clusterd/programs/console daemonclient os diagnosis Boost::headers PkgConfig::SSL Threads::Threads)
   target_compile_definitions(console PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterd-console clusterd/programs/console libexec/clusterd console)   # only `clusterctl console` starts it
   program(clusterd-login clusterd/programs/login libexec/clusterd ${PAM})   # only its socket unit starts it
@@ -129,9 +130,9 @@ if(NOT CLUSTERD_CORE_ONLY)
   endif()
   room(witness clusterd/programs/witness console config)
   program(clusterd-witness clusterd/programs/witness libexec/clusterd witness PkgConfig::SYSTEMD)   # only `clusterctl witness` starts it
-  room(sentinel clusterd/programs/sentinel diagnosis Boost::headers Threads::Threads)
+  room(sentinel clusterd/programs/sentinel daemonclient diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
-  room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
+  room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases daemonclient Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
   if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)

@@ -3,6 +3,7 @@
 
 #include "config/parse.hpp"
 #include "config/text/values.hpp"
+#include "config/text/xml_escape.hpp"
 #include "config/types.hpp"
 
 #include <tinyxml2.h>
@@ -113,14 +114,7 @@ private:
 };
 
 std::string attribute_markup(ShownAttribute const& attribute) {
-    static std::map<char, std::string_view> const references{{'&', "&amp;"},  {'<', "&lt;"},   {'"', "&quot;"},
-                                                             {'\n', "&#10;"}, {'\r', "&#13;"}, {'\t', "&#9;"}};
-    std::string text = " " + attribute.name + "=\"";
-    for (char const c : attribute.value) {
-        auto const reference = references.find(c);
-        text += reference == references.end() ? std::string_view(&c, 1) : reference->second;
-    }
-    return text + '"';
+    return " " + attribute.name + "=\"" + xml_escaped(attribute.value, "\t\n\r") + '"';
 }
 
 void append_markup(std::string& out, ShownElement const& shown, DefaultPlaces const& places, std::size_t depth) {

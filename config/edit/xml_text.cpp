@@ -1,6 +1,7 @@
 #include "config/edit/xml_text.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "config/text/xml_escape.hpp"
 
 #include <tinyxml2.h>
 #include <algorithm>
@@ -59,21 +60,7 @@ ElementText read_start_tag(std::string_view xml, std::size_t begin) {
 }
 
 std::string quoted_value(std::string_view value, char quote = '"') {
-    std::string text(1, quote);
-    for (char const character : value) {
-        if (character == '&')
-            text += "&amp;";
-        else if (character == '<')
-            text += "&lt;";
-        else if (character == '>')
-            text += "&gt;";
-        else if (character == quote)
-            text += quote == '"' ? "&quot;" : "&apos;";
-        else if (character == '\t' || character == '\n' || character == '\r')
-            text += "&#" + std::to_string(static_cast<int>(character)) + ";";
-        else
-            text += character;
-    }
+    std::string text = quote + xml_escaped(value, ">\t\n\r", quote);
     // Unescaped spaces at the end of a path would be dropped when the configuration is next read from a file.
     if (text.ends_with(' ')) text.replace(text.size() - 1, 1, "&#32;");
     return text + quote;
@@ -167,6 +154,11 @@ void TextEditor::change(AttributeText const& attribute, std::string const& value
         replacements_.push_back({attribute.begin, attribute.end, ""});
     else
         replacements_.push_back({attribute.quote, attribute.end, quoted_value(value, xml_[attribute.quote])});
+}
+
+void TextEditor::replace(AttributeText const& attribute, std::string const& name, std::string const& value) {
+    replacements_.push_back(
+        {xml_.find_first_not_of(white_space, attribute.begin), attribute.end, name + "=\"" + xml_escaped(value, "") + '"'});
 }
 
 std::string TextEditor::result() const {

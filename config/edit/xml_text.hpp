@@ -48,6 +48,8 @@ public:
     void remove(ElementText const& element);
     // An empty value removes the attribute.
     void change(AttributeText const& attribute, std::string const& value);
+    // Puts another attribute in its place.
+    void replace(AttributeText const& attribute, std::string const& name, std::string const& value);
 
     std::string result() const;
 

@@ -3,6 +3,7 @@
 #include "config/parse.hpp"
 #include "config/secrets/redact.hpp"
 #include "config/secrets/secret_spans.hpp"
+#include "config/text/xml_escape.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -43,22 +44,9 @@ public:
 
 private:
     static std::string escaped(std::string const& value) {
-        std::string result;
-        for (char const character : value) {
-            if (character == '&')
-                result += "&amp;";
-            else if (character == '<')
-                result += "&lt;";
-            else if (character == '>')
-                result += "&gt;";
-            else if (character == '"')
-                result += "&quot;";
-            else if (static_cast<unsigned char>(character) < ' ')
-                result += "&#" + std::to_string(character) + ";";
-            else
-                result += character;
-        }
-        return result;
+        std::string also = ">";
+        for (char control = 0; control < ' '; ++control) also += control;
+        return xml_escaped(value, also);
     }
 };
 

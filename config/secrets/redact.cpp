@@ -5,6 +5,7 @@
 #include "config/secrets/secret_spans.hpp"
 #include "config/secrets/secrets.hpp"
 #include "config/text/values.hpp"
+#include "config/text/xml_escape.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -62,19 +63,6 @@ std::string without_xml_references(std::string_view written) {
         }
         append_as_utf8(out, code);
         at += length;
-    }
-    return out;
-}
-
-std::string with_xml_references(std::string_view value, char quote) {
-    std::string out;
-    for (char const c : value) {
-        if (c == '&' || c == '<')
-            out += c == '&' ? "&amp;" : "&lt;";
-        else if (c == quote)
-            out += c == '"' ? "&quot;" : "&apos;";
-        else
-            out += c;
     }
     return out;
 }
@@ -194,7 +182,7 @@ std::string Redactor::attribute_value(std::string_view name, std::string_view wr
         return std::string(redaction_mark);
     }
     std::string const redacted = learn_and_redact(value, name);
-    return redacted == value ? std::string(written) : with_xml_references(redacted, quote);
+    return redacted == value ? std::string(written) : xml_escaped(redacted, "", quote);
 }
 
 std::string Redactor::learn_and_redact(std::string_view value, std::string_view attribute) {

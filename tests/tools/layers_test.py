@@ -16,7 +16,7 @@ LAYERS = [
     ["clusterd/wire", "clusterd/simulation", "config"],
     ["clusterd/diagnosis"],
     ["clusterd/platform/os"],
-    ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard"],
+    ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard", "clusterd/platform/daemon"],
     ["clusterd/platform/databases"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["agents"],

@@ -6,6 +6,7 @@
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "config/parse.hpp"
+#include "config/text/xml_escape.hpp"
 #include "config/types.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/guard/guard_events.hpp"
@@ -54,20 +55,6 @@ private:
     std::vector<std::thread> waiters_;
 };
 
-std::string escaped(std::string_view value) {
-    std::string out;
-    for (char const c : value) {
-        switch (c) {
-            case '&': out += "&amp;"; break;
-            case '<': out += "&lt;"; break;
-            case '"': out += "&quot;"; break;
-            case '\n': out += "&#10;"; break;
-            default: out += c;
-        }
-    }
-    return out;
-}
-
 std::string known_agents() {
     std::string names;
     for (TypeInfo const& a : agents()) names += (names.empty() ? "" : ", ") + std::string(a.name);
@@ -82,11 +69,11 @@ ParseResult parse(std::string const& type, std::vector<std::string> const& words
         if (at == 0 || at == std::string::npos)
             wrong.push_back(fmt::format("'{}': expected NAME=VALUE. Example: clusterctl agent try tcp address=10.0.0.100 port=80", one_line(w, 100)));
         else
-            attributes += fmt::format(" {}=\"{}\"", w.substr(0, at), escaped(w.substr(at + 1)));
+            attributes += fmt::format(" {}=\"{}\"", w.substr(0, at), xml_escaped(w.substr(at + 1), "\n"));
     }
     return parse_config(fmt::format(R"(<cluster name="try"><node name="node-a"><link address="192.0.2.1"/></node><node name="node-b"><link address="192.0.2.2"/></node>
 <quorum disk="/q"/><group name="group"><dummy name="resource"><health type="{}"{}/></dummy></group></cluster>)",
-                                    escaped(type), attributes),
+                                    xml_escaped(type, "\n"), attributes),
                         "try");
 }
 

@@ -171,8 +171,8 @@ void serve(ServerSettings const& settings, std::function<void(std::uint16_t)> co
     Listener listener(context, settings);
     asio::signal_set signals(context, SIGTERM, SIGINT);
     signals.async_wait([&context](auto const& /*error*/, int /*signal*/) { context.stop(); });
-    poll_status(context, settings.socket, std::chrono::milliseconds(settings.interval_ms),
-                [&listener](Result<Status> const& status, Instant requested) { listener.take_status(status, requested); });
+    StatusPoller poller(context, settings.socket, std::chrono::milliseconds(settings.interval_ms),
+                        [&listener](Result<Status> const& status, Instant requested) { listener.take_status(status, requested); });
     listener.accept();
     listening(listener.port());
     context.run();

@@ -2,6 +2,7 @@
 // daemon is far away, would add 29 libraries and more than half to the time that every command takes to start.
 #pragma once
 
+#include "clusterd/platform/daemon/socket_client.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 
 namespace clusterd::tool {
@@ -17,9 +18,8 @@ public:
     Reply request(std::string const& method, std::string const& path, std::string const& body, Duration patience);
 
 private:
-    class Connection;
     std::string socket_;
-    std::unique_ptr<Connection> connection_;
+    SocketClient client_;
 };
 
 }  // namespace clusterd::tool

@@ -8,6 +8,7 @@
 #include "clusterd/wire/disk.hpp"
 #include "clusterd/wire/quorum_look.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "config/edit/xml_text.hpp"
 #include "config/parse.hpp"
 
 #include <fmt/format.h>
@@ -64,36 +65,18 @@ void expect_both_to_read(Daemon& daemon, QuorumPlace const& place, StoreId disk)
     }
 }
 
-std::string escaped(std::string const& text) {
-    std::string out;
-    for (char const c : text) out += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '"' ? "&quot;" : std::string(1, c);
-    return out;
-}
-
 }  // namespace
 
 std::string with_quorum_disk(std::string const& xml, std::string const& path) {
-    constexpr auto none = std::string::npos;
-    std::size_t at = 0;
-    do {  // what stands in a comment isn't the element
-        std::size_t const comment = xml.find("<!--", at);
-        at = xml.find("<quorum", at);
-        if (comment < at) at = xml.find("-->", comment);
-        else if (at != none) break;
-    } while (at != none);
-    // Its attributes: name="value" or name='value'.
-    for (std::size_t name = at == none ? none : at + std::string_view("<quorum").size(); name != none;) {
-        name = xml.find_first_not_of(" \t\r\n", name);
-        std::size_t const quote = xml.find_first_of("\"'>", name);
-        if (quote == none || xml[quote] == '>') break;
-        std::size_t const end = xml.find(xml[quote], quote + 1);
-        if (end == none) break;
-        std::string_view const word = std::string_view(xml).substr(name, xml.find_first_of(" \t\r\n=", name) - name);
-        bool const in_etcd = is_etcd_witness(path);
-        if (word == "disk" || word == "url" || word == "etcd")
-            return fmt::format("{}{}=\"{}\"{}", xml.substr(0, name), in_etcd ? "etcd" : is_witness(path) ? "url" : "disk",
-                               escaped(path.substr(in_etcd ? etcd_witness_prefix.size() : 0)), xml.substr(end + 1));
-        name = end + 1;
+    editing::ElementText const root = editing::outline_of(xml);
+    bool const in_etcd = is_etcd_witness(path);
+    for (editing::ElementText const& element : root.children) {
+        for (editing::AttributeText const& attribute : element.attributes) {
+            if (element.tag != "quorum" || (attribute.name != "disk" && attribute.name != "url" && attribute.name != "etcd")) continue;
+            editing::TextEditor editor(xml);
+            editor.replace(attribute, in_etcd ? "etcd" : is_witness(path) ? "url" : "disk", path.substr(in_etcd ? etcd_witness_prefix.size() : 0));
+            return editor.result();
+        }
     }
     throw Stop{exit_refused, "the active configuration has no <quorum disk=\"...\">, so there is no quorum disk to replace. To add a quorum disk or a witness, put it into the <quorum> element of a file, and run: clusterctl apply FILE --init-quorum"};
 }

@@ -2,6 +2,7 @@
 // (docs/internals/decisions/0014-openssl.md).
 #include "clusterd/programs/console/http/server.hpp"
 
+#include "clusterd/platform/daemon/socket_client.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
 #include "clusterd/programs/console/http/counted.hpp"
 
@@ -11,7 +12,6 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/ssl.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -49,7 +49,6 @@ constexpr auto idle_time = 60s;
 constexpr auto stream_idle_time = 500ms;
 constexpr std::string_view interim_response = "HTTP/1.1 100 Continue\r\n\r\n";
 constexpr std::uint32_t largest_header = 8U << 10U;
-constexpr std::uint64_t largest_daemon_response = 16U << 20U;
 
 struct Connection;
 
@@ -371,15 +370,6 @@ ssl::context tls_context(TlsSettings const& settings) {
     return context;
 }
 
-asio::awaitable<void> exchange(std::string socket, std::string text, http::response_parser<http::string_body>* parser) {
-    asio::local::stream_protocol::socket daemon(co_await asio::this_coro::executor);
-    beast::flat_buffer buffer;
-    buffer.reserve(64U << 10U);
-    co_await daemon.async_connect(asio::local::stream_protocol::endpoint(socket), asio::use_awaitable);
-    co_await asio::async_write(daemon, asio::buffer(text), asio::use_awaitable);
-    co_await http::async_read(daemon, buffer, *parser, asio::use_awaitable);
-}
-
 }  // namespace
 
 struct HttpServer::Impl {
@@ -424,23 +414,13 @@ void HttpServer::run(HttpService& service) {
 Result<HttpResponse> ask_daemon(std::string const& socket, DaemonRequest const& request) {
     if (!is_plain_word(request.method) || !is_plain_word(request.target) || printable_ascii(request.as) != request.as)
         return error_response(400, "bad-request", "the request's target contains a space or a character that is not ASCII");
-    std::string text = request.method + " " + request.target + " HTTP/1.1\r\nHost: clusterd\r\nConnection: close\r\n";
-    text += "Clusterd-As: " + request.as + "\r\nContent-Length: " + std::to_string(request.body.size()) + "\r\n\r\n" + request.body;
-    http::response_parser<http::string_body> parser;
-    parser.body_limit(largest_daemon_response);
-    parser.skip(request.method == "HEAD");
-    asio::io_context io(1);
-    asio::co_spawn(io, exchange(socket, std::move(text), &parser), [](std::exception_ptr const& thrown) {
-        if (thrown) std::rethrow_exception(thrown);
-    });
     try {
-        io.run_for(request.timeout);
-    } catch (boost::system::system_error const& failure) {
-        return Error{failure.code().message()};
+        SocketResponse response =
+            SocketClient(socket).request({request.method, request.target, request.as, request.body}, request.timeout);
+        return HttpResponse{response.status, std::move(response.content_type), std::move(response.body)};
+    } catch (SocketFailure const& failure) {
+        return Error{failure.what()};
     }
-    if (!parser.is_done()) return Error{"timed out"};
-    auto& message = parser.get();
-    return HttpResponse{message.result_int(), std::string(message[http::field::content_type]), std::move(message.body())};
 }
 
 }  // namespace clusterd::console
