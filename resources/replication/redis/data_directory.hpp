@@ -20,6 +20,7 @@ class DataDirectory {
 public:
     explicit DataDirectory(Settings const& settings) : settings_(settings) {}
 
+    [[nodiscard]] std::string const& resource() const { return settings_.name; }
     [[nodiscard]] std::string path(std::string const& name) const { return settings_.data + "/" + name; }
     // The descriptor is empty if that fails.
     [[nodiscard]] UniqueFd open_file(std::string const& name, int flags) const;

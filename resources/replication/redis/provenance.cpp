@@ -9,6 +9,8 @@
 #include <unistd.h>
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
+#include <fstream>
 #include <sstream>
 
 namespace clusterd::redis {
@@ -45,6 +47,18 @@ bool was_written_after_reboot(FilesRecord const& record, FileStamp const& file) 
     std::int64_t const boot_ns = now_ns - boot_now().ns + init_start_ns();
     return record.boot != name_of_this_boot() && record.itself.modified_ns < boot_ns && boot_ns < file.modified_ns &&
            file.modified_ns <= now_ns;
+}
+
+// A filesystem's snapshot brings back the inodes too. So the time of the newest record is also kept outside the data directory.
+std::string record_time_path(DataDirectory const& directory) {
+    char const* const state = std::getenv("CLUSTERD_STATE_DIR");
+    return state == nullptr || *state == '\0' ? "" : fmt::format("{}/redis-{}.recorded", state, directory.resource());
+}
+
+bool is_rolled_back(DataDirectory const& directory, FilesRecord const& record) {
+    std::int64_t newest_ns = 0;
+    std::ifstream(record_time_path(directory)) >> newest_ns;
+    return record.itself.modified_ns < newest_ns;
 }
 
 bool is_increment(std::string const& name) {
@@ -104,7 +118,7 @@ std::set<std::string> Provenance::foreign_files(DataLayout const& layout) const 
     std::optional<FileStamp> const stored = file_stamp(directory_, files_record_file);
     if (stored && stored->size == 0) return {};
     std::optional<FilesRecord> const record = decode_files_record(directory_.read(files_record_file, longest_files_record));
-    bool const is_original = stored && record && stored->is_same_file(record->itself);
+    bool const is_original = stored && record && stored->is_same_file(record->itself) && !is_rolled_back(directory_, *record);
     // Version 0.2.0 keeps no record, and may also have run after this version.
     std::optional<FileStamp> const started = file_stamp(directory_, configuration_file);
     bool const predates_records = started && (!stored || started->modified_ns > stored->modified_ns) &&
@@ -131,7 +145,10 @@ void Provenance::record(DataLayout const& layout, Phase phase) const {
         next.itself = file_stamp(file).value_or(FileStamp{});
         return os::write_all(file, encode(next)) ? fsync(file) : -1;
     });
-    if (!written) (void)directory_.write_with(files_record_file, fsync);
+    if (written)
+        std::ofstream(record_time_path(directory_)) << next.itself.modified_ns << '\n';
+    else
+        (void)directory_.write_with(files_record_file, fsync);
 }
 
 void Provenance::observe(DataLayout const& layout, Info const& server) {

@@ -64,6 +64,13 @@ def redis_restore(run):
         pair.settle("alpha")
         await_value(pair, run.beta, "state", "old")
         expect_equal_copies(pair)
+        run.step("the replica's files return with their inodes, as from a filesystem's snapshot")
+        with offline(pair):
+            run.beta.run(["cp", "-al", "/run/data/redis", "/run/data/snapshot"])
+        pair.settle("alpha")
+        with offline(pair):
+            run.beta.run(["cp", "-alf", "/run/data/snapshot/.", "/run/data/redis"])
+        await_status(pair, "changed outside clusterd")
 
 
 @scenario(daemons=False, fresh=True)
