@@ -130,7 +130,7 @@ void DataDirectory::write_unsynced(std::string const& name, std::string const& c
 
 bool DataDirectory::has_data_files() const {
     std::error_code error;
-    if (std::filesystem::is_empty(settings_.data, error) || error) return error && error != std::errc::no_such_file_or_directory;
+    if (std::filesystem::is_empty(settings_.data, error) || error) return static_cast<bool>(error);
     auto const may_have_data = [](std::filesystem::path const& entry) {
         std::string const name = entry.filename();
         return name == old_data_directory || (!name.starts_with("clusterd") && name != "lost+found");

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdlib>
 #include <fstream>
@@ -112,6 +113,12 @@ bool Provenance::is_own_work(FilesRecord const& record, DataLayout const& layout
     }
     if (same_file && stamp.created_ns != 0) return false;  // Redis changes no other file in place.
     return name != layout.snapshot || record.phase == Phase::receiving || is_own_snapshot(name, stamp);
+}
+
+bool Provenance::is_readable() const {
+    UniqueFd const directory = directory_.open_file(".", O_RDONLY);
+    UniqueFd const file(openat(directory.get(), files_record_file, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+    return file ? static_cast<bool>(os::read_up_to(file.get(), longest_record)) : errno == ENOENT;
 }
 
 std::set<std::string> Provenance::foreign_files(DataLayout const& layout) const {

@@ -17,6 +17,8 @@ public:
 
     explicit Provenance(DataDirectory const& directory) : directory_(directory) {}
 
+    // A failed disk is no sign of foreign data, and must not hold up a failover. So check this before foreign_files().
+    [[nodiscard]] bool is_readable() const;
     // The data files that something else has written since they were last recorded. The server must be stopped.
     [[nodiscard]] std::set<std::string> foreign_files(DataLayout const& layout) const;
     // Whether the record is that of a running server.

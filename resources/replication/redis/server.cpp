@@ -7,7 +7,6 @@
 
 #include <fmt/format.h>
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <csignal>
@@ -115,8 +114,8 @@ CopyState Server::stored_state() const {
 bool Server::files_have_changed() {
     stopped_since_ = std::min(stopped_since_, boot_now());
     Provenance const& provenance = instance_.provenance;
-    // The records cannot be read while the directory belongs to another user. The start reports both problems.
-    if (!instance_.read_configuration() || !instance_.directory.open_file(".", O_RDONLY)) return false;
+    // The start reports both problems.
+    if (!instance_.read_configuration() || !provenance.is_readable()) return false;
     bool const changed = !provenance.foreign_files(instance_.layout).empty();
     if (!provenance.awaits_end()) return changed;
     // Some of the signs would not outlast a reboot.
@@ -131,7 +130,7 @@ CopyState Server::look_while_stopped(std::string const& how_it_ended) {
     CopyState state = changed ? CopyState{} : stored_state();
     state.role = CopyRole::stopped;
     state.has_data = state.has_data || changed || data_refused_;
-    state.foreign = state.foreign || changed || (state.has_data && !file_stamp(instance_.directory, configuration_file));
+    state.foreign = state.foreign || changed;
     state.message = cancelled_start_;
     bool const had_started = instance_.identity.phase() != Identity::Phase::starting;
     if (!state.message.empty() || stop_requested_ || (how_it_ended.empty() && !had_started)) return state;

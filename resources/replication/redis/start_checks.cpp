@@ -43,6 +43,7 @@ Result<Done> protect_ignored_snapshot(DataDirectory const& directory, DataLayout
 
 Result<Done> examine_data(Settings const& settings, DataDirectory const& directory, DataLayout const& layout) {
     Provenance const provenance(directory);
+    if (!provenance.is_readable()) return Error{"cannot read clusterd's records in " + settings.data + "; check the disk"};
     std::set<std::string> const foreign = provenance.foreign_files(layout);
     if (!foreign.empty()) {
         if (auto const marked = provenance.mark(); !marked) return marked.failure();

@@ -110,6 +110,14 @@ TEST_F(RedisProvenance, FilesWithoutARecordAreOursOnlyIfVersion020StartedTheServ
     EXPECT_TRUE(is_foreign());
 }
 
+TEST_F(RedisProvenance, AnUnreadableCopyIsNeitherForeignNorEmpty) {
+    std::filesystem::create_directory(directory.path("clusterd.files"));
+    EXPECT_FALSE(examine_data(settings, directory, layout));
+    EXPECT_FALSE(provenance.is_marked());
+    std::filesystem::remove_all(settings.data);
+    EXPECT_TRUE(directory.has_data_files());
+}
+
 TEST_F(RedisProvenance, ARecordFromABackupProvesNothing) {
     provenance.record(layout, Provenance::Phase::stopped);
     std::filesystem::copy_file(directory.path("clusterd.files"), directory.path("backup"));
