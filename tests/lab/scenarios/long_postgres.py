@@ -199,3 +199,14 @@ def postgres_hindering_settings(run):
             await_copy(pair, alpha, "to be outdated", lambda copy: not copy["current"], seen_by=beta)
             pair.wait_for_write()
             run.expect(alive(server) and not findings(beta, "commits-blocked"), "the full server was taken for a failed one")
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_promoted_by_hand(run):
+    """A replica that an administrator promotes is killed, and its copy is preserved until it is discarded."""
+    with Pair(run, PostgresAdapter(), start=False) as pair:
+        primary = start_without_writer(pair)
+        shell(pair, pair.other(primary), "pg_ctl --no-wait promote")
+        await_kept(pair, pair.other(primary))
+        pair.settle(primary.name)
+        expect_verified(pair)
