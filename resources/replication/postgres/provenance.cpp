@@ -1,7 +1,6 @@
 #include "resources/replication/postgres/provenance.hpp"
 
 #include "clusterd/platform/os/files.hpp"
-#include "resources/common/state_file.hpp"
 #include "resources/replication/postgres/history.hpp"
 
 #include <fmt/format.h>
@@ -10,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
+#include <cstdlib>
 
 namespace clusterd::postgres {
 namespace {
@@ -57,6 +57,12 @@ bool last_start_is_known(DataDirectory const& directory) {
 bool last_start_was_unnumbered(DataDirectory const& directory) {
     return last_start_had(directory, R"("wal_retrieve_retry_interval=1s" "-c" "wal_receiver_timeout=10s")") &&
            !last_start_had(directory, start_setting);
+}
+
+// It is empty under a guard of version 0.2.0.
+std::string seal_serial_path(Installation const& installation) {
+    char const* const state = std::getenv("CLUSTERD_STATE_DIR");
+    return state != nullptr ? fmt::format("{}/postgres-{}.seal", state, installation.resource) : std::string();
 }
 
 ControlHead control_head(DataDirectory const& directory) {
@@ -137,9 +143,9 @@ Provenance::Verdict Provenance::inspect(bool own_server_runs) const {
     return {change == Change::started_by_hand && primary_log_continues() ? id : 0, true};
 }
 
-// The rollback of a filesystem's snapshot restores even the inodes, so the run directory remembers the newest seal.
+// The rollback of a filesystem's snapshot restores even the inodes, so the state directory remembers the newest seal.
 std::uint64_t Provenance::last_serial() const {
-    auto const text = os::read_file(StateFile::usual_path("postgres", installation_.resource), largest_text);
+    auto const text = os::read_file(seal_serial_path(installation_), largest_text);
     std::string const path = installation_.data.path() + "\n";
     return text && text->starts_with(path) ? number_in(text->substr(path.size())) : 0;
 }
@@ -178,10 +184,9 @@ Result<Done> Provenance::write_seal(DataDirectory const& directory, Verdict verd
 Result<Done> Provenance::store(Verdict verdict, Seal::Phase phase) const {
     std::uint64_t const serial = next_serial();
     if (auto const written = write_seal(installation_.data, verdict, phase); !written) return written.failure();
-    if (std::string const path = StateFile::usual_path("postgres", installation_.resource); !path.empty()) {
-        mkdir(path.substr(0, path.rfind('/')).c_str(), 0700);
+    if (phase == Seal::Phase::stopping) return Done{};  // A move is waiting, and the next seal follows at once.
+    if (std::string const path = seal_serial_path(installation_); !path.empty())
         (void)os::replace_file(path, fmt::format("{}\n{}", installation_.data.path(), serial));
-    }
     if (auto const made = create_work_directory(installation_); !made) return made.failure();
     return installation_.work.write(sealed_before_file, "");
 }

@@ -143,16 +143,13 @@ TEST_F(PostgresProvenance, SingleUserModeAfterACrashIsNoticed) {
 }
 
 TEST_F(PostgresProvenance, ARollbackThatRestoresTheInodesIsNoticed) {
-    char const* const usual = std::getenv("CLUSTERD_RUN_DIR");
-    std::string const before = usual != nullptr ? usual : "";
-    setenv("CLUSTERD_RUN_DIR", root.c_str(), 1);
+    setenv("CLUSTERD_STATE_DIR", root.c_str(), 1);
     start();
     std::filesystem::create_hard_link(file("clusterd.seal"), root + "/snapshot");
-    provenance.note(Seal::Phase::stopping);
+    provenance.note(Seal::Phase::stopped);
     std::filesystem::rename(root + "/snapshot", file("clusterd.seal"));
     EXPECT_EQ(verdict(), "foreign 0");
-    unsetenv("CLUSTERD_RUN_DIR");
-    if (!before.empty()) setenv("CLUSTERD_RUN_DIR", before.c_str(), 1);
+    unsetenv("CLUSTERD_STATE_DIR");
 }
 
 TEST(PostgresSnapshot, OnlyACompleteAndNewerSnapshotIsTransplanted) {
