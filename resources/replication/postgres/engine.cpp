@@ -182,19 +182,16 @@ private:
 
     Result<Done> rebuild(bool replaces, Instant deadline) {
         if (auto const found = locate(); !found) return found.failure();
-        if (installation_.data.has_outside_parts()) {
-            if (replaces) provenance_.distrust();
+        if (installation_.data.has_outside_parts())
             return Error{installation_.data.path() +
                          " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
                          "Move this copy away, as docs/types/postgres.md describes"};
-        }
         bool const rewinds = !replaces && follower_.way() == WayBack::rewind;
         Result<Done> done = stop(deadline);
         if (done) done = check_no_other_server(installation_);
         if (done) done = create_work_directory(installation_);
-        if (!done) return done;
-        if (provenance_.inspect(false).foreign) return Error{"something other than clusterd has just written to this copy"};
-        done = replaces ? provenance_.before_replacement() : provenance_.before_rewind();
+        if (done) done = provenance_.check_replaceable();
+        if (done) done = replaces ? provenance_.before_replacement() : provenance_.before_rewind();
         if (!done) return done;
         failed_starts_ = 0;
         task_.emplace(installation_, context_, rewinds ? Rebuild::Task::rewind : Rebuild::Task::base_backup,

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 
 namespace clusterd::postgres {
@@ -140,7 +141,27 @@ Provenance::Verdict Provenance::inspect(bool own_server_runs) const {
     CopyId const id = seal && seal->id == 0 ? 0 : installation_.data.id(installation_.pair.node);
     Change const change = change_since(seal, own_server_runs);
     if (change == Change::none) return {id, seal && seal->foreign};
+    if (!check_readable()) return {};
     return {change == Change::started_by_hand && primary_log_continues() ? id : 0, true};
+}
+
+Result<Done> Provenance::check_readable() const {
+    DataDirectory const& data = installation_.data;
+    if (data.list().empty() && !data.is_empty()) return Error{"cannot read the directory " + data.path() + ". Check its disk"};
+    ActingAs const acting(data.owner());
+    for (char const* name : {seal_file, id_file, promotions_file, options_file, control_file}) {
+        std::string const path = data.path() + "/" + name;
+        struct stat status{};
+        if (lstat(path.c_str(), &status) != 0 && errno == ENOENT) continue;
+        if (auto const text = os::read_file(path, largest_text); !text)
+            return Error{text.error() + ". Check the disk, and that the user " + data.owner().name + " owns that file"};
+    }
+    return Done{};
+}
+
+Result<Done> Provenance::check_replaceable() const {
+    if (installation_.data.running_server() == 0 && !inspect(false).foreign) return check_readable();
+    return Error{"something other than clusterd has written to " + installation_.data.path() + ", so it was not replaced"};
 }
 
 // The rollback of a filesystem's snapshot restores even the inodes, so the state directory remembers the newest seal.
@@ -206,11 +227,7 @@ Result<Done> Provenance::leave_history(bool foreign) const {
 
 Result<std::string> Provenance::before_start() const {
     DataDirectory const& data = installation_.data;
-    // A wrong owner can be corrected, but a stored verdict is final.
-    for (char const* name : {seal_file, id_file, promotions_file, options_file}) {
-        auto const text = read_as(data.owner(), data.path() + "/" + name);
-        if (!text && data.contains(name)) return Error{text.error() + ". The user " + data.owner().name + " must own that file"};
-    }
+    if (auto const readable = check_readable(); !readable) return readable.failure();
     Verdict verdict = inspect(false);
     if (verdict.id == 0) {
         Result<Done> done = verdict.foreign ? leave_history(true) : Done{};

@@ -19,7 +19,10 @@ public:
     explicit Provenance(Installation const& installation) : installation_(installation) {}
 
     // It changes nothing, because a restore may be in progress. A copy that has lost its id gets another at the next start.
+    // A copy that cannot be read has no id, but is not foreign: a failed disk must not hold up the failover with a question.
     Verdict inspect(bool own_server_runs) const;
+    // It fails unless the stopped copy is readable and not foreign.
+    Result<Done> check_replaceable() const;
 
     // Stores the verdict, and gives the copy an id. Returns a setting for the command line that identifies this start.
     Result<std::string> before_start() const;
@@ -37,6 +40,7 @@ public:
 private:
     enum class Change : std::uint8_t { none, started_by_hand, unknown };
 
+    Result<Done> check_readable() const;
     std::optional<Seal> stored_seal() const;
     Change change_since(std::optional<Seal> const& seal, bool own_server_runs) const;
     Change change_without_seal() const;

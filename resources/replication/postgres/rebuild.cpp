@@ -245,9 +245,9 @@ Result<Done> Rebuild::install(bool keep_old) {
     if (!flushed) return flushed.failure();
     Provenance const provenance(installation_);
     if (auto const adopted = provenance.adopt(new_copy_); !adopted) return adopted.failure();
-    DataDirectory const& old = installation_.data;
-    if (task_ == Task::create ? !old.is_empty() : old.running_server() != 0 || provenance.inspect(false).foreign)
-        return Error{"something else has written to " + old.path() + " in the meantime, so it was not replaced"};
+    if (task_ == Task::create && !installation_.data.is_empty())
+        return Error{installation_.data.path() + " has been filled meanwhile"};
+    if (auto const unchanged = provenance.check_replaceable(); !unchanged) return unchanged.failure();
     if (!keep_old) return exchange_with_data(installation_, "new");
     std::string const name = fmt::format("replaced-{}", std::time(nullptr));
     auto const renamed = step({}, {"mv", "-T", "--", new_copy_.path(), installation_.work.path() + "/" + name}, longest_step);

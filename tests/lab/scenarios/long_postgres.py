@@ -210,3 +210,14 @@ def postgres_promoted_by_hand(run):
         await_kept(pair, pair.other(primary))
         pair.settle(primary.name)
         expect_verified(pair)
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_primary_unreadable(run):
+    """The primary's files become unreadable, as on a failed disk. The replica takes over without a question."""
+    with Pair(run, PostgresAdapter()) as pair:
+        primary = pair.settle()
+        server = pair.server(primary)
+        shell(pair, primary, "chmod 0 $PGDATA/global/pg_control $PGDATA/clusterd.seal")
+        signal_process(server[0], signal.SIGKILL)
+        await_copy(pair, pair.other(primary), "to be promoted", lambda copy: copy["role"] == "primary")

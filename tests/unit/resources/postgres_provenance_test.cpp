@@ -152,6 +152,19 @@ TEST_F(PostgresProvenance, ARollbackThatRestoresTheInodesIsNoticed) {
     unsetenv("CLUSTERD_STATE_DIR");
 }
 
+TEST_F(PostgresProvenance, AnUnreadableCopyIsNeitherForeignNorReplaceable) {
+    start();
+    EXPECT_TRUE(provenance.check_replaceable());
+    ASSERT_TRUE(found.data.remove("global/pg_control"));
+    std::filesystem::create_directory(file("global/pg_control"));
+    EXPECT_EQ(verdict(), "ours 0");
+    EXPECT_FALSE(provenance.check_replaceable());
+    EXPECT_FALSE(provenance.before_start());
+    std::filesystem::remove_all(root + "/pg");
+    EXPECT_EQ(verdict(), "ours 0");
+    EXPECT_FALSE(provenance.check_replaceable());
+}
+
 TEST(PostgresSnapshot, OnlyACompleteAndNewerSnapshotIsTransplanted) {
     std::string const replica = "pid:1\ndbid:5\nxmin:4294967290\nsof:0\nrec:1\n";
     EXPECT_EQ(transplanted_snapshot(replica, "pid:2\ndbid:5\nxmin:7\nsof:0\nrec:0\n"), "pid:1\ndbid:5\nxmin:7\nsof:0\nrec:0\n");
