@@ -186,14 +186,16 @@ Result<Done> Provenance::write_seal(DataDirectory const& directory, Verdict verd
               .checkpoint = control.checkpoint,
               .start_time = last_start_time(directory),
               .unnumbered_start = last_start_was_unnumbered(directory),
-              .control_identity = identity_of(status_in(directory, control_file)),
+              .control_identity = {},
               .own_identity = {}};
     ActingAs const acting(directory.owner());
-    // A power cut must not take back what the seal describes.
+    // A power cut must not take back what the seal describes. On overlayfs, a file gets its lasting identity when it is first
+    // opened for writing.
     for (char const* name : {control_file, options_file}) {
-        UniqueFd const file(open((directory.path() + "/" + name).c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+        UniqueFd const file(open((directory.path() + "/" + name).c_str(), O_RDWR | O_CLOEXEC | O_NONBLOCK));
         if (file && fsync(file.get()) != 0) return Error{fmt::format("cannot flush {}/{} to the disk", directory.path(), name)};
     }
+    seal.control_identity = identity_of(status_in(directory, control_file));
     auto const fill = [&seal](int file) {
         seal.own_identity = identity_of(status_at(file, ""));
         return os::write_all(file, format_seal(seal)) ? fsync(file) : -1;

@@ -221,3 +221,16 @@ def postgres_primary_unreadable(run):
         shell(pair, primary, "chmod 0 $PGDATA/global/pg_control $PGDATA/clusterd.seal")
         signal_process(server[0], signal.SIGKILL)
         await_copy(pair, pair.other(primary), "to be promoted", lambda copy: copy["role"] == "primary")
+
+
+@scenario(daemons=False, fresh=True)
+def postgres_on_overlayfs(run):
+    """A database in the lower layer of an overlay, as in a container's image, becomes the primary."""
+    with Pair(run, PostgresAdapter(), start=False) as pair:
+        pair.nodes[0].run(["sh", "-ec", "cd /run/data; mkdir lower upper work merged; mv pg pg.clusterd lower; ln -s merged/pg; "
+                           "mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work overlay merged"])
+        pair.start()
+        run.expect(sql(pair.nodes[1], "SELECT to_regclass('made_on_alpha')"), "the replica lacks the data")
+        take_offline(pair)
+        pair.nodes[0].ctl("online", "data", "--no-wait", check=True)
+        pair.settle("alpha")
