@@ -181,7 +181,11 @@ private:
             if (chosen != view_.self || record.is_current(chosen) || !has_data(chosen) || !view_.may_take_over) return;
             if (record.is_current(other(chosen)) && view_.alone_for < wait_for_current_peer) return;
         }
-        if (!can_become_current(copy(chosen))) return;
+        if (can_become_current(copy(chosen))) accept_loss_with(chosen);
+    }
+
+    void accept_loss_with(NodeIndex chosen) {
+        CopyRecord const& record = *entries_.record;
         // An absent copy that turns out to have been current is the only one with every acknowledged write.
         if (record.kept != other(chosen) && (view_.forced || record.is_current(other(chosen))))
             keep(other(chosen), record.ids[at(other(chosen))]);
