@@ -44,8 +44,9 @@ public:
     // data stays beside the new data until the rebuild has succeeded.
     virtual Result<Done> rejoin(Instant deadline) = 0;
     // Like rejoin(), but nothing of the old data is reused, so the result equals the primary whatever the old data was. It may be
-    // called while the server is stopped, or is a replica that follows nobody.
-    virtual Result<Done> replace(Instant deadline) { return rejoin(deadline); }
+    // called while the server is stopped, or is a replica that follows nobody. If it cannot work, look() gives the cause in the
+    // attribute "no-rebuild".
+    virtual Result<Done> replace(Instant deadline) = 0;
 
     // Applies everything that was received, and makes the server writable. From the first write on, commits wait for the replica
     // if and only if `waiting` is set.
@@ -65,10 +66,10 @@ public:
     // Somebody else made the server writable, and the server has been killed. The copy must lose its id, and become foreign.
     virtual void distrust_copy() = 0;
     // Clears `foreign`, and keeps the id. It is called just before a foreign copy is promoted or replaced.
-    virtual Result<Done> claim_copy() { return Done{}; }
+    virtual Result<Done> claim_copy() = 0;
 
     // Prepares this node's half of `clusterctl copy verify`. It returns at once. The server is the primary or a replica.
-    virtual Result<DigestJob> digest_job() { return Error{"this server cannot compare its copies"}; }
+    virtual Result<DigestJob> digest_job() = 0;
     // The copies were found to be equal, so this one is not `unverified`.
     virtual void note_verified() {}
 

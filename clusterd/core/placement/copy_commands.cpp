@@ -69,6 +69,8 @@ private:
     Reason rebuild(NodeIndex node, std::string const& order) {
         if (!serves(other(node)) || may_be_primary(node) || copy(node) == nullptr)
             return reasons::rebuild_needs_primary(resource_.name, name(node), name(other(node)));
+        if (std::string const obstacle = copy_property(copy(node)->state.attributes, "no-rebuild"); !obstacle.empty())
+            return reasons::replica_rebuild_failed(obstacle);
         outdate(node);
         give_up(node, order);
         return {};

@@ -66,6 +66,8 @@ public:
             return described.failure();
         }
         state.has_data = has_data(state.role, deadline);
+        if (state.role == CopyRole::replica && installation_.data.has_outside_parts())
+            state.attributes["no-rebuild"] = "it has tablespaces or a separate WAL directory; see docs/types/postgres.md";
         return state;
     }
 
