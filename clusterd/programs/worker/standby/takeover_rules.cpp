@@ -3,6 +3,7 @@
 
 #include "config/resource_types/address_lists.hpp"
 
+#include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/protection.hpp"
@@ -117,6 +118,8 @@ Lack describe_old_copy(std::string const& copy, NodeIndex node, std::string cons
         return {because("outdated"), "wait for DRBD to synchronize the copy; see drbdadm status " + copy};
     if (replicated->traits.agent_replicates)
         return {because("not promotable according to its agent"), "read the agent's messages in clusterd's log"};
+    if (CopyOrders::read(record->second.properties).undecided[at(node)])
+        return {because("changed outside clusterd"), "choose the right copy; see clusterctl status " + copy};
     if (record->second.kept == node)
         return {because("preserved and does not replicate"),
                 fmt::format("save what you need from the copy, then run: clusterctl copy discard {} --node {}", copy, node_name)};
