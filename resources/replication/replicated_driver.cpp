@@ -191,8 +191,7 @@ private:
     // A server that was there before the first choice of a copy may be in production.
     Result<Done> reclaim_data(Instant deadline) {
         if (state_.role != CopyRole::stopped) return Done{};
-        if (std::string const rival = orders().adopted ? "" : find_rival(); !rival.empty())
-            return Error{rival + " is running on the data"};
+        if (std::string const rival = orders().adopted ? "" : find_rival(); !rival.empty()) return Error{rival};
         block_units(deadline);
         ForeignServer const server = orders().adopted ? engine_->foreign_server() : ForeignServer{};
         bool const is_adoption = std::exchange(awaited_adoption_, false);
@@ -218,10 +217,12 @@ private:
     }
 
     // Describes the foreign server, if there is one. After a boot, the unit of a server in production may not have started it yet.
+    // A package upgrade stops that unit for a while, which does not hand the server over either.
     std::string find_rival() {
-        if (ForeignServer const server = engine_->foreign_server(); server.pid != 0) return foreign_server_text(server);
-        std::string const unit = orders().adopted ? "" : units_.busy_service(boot_now() + copy_look_timeout / 2);
-        return unit.empty() ? unit : "a server that clusterd did not start (" + unit + ")";
+        if (ForeignServer const server = engine_->foreign_server(); server.pid != 0)
+            return foreign_server_text(server) + " is running on the data";
+        std::string const unit = orders().adopted ? "" : units_.busy_service(awaited_adoption_, boot_now() + copy_look_timeout / 2);
+        return unit.empty() ? unit : "a server that clusterd did not start (" + unit + ") is enabled or starting";
     }
 
     void guard_against_foreign_starts() {
@@ -254,7 +255,7 @@ private:
         if (!start_failure_.empty())
             state.message = start_failure_;
         else if (state.foreign_server)
-            state.message = rival + " is running on the data, and its writes are not replicated";
+            state.message = rival + ", and its writes are not replicated";
     }
 
     DriverOutcome kill_server() {

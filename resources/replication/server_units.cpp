@@ -39,9 +39,9 @@ bool unit_starts_server(SystemdManager& systemd, std::string const& unit, int pi
 }
 
 // Only systemd's answer shows that a unit is idle.
-bool unit_is_busy(SystemdManager& systemd, std::string const& unit) {
+bool unit_is_busy(SystemdManager& systemd, std::string const& unit, bool or_enabled = false) {
     auto const state = systemd.state(unit);
-    return !state || !state->ended() || state->job;
+    return !state || !state->ended() || state->job || (or_enabled && state->file.starts_with("enabled"));
 }
 
 }  // namespace
@@ -100,7 +100,7 @@ Result<Done> ServerUnits::block(Instant deadline) {
     return found ? install_conditions(**systemd) : found;
 }
 
-std::string ServerUnits::busy_service(Instant deadline) {
+std::string ServerUnits::busy_service(bool or_enabled, Instant deadline) {
     if (!may_manage_units()) return {};
     std::vector<PackagedUnit> units = packaged_units(resource_);
     std::erase_if(units, [](PackagedUnit const& unit) { return !unit.same_data; });
@@ -108,7 +108,7 @@ std::string ServerUnits::busy_service(Instant deadline) {
     if (units.empty() || std::ranges::any_of(units, is_blocked)) return {};
     auto const systemd = SystemdManager::connect(deadline);
     for (PackagedUnit const& unit : units)
-        if (!systemd || unit_is_busy(**systemd, unit.service)) return unit.service;
+        if (!systemd || unit_is_busy(**systemd, unit.service, or_enabled)) return unit.service;
     return {};
 }
 

@@ -110,7 +110,13 @@ def add_to_production(world):
 
 
 def reboot_before_adoption(world):
-    reboot(world["alpha"])
+    alpha = world["alpha"]
+    reboot(alpha)
+    expect_production(world)
+    alpha.systemctl("stop", *SERVICES)
+    wait_for("the stops to be noticed",
+             lambda: sum("is enabled" in (copy["progress"] or "") for copy in copies(alpha)) == 3, LIMIT_S, 1)
+    alpha.systemctl("start", *SERVICES)
     expect_production(world)
 
 
@@ -179,7 +185,7 @@ def purge_and_remove(world):
 
 STEPS = [
     ("servers in production keep serving when they are added", add_to_production),
-    ("they also return after a reboot", reboot_before_adoption),
+    ("they also return after a reboot and after a stop", reboot_before_adoption),
     ("they are not stopped while a precondition is missing", adopt_too_early),
     ("clusterctl copy use adopts them", adopt),
     ("a reboot of the primaries' node", reboot_the_primary),

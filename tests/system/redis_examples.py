@@ -45,6 +45,7 @@ class SingleRedis(Redis):
         wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies(node)), 90, 0.2)
         node.run(["cp", "/lib/systemd/system/redis-server.service", "/etc/systemd/system/own-redis.service"])
         node.systemctl("start", "own-redis")
+        wait_for("the status to name the server", lambda: "did not start" in str(copies(node)), 90, 0.2)
         node.run(["clusterctl", "copy", "use", "cache-db", "--node", world.other(node.name)], input="cache-db\n")
         node.run(["clusterctl", "online", self.group])
         node.run(["clusterctl", "copy", "rebuild", "cache-db", "--node", node.name], input="cache-db\n")
