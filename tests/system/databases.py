@@ -1,4 +1,4 @@
-"""Debian's PostgreSQL, MariaDB and Redis are in production, with their units and sockets enabled, and are then given to the cluster.
+"""Debian's PostgreSQL, MariaDB and Redis are in production, with units and sockets enabled, and are then given to the cluster.
 From then on only clusterd starts them, until the resources or the package are removed."""
 import glob
 import os

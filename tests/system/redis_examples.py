@@ -39,7 +39,7 @@ class Redis(Example):
 
 class SingleRedis(Redis):
     def fault(self, world, node):
-        """A copy of Debian's unit, which has Restart=always, is started while the group is offline. `online` stops and blocks it."""
+        """A copy of Debian's unit with Restart=always is started while the group is offline. `online` stops and blocks it."""
         self.ready_for_failover(world)
         node.run(["clusterctl", "offline", self.group])
         wait_for("both servers to stop", lambda: all(each["role"] == "stopped" for each in copies(node)), 90, 0.2)

@@ -1,4 +1,4 @@
-"""An administrator starts a database server by hand on the data of a replicated resource. No application reaches that server, and it
+"""An administrator starts a database server by hand on the data of a replicated resource. No application reaches it, and it
 does not remain as a second primary when the cluster takes the resource back."""
 import socket
 
