@@ -42,6 +42,8 @@ Result<Contents> look_at(DiskFile& disk) {
     auto const found = os::find_signatures({size, head.view(), tail.view(), begins});
     if (!found) return found.failure();
     for (os::DiskSignature const& each : *found) contents.signatures.push_back({name_for_people(each)});
+    // libblkid overlooks a damaged backup table, which still shows that the disk was in use.
+    if (found->empty() && tail.view().find("EFI PART") != std::string_view::npos) contents.signatures.push_back({name_for_people({"gpt"})});
 
     auto const first = head.view().substr(0, first_mib);
     auto const data = std::find_if(first.begin(), first.end(), [](char c) { return c != 0; });
