@@ -1,6 +1,4 @@
 """The example postgresql-replicated.xml for examples.py, set up as docs/recipes/postgresql.md describes."""
-import os
-
 from containers import NET
 from exampleclients import postgres
 from probe import expect
@@ -27,8 +25,6 @@ class ReplicatedPostgres:
     ready_for_failover = staticmethod(wait_for_current_replica)
 
     def prepare(self, world, node):
-        # The overlay replaces a file at its first change, which would look like a restore if the server were running.
-        os.utime(f"{node.root}/var/lib/postgresql/15/main/global/pg_control")
         node.write("/etc/clusterd/secrets/pg", "example\n", 0o600)
         with open(f"{node.root}{CONFIGURATION}/pg_hba.conf", "a") as file:
             file.write(f"host postgres clusterd {NET}.0/24 trust\n")
