@@ -86,12 +86,12 @@ private:
 
     void report_foreign_server(NodeIndex node) {
         std::string message =
-            fmt::format("A server that clusterd did not start is running on the copy of {} on {}. ", resource_, name(node));
+            fmt::format("A server that clusterd did not start uses the copy of {} on {}. ", resource_, name(node));
         std::string next = "Stop that server. If the group is online and not in maintenance, clusterd stops it.";
         if (replication_.last_primary) {
             message += "Its writes are not replicated.";
         } else {
-            message += "It may be in production, so clusterd leaves it running and promotes nothing.";
+            message += "It may be in production, so clusterd leaves it alone and promotes nothing.";
             if (CopyState const& state = replication_.copies[at(node)].state; state.cannot_start)
                 message += " Fix this first: " + state.message;
             next = fmt::format("If {1} has the right data, restart the database under clusterd: clusterctl copy use {0} --node {1}",

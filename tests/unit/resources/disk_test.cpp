@@ -185,6 +185,11 @@ TEST_F(DiskDriver, AStopDoesntWaitForAReadThatHangs) {
 }
 
 TEST(DiskIdentity, NothingIsSeenInTooFewBytes) {
+    std::string gpt(4096 + 72, '\0');
+    gpt.replace(4096, 8, "EFI PART");
+    for (int i = 0; i < 16; ++i) gpt[4096 + 56 + static_cast<std::size_t>(i)] = static_cast<char>(i);
+    EXPECT_EQ(identify_disk(gpt).uuid, "03020100-0504-0706-0809-0a0b0c0d0e0f");
+    EXPECT_EQ(identify_disk(gpt.substr(0, gpt.size() - 1)).kind, "");
     EXPECT_EQ(identify_disk("XFSB").kind, "");
     EXPECT_EQ(identify_disk("").kind, "");
 }
