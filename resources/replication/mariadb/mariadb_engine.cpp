@@ -176,7 +176,7 @@ public:
     Result<std::string> after_foreign_server() override {
         if (auto const examined = examine(); !examined) return examined.failure();
         if (identity_.origin != Origin::foreign) distrust_copy();
-        return std::string("Its changes are only in this node's copy");
+        return std::string("Its changes were not replicated");
     }
 
     void distrust_copy() override {

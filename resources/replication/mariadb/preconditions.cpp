@@ -36,6 +36,10 @@ Result<Done> check_options(ServerOptions const& options) {
     for (std::string const name : filter_options)
         if (options.contains(name))
             return Error{"the server's configuration sets " + name + "; remove the option, because both copies must have all data"};
+    if (options.contains("binlog-storage-engine"))
+        return Error{
+            "the server's configuration sets binlog-storage-engine; remove the option, because it rules out semi-synchronous "
+            "replication"};
     return Done{};
 }
 

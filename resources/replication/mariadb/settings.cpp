@@ -30,6 +30,7 @@ constexpr std::array fixed_options{
     "--relay-log-info-file=clusterd-relay.info",
     "--master-info-file=clusterd-primary.info",
     "--slave-net-timeout=5",
+    "--loose-slave-connections-needed-for-purge=0",  // From 11.4 on, a replica would otherwise keep all binary logs.
     "--rpl-semi-sync-master-enabled=OFF",
     "--rpl-semi-sync-master-wait-point=AFTER_SYNC",
     "--rpl-semi-sync-master-wait-no-slave=ON",

@@ -51,7 +51,9 @@ Result<Done> log_in_locally(PostgresSession& connection, Installation const& ins
     parameters.insert({{"host", sockets}, {"port", std::to_string(installation.port)}, {"user", owner.name}});
     parameters["options"] +=
         " -c log_statement=none -c log_min_duration_statement=-1 -c log_duration=off -c log_replication_commands=off";
-    if (installation.version() >= first_version_with_transaction_timeout) parameters["options"] += " -c transaction_timeout=0";
+    // The same version has login triggers, and one that fails would lock clusterd out.
+    if (installation.version() >= first_version_with_transaction_timeout)
+        parameters["options"] += " -c transaction_timeout=0 -c event_triggers=off";
     auto const opened = open_session(connection, std::move(parameters), &owner, deadline);
     if (opened) return Done{};
     return Error{fmt::format("cannot log in as {} through the socket in {}: {}", owner.name, sockets, opened.error())};
