@@ -5,7 +5,9 @@
 #include "clusterd/core/model/protection.hpp"
 #include "config/text/values.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/predicate.hpp>
+#include <boost/algorithm/string/trim.hpp>
 
 #include <algorithm>
 #include <array>
@@ -78,6 +80,13 @@ bool is_storage_fence_agent(std::string const& agent) {
     return std::find(agents.begin(), agents.end(), fence_agent_name(agent)) != agents.end();
 }
 
+// The two exceptions wait for the reset, and could not switch the node on again.
+bool fence_method_reports_early(std::string const& agent, std::string const& method) {
+    std::string const name = fence_agent_name(agent);
+    if (name == "fence_sbd" || name == "fence_rcd_serial") return false;
+    return boost::iequals(boost::trim_copy_if(method, boost::is_any_of(" \t\r\"")), "cycle");
+}
+
 Duration default_fence_timeout(ResourceSpec const& device, Duration usual) {
     return usual + 2 * fence_power_timeout(device);
 }
@@ -85,6 +94,11 @@ Duration default_fence_timeout(ResourceSpec const& device, Duration usual) {
 std::vector<std::string> fence_warnings(FenceSpec const& fence, Spec const& spec) {
     std::vector<std::string> warnings;
     warn_about_action_parameters(fence.device, warnings);
+    if (!cuts_only_storage(fence.device) &&
+        fence_method_reports_early(fence.device.attributes.at("agent"), fence_parameter(fence.device, "method")))
+        warnings.emplace_back(
+            "the method \"cycle\" reports success before the power is off, so clusterd switches the node off and verifies that "
+            "instead. Set the parameter \"method\" to \"onoff\"");
     if (Duration const needed = fence_power_timeout(fence.device); fence.timeout < needed)
         warnings.push_back("timeout is " + format_duration(fence.timeout) + ", but the agent may wait " + format_duration(needed) +
                            " (the agent's parameter 'power_timeout') for the node to power off. Remove the attribute 'timeout', or "

@@ -54,6 +54,11 @@ void report_split(Findings& found) {
               fmt::format("Check {}. The nodes rejoin automatically.", link_advice(found)));
 }
 
+bool second_owner_is_possible(Findings const& found) {
+    bool const by_gateway = found.status.quorum.tiebreaker.kind == TiebreakerSpec::Kind::gateway && holds_permit(found.status);
+    return by_gateway && !found.has(Cause::only_vote) && !found.has(Cause::quorum_forced) && !found.has(Cause::one_way_links);
+}
+
 void report_silent_peer(Findings& found) {
     std::string const& peer = found.peer.name;
     StatusFacts const& facts = found.facts;
@@ -72,6 +77,15 @@ void report_silent_peer(Findings& found) {
                  what + " (systemctl stop, a reboot or a shutdown). Until that node is back, nothing can fail over to that node.",
                  fmt::format("When your maintenance work is done, run on {}: systemctl start clusterd", peer))
             .summary = what;
+    } else if (second_owner_is_possible(found)) {
+        found
+            .add(
+                Cause::peer_down,
+                fmt::format("{0} does not respond ({1}). The gateway cannot show whether {0} is off. If {0} is running and reaches "
+                            "the gateway too, a second owner is possible: groups without shared data may be running on both nodes.",
+                            peer, heartbeat_text(last_heartbeat_ms(found.peer))),
+                fmt::format("Check whether {} is running. If it is, check {}.", peer, link_advice(found)))
+            .summary = peer + " does not respond, and a second owner is possible";
     } else {
         std::string const what = peer + (found.peer.state == NodeState::down ? " is down" : " does not respond");
         found

@@ -84,6 +84,8 @@ struct Conditions {
     std::array<bool, 2> network_well{true, true};
     std::array<bool, 2> cable_cut{};            // The node reaches neither the gateway nor the other node's addresses.
     bool gateway_down = false;
+    double gateway_loss = 0;                    // The share of the probes that the gateway ignores.
+    bool old_heartbeats = false;                // They claim no groups, like those of version 0.2.0.
     bool lan_split = false;                     // Both nodes may reach the gateway, but not each other's addresses.
     std::array<std::set<std::string>, 2> networks_down;  // some of them, by name
     std::array<std::set<std::string>, 2> cannot_run;     // resources that fail at each start
@@ -245,6 +247,7 @@ struct Memory {
     std::map<Term, std::set<Incarnation>> offered_to;
     std::array<bool, 2> took{};             // took the other's groups over, and is alone since
     std::array<Ns, 2> echoed{-never / 2, -never / 2};  // When each node last received a fresh echo.
+    std::array<Ns, 2> heard{-never / 2, -never / 2};   // When each node last received a heartbeat without delay.
     bool partitioned = false;               // The one partition in which the gateway vote allows two owners has occurred.
     Ns overlap_heard_since = never;         // Since then the nodes hear each other, and both run the same group.
     struct Given {
@@ -449,7 +452,6 @@ private:
 
     // gateway.cpp
     struct GatewayRound {
-        Ns pinged = -never / 2;
         std::optional<event::AddressesProbed> probed;  // It is reported when the next round begins.
     };
     void gateway_round(Machine& prober, std::uint64_t instance, GatewayRound last);

@@ -9,8 +9,6 @@
 namespace clusterd::sim {
 namespace {
 
-constexpr Ns joined_ping_interval = 1000 * ms;
-
 bool claims(Machine const& machine, std::string const& group) {
     DecisionPtr const decision = machine.node ? machine.node->decision() : machine.stored;
     if (!decision || !decision->groups.contains(group)) return false;
@@ -21,7 +19,7 @@ bool claims(Machine const& machine, std::string const& group) {
 bool has_address_and_no_data(GroupSpec const& group) {
     auto const is_address = [](ResourceSpec const& resource) { return resource.traits.floating_address; };
     auto const has_data = [](ResourceSpec const& resource) {
-        return resource.traits.uses_block_device() || resource.traits.replicated;
+        return resource.traits.uses_block_device() || resource.traits.replicated || resource.traits.shares_data;
     };
     return !group.shares_data && std::ranges::any_of(group.resources, is_address) &&
            std::ranges::none_of(group.resources, has_data);
@@ -66,10 +64,9 @@ void Cluster::gateway_round(Machine& prober, std::uint64_t instance, GatewayRoun
     if (!prober.frozen && last.probed) deliver_to(prober, instance, *std::exchange(last.probed, std::nullopt));
     if (!prober.node || prober.instance != instance) return;
     bool const joined = prober.resume.role == Role::joined;
-    if (!prober.frozen && (!joined || now - last.pinged >= joined_ping_interval)) {
-        last.pinged = now;
+    if (!prober.frozen) {
         Instant const sent = clock(prober.self);
-        if (reaches_gateway(prober.self))
+        if (reaches_gateway(prober.self) && (conditions.gateway_loss == 0 || !random.chance(conditions.gateway_loss)))
             after(2 * draw(conditions.delay),
                   [this, &prober, instance, sent] { deliver_to(prober, instance, event::GatewayAnswered{sent}); });
         if (!joined) last.probed = event::AddressesProbed{sent, silent_groups(prober)};
@@ -79,13 +76,15 @@ void Cluster::gateway_round(Machine& prober, std::uint64_t instance, GatewayRoun
     after(interval + draw(conditions.scheduling), [this, &prober, instance, last] { gateway_round(prober, instance, last); });
 }
 
-// Two owners are excused only if both nodes reach the gateway, and neither heartbeats nor a probe show the other node.
+// Two owners are excused only if both nodes reach the gateway, and no heartbeat or probe shows either node the other.
 std::set<std::string> Cluster::silent_groups(Machine const& prober) {
     Machine const& peer = machine(other(prober.self));
     bool const peer_may_serve = permitted(peer.self) || (peer.node && !peer.frozen);
     bool const peer_needs_no_gateway = peer.stored && has_one_vote(*peer.stored);
+    bool const one_hears =
+        !conditions.old_heartbeats && now - std::max(memory.heard[0], memory.heard[1]) < 2 * spec().timing.heartbeat.count();
     bool const partition = reaches_gateway(prober.self) && (reaches_gateway(peer.self) || peer_needs_no_gateway) &&
-                           peer_may_serve && !nodes_hear_each_other();
+                           peer_may_serve && !nodes_hear_each_other() && !one_hears;
     std::set<std::string> silent;
     for (GroupSpec const& group : prober.config->spec.groups) {
         if (answers_for(peer.self, group)) continue;

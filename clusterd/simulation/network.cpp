@@ -30,7 +30,11 @@ void Cluster::arrive(NodeIndex from, int link, Heartbeat const& h) {
     Machine& to = machine(other(from));
     bool const fresh = to.node && !to.frozen && h.echo.incarnation == to.incarnation && clock(to.self) - h.echo.sent < spec().timing.suspect;
     if (fresh) memory.echoed[at(to.self)] = now;
-    if (to.powered) deliver(to, event::HeartbeatReceived{h, link});
+    bool const prompt = h.incarnation == machine(from).incarnation && clock(from) - h.sent < spec().timing.heartbeat;
+    if (prompt && to.node && !to.frozen) memory.heard[at(to.self)] = now;
+    event::HeartbeatReceived received{h, link};
+    if (conditions.old_heartbeats && h.offer.term == 0) received.heartbeat.offer = {};
+    if (to.powered) deliver(to, received);
 }
 
 void Cluster::cut(NodeIndex from, bool on, int link) {

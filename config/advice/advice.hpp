@@ -12,6 +12,9 @@ std::vector<Problem> advice_on(Spec const& spec);
 // deals with that (ocf_classes.cpp).
 std::optional<std::string> ocf_outlives_permit(GroupSpec const& group, ResourceSpec const& resource);
 
+// Whether data could be damaged if this <ocf> resource ran on both nodes.
+bool ocf_writes_shared_data(ResourceSpec const& resource);
+
 // An agent that offers promotion, but whose parameters select its mode without replication, in which it needs none.
 bool ocf_runs_standalone(ResourceSpec const& resource);
 

@@ -114,11 +114,10 @@ void SpecBuilder::check_tiebreaker() {
 }
 
 void SpecBuilder::check_groups_on_gateway() {
-    auto const holds_data = [](ResourceSpec const& resource) { return descriptor_of(resource).holds_shared_data; };
     std::set<std::string> declared;
     for (GroupSpec& group : spec_.groups) {
         if (group.shares_data) declared.insert(group.name);
-        group.shares_data = uses_shared_data(group) || std::ranges::any_of(group.resources, holds_data);
+        group.shares_data = uses_shared_data(group);
     }
     // Groups that stay together must not be parted, so the data of one of them keeps them all on a lost node.
     for (bool spreading = true; std::exchange(spreading, false);) {

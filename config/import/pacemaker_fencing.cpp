@@ -86,6 +86,12 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
     if (is_one_of(action, "off poweroff")) fence.set("action", "off");
     fence.set("timeout", pacemaker_duration(parameters.take_value("pcmk_reboot_timeout")));
     std::string const argument = parameters.take_value("pcmk_host_argument", "plug");
+    if (fence_method_reports_early(device.type, parameters.peek("method"))) {
+        Statement& method = *parameters.take("method");
+        method.words = {"onoff"};
+        draft_.remark(*device.statement, Level::note,
+                      "method=cycle reports success before the power is off, so it is replaced by method=onoff");
+    }
     for (auto const& [name, pair] : parameters.pairs) {
         if (!is_one_of(name, "pcmk_* delay action stonith-timeout priority"))
             add_parameter(fence, name, *parameters.take(name));

@@ -94,7 +94,6 @@ TypeInfo disk_type() {
         .attributes = std::move(attributes),
         .example = R"(<disk name="web-disk" device="/dev/disk/by-id/wwn-1" protection="reservation"/>)",
         .traits = {.on_shared_disk = true, .reservable = true},
-        .holds_shared_data = true,
         .may_be_provided = true,
         .stop_is_verifiable = [](ResourceSpec const&) { return true; },
         .validate = validate_disk,

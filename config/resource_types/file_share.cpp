@@ -145,9 +145,9 @@ TypeInfo file_share_type() {
                    R"(depends="data files-ip"/>)"
                    "\n"
                    R"(<ip-address name="files-ip" address="10.0.0.100/24" interface="eth0"/>)",
+        .traits = {.shares_data = true},
         .repairable = true,
         .may_use_storage = true,
-        .holds_shared_data = true,
         .may_be_provided = true,
         .has_settings = true,
         .serves_any_mount = true,

@@ -163,7 +163,6 @@ TypeInfo filesystem_type() {
         .traits = {.on_shared_disk = true},
         .max_per_node = config_max_filesystems,
         .may_use_storage = true,
-        .holds_shared_data = true,
         .may_be_provided = true,
         .has_settings = true,
         .mounts = true,

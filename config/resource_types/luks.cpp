@@ -51,7 +51,6 @@ TypeInfo luks_type() {
                    R"(protection="permit"/>)",
         .traits = {.on_shared_disk = true},
         .max_per_node = most_luks_resources,
-        .holds_shared_data = true,
         .may_be_provided = true,
         .provides_volume = true,
         .may_repeat_stop = [](ResourceSpec const&) { return true; },

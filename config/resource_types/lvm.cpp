@@ -60,7 +60,6 @@ TypeInfo lvm_type() {
         .example = R"(<lvm name="volumes" volume-group="shared" protection="permit"/>)",
         .traits = {.on_shared_disk = true},
         .max_per_node = most_lvm_resources,
-        .holds_shared_data = true,
         .may_be_provided = true,
         .provides_volume = true,
         .may_repeat_stop = [](ResourceSpec const&) { return true; },

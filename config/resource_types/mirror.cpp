@@ -25,7 +25,6 @@ TypeInfo mirror_type() {
                    "\n"
                    R"(<filesystem name="web-data" device="/dev/drbd0" mount="/srv/web" type="ext4" depends="web-disk"/>)",
         .traits = {.mirrored = true},
-        .holds_shared_data = true,
         .may_be_provided = true,
         .server_units = {"drbd.service"},
     };

@@ -8,10 +8,12 @@
 namespace clusterd {
 namespace {
 
-void mark_promotable_agents(Spec& spec, Validation& /*file*/) {
+void set_ocf_traits(Spec& spec, Validation& /*file*/) {
     for (GroupSpec& group : spec.groups) {
         for (ResourceSpec& resource : group.resources) {
-            if (resource.type != "ocf" || !ocf_is_promotable(resource)) continue;
+            if (resource.type != "ocf") continue;
+            resource.traits.shares_data = !ocf_is_promotable(resource) && ocf_writes_shared_data(resource);
+            if (!ocf_is_promotable(resource)) continue;
             resource.traits.replicated = true;
             resource.traits.agent_replicates = true;
         }
@@ -71,7 +73,7 @@ TypeInfo ocf_type() {
         .runs_program = true,
         .may_use_storage = true,
         .server_units = workload_manager_units(),
-        .validate_file = mark_promotable_agents,
+        .validate_file = set_ocf_traits,
         .advise = ocf_outlives_permit,
     };
 }

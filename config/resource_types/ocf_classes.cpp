@@ -35,15 +35,35 @@ constexpr OcfClass ocf_classes[] = {
     {" Xinetd ", "xinetd keeps offering the service, and both nodes may then offer the service", nullptr, false},
 };
 
+// These write shared data too, although they are in no class with `on_shared_disk`: guests, access to storage, and databases.
+constexpr std::string_view other_ocf_data_agents =
+    " VirtualDomain Xen vmware ManageVE lxc"
+    " AoEtarget CTDB Evmsd clvm drbd gcp-pd-move lvmlockd mpathpersist openstack-cinder-volume oraasm scsi2reservation sfex"
+    " sg_persist"
+    " SAPDatabase SAPHana SAPInstance db2 galera ids mariadb minio mysql oracle pgsql pgsqlms rabbitmq-cluster"
+    " rabbitmq-server-ha redis sybaseASE ";
+
 // Other providers ship copies and variants of these agents under the same names, so the provider is ignored.
+bool lists_ocf_agent(std::string_view agents, std::string const& agent) {
+    return agents.find(" " + agent.substr(agent.rfind(':') + 1) + " ") != std::string_view::npos;
+}
+
 OcfClass const* class_of_ocf_agent(std::string const& agent) {
-    std::string const name = " " + agent.substr(agent.rfind(':') + 1) + " ";
     for (OcfClass const& candidate : ocf_classes)
-        if (candidate.agents.find(name) != std::string_view::npos) return &candidate;
+        if (lists_ocf_agent(candidate.agents, agent)) return &candidate;
     return nullptr;
 }
 
 }  // namespace
+
+// For an unknown agent, `protection` says that its workload outlasts the permit, and nothing says that this is harmless.
+bool ocf_writes_shared_data(ResourceSpec const& resource) {
+    auto const agent = resource.attributes.find("agent");
+    if (agent == resource.attributes.end()) return false;
+    if (lists_ocf_agent(other_ocf_data_agents, agent->second)) return true;
+    OcfClass const* const found = class_of_ocf_agent(agent->second);
+    return found != nullptr ? found->on_shared_disk : resource.attributes.contains("protection");
+}
 
 bool ocf_runs_standalone(ResourceSpec const& resource) {
     std::string const& agent = resource.attributes.at("agent");

@@ -51,7 +51,6 @@ TypeInfo vm_type() {
         .traits = {.on_shared_disk = true},
         .max_per_node = most_virtual_machines,
         .may_use_storage = true,
-        .holds_shared_data = true,
         .is_guest = true,
         .server_units = {"libvirtd.service", "virtqemud.service", "libvirt-guests.service"},
         .may_repeat_stop = [](ResourceSpec const&) { return true; },

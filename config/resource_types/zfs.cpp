@@ -51,7 +51,6 @@ TypeInfo zfs_type() {
                    "\n"
                    R"(<zfs name="tank" pool="tank" depends="tank-disk"/>)",
         .traits = {.on_shared_disk = true},
-        .holds_shared_data = true,
         .may_be_provided = true,
         .provides_volume = true,
         .server_units = {"zfs-fuse.service", "zfs-zed.service"},

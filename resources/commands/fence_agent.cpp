@@ -51,4 +51,17 @@ std::set<std::string> fence_agent_actions(std::string_view output) {
     return actions;
 }
 
+std::string fence_agent_default_method(std::string_view output) {
+    constexpr std::string_view closing = "</parameter>";
+    std::size_t const begin = output.find("<parameter name=\"method\"");
+    std::size_t const end = output.find(closing, begin);
+    if (output.size() > max_fence_metadata || end == std::string_view::npos) return {};
+    std::string_view const element = output.substr(begin, end + closing.size() - begin);
+    tinyxml2::XMLDocument document;
+    if (document.Parse(element.data(), element.size()) != tinyxml2::XML_SUCCESS) return {};
+    auto const* const content = document.RootElement()->FirstChildElement("content");
+    char const* const method = content != nullptr ? content->Attribute("default") : nullptr;
+    return method != nullptr ? method : "";
+}
+
 }  // namespace clusterd

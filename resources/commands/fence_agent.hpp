@@ -16,4 +16,7 @@ std::string fence_agent_input(std::string_view parameters, std::string_view acti
 // The actions that an agent's metadata lists. Empty if `output` is not metadata, or is longer than max_fence_metadata.
 std::set<std::string> fence_agent_actions(std::string_view output);
 
+// The default of the parameter `method` in an agent's metadata, or an empty string. The same size limit applies.
+std::string fence_agent_default_method(std::string_view output);
+
 }  // namespace clusterd

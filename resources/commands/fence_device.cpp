@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/fence_kind.hpp"
 #include "config/attributes.hpp"
+#include "config/fence_agents.hpp"
 #include "resources/commands/fence_agent.hpp"
 #include "resources/common/one_shot.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
@@ -12,9 +13,16 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include <optional>
+#include <thread>
 
 namespace clusterd {
 namespace {
+
+constexpr Duration power_poll_interval = std::chrono::milliseconds(200);
+
+bool status_says_off(OneShotResult const& result) {
+    return result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 2;
+}
 
 class FenceDevice final : public Driver {
 public:
@@ -24,6 +32,7 @@ public:
     }
 
     DriverOutcome start(Instant deadline) override {
+        if (reports_early(deadline)) return switch_off_and_verify(deadline);
         OneShotResult const result = run("start", attributes_.text("action"), deadline);
         if (result.succeeded()) return {may_leave_node_running(deadline) ? ResourceState::offline : ResourceState::online, {}, true};
         return {ResourceState::failed, what_happened(attributes_.text("action"), result), true};
@@ -37,7 +46,8 @@ public:
             return {ResourceState::failed, fmt::format("{} does not support the action {}, so fencing would fail. Run 'clusterctl check' for advice", path_, wanted), true};
         std::string const action = actions.contains("status") ? "status" : "monitor";
         OneShotResult const result = run("status", action, deadline);
-        bool const is_off = action == "status" && result.end == OneShotResult::End::exited && WIFEXITED(result.wait_status) && WEXITSTATUS(result.wait_status) == 2;
+        bool const is_off = action == "status" && status_says_off(result);
+        if (is_off && !cuts_only_storage(resource_) && !may_leave_node_running(deadline)) return {ResourceState::offline, fence_status_off, true};
         if (result.succeeded() && actions_ && cuts_only_storage(resource_)) return {ResourceState::online, {}, true};
         if (result.succeeded() || is_off) return {ResourceState::offline, {}, true};
         return {ResourceState::failed, what_happened(action, result), true};
@@ -51,6 +61,36 @@ public:
     }
 
 private:
+    // An agent without `off`, such as one for a reset line, has no other way to fence.
+    bool reports_early(Instant deadline) {
+        if (cuts_only_storage(resource_)) return false;
+        // The regular check has usually read the metadata. A fencing does not wait for that of a home-made script.
+        if (path_.starts_with("/usr/sbin/")) supported_actions(deadline);
+        if (actions_ && !actions_->empty() && !actions_->contains("off")) return false;
+        std::string method = attributes_.text("param:method");
+        if (resource_.attributes.contains("param-file:method"))
+            if (auto const text = read_secret_file(attributes_.text("param-file:method"))) method = text->substr(0, text->find('\n'));
+        // fence_gce waits until its reset is complete, unless it is told not to.
+        bool const default_waits = path_.ends_with("/fence_gce") && !resource_.attributes.contains("param:earlyexit");
+        return fence_method_reports_early(path_, method.empty() && !default_waits ? default_method_ : method);
+    }
+
+    DriverOutcome switch_off_and_verify(Instant deadline) {
+        OneShotResult const off = run("start", "off", deadline);
+        if (!off.succeeded()) return {ResourceState::failed, what_happened("off", off), true};
+        std::set<std::string> const actions = supported_actions(deadline);
+        while (actions.empty() || actions.contains("status")) {
+            OneShotResult const status = run("start", "status", deadline);
+            if (status_says_off(status)) break;
+            if (status.end != OneShotResult::End::exited || boot_now() + power_poll_interval >= before_deadline(deadline))
+                return {ResourceState::failed, "the device did not confirm that the power is off" + (status.succeeded() ? "" : ": " + what_happened("status", status)), true};
+            std::this_thread::sleep_for(power_poll_interval);
+        }
+        if (attributes_.text("action") == "off") return {may_leave_node_running(deadline) ? ResourceState::offline : ResourceState::online, {}, true};
+        OneShotResult const on = run("start", "on", deadline);
+        return {ResourceState::online, on.succeeded() ? "" : what_happened("on", on), true};
+    }
+
     // Agents that disable a switch port or a reservation have no `reboot`, and their `off` leaves the node running.
     bool may_leave_node_running(Instant deadline) {
         if (cuts_only_storage(resource_) || attributes_.text("action") != "off") return false;
@@ -66,6 +106,7 @@ private:
         OneShotResult const result = execute("status", fence_agent_input({}, "monitor"), {"-o", "metadata"}, now + (deadline - now) / 2, max_fence_metadata);
         if (result.end != OneShotResult::End::exited || result.wait_status == W_EXITCODE(127, 0)) return {};  // asked again at the next check
         actions_ = fence_agent_actions(result.output);
+        default_method_ = fence_agent_default_method(result.output);
         return *actions_;
     }
 
@@ -116,6 +157,7 @@ private:
     DriverContext const context_;
     Attributes const attributes_;
     std::string path_;
+    std::string default_method_;
     std::optional<std::set<std::string>> actions_;
 };
 

@@ -3,6 +3,7 @@
 // asks for both (clusterd/programs/worker/votes/fences.hpp). Attributes: agent, action, param:NAME and param-file:NAME of <fence>.
 //
 // `start` ends offline instead if the agent has succeeded but may have left the node running, although <fence> doesn't say cuts="storage".
+// If it ends online with a message, the node is off and could not be switched on again. `probe` has the message fence_status_off if the power is off.
 // With cuts="storage", `probe` ends online if the node has access to the storage (or the agent has no `status`), and offline if not.
 //
 // The agent reads its parameters from its standard input, as the Fence Agent API says, so that no secret is in anybody's list of processes.

@@ -56,6 +56,10 @@ class Pair:
     def other(self, node):
         return self.nodes[1] if node is self.nodes[0] else self.nodes[0]
 
+    def set_switch(self, node, state):
+        """What the fence device that this node uses reports about the other node."""
+        self._write(node, "switch", state)
+
     def set_devices_working(self, working):
         for node in self.nodes:
             if working:
@@ -192,12 +196,33 @@ def cut_one_way(pair, node):
     pair.run.lab.add_faults([f'iifname "{node.name}{link}" oifname "{peer}{link}" ip protocol udp drop' for link in (0, 1)])
 
 
+def drop_frames_one_way(pair, node):
+    pair.run.lab.cut(node.name, pair.other(node).name, one_way=True)
+
+
 def partition(pair, _node):
     pair.run.lab.cut()
 
 
 def lose_gateway(pair, _node):
-    pair.run.lab.add_faults(['oifname "client0" ip protocol icmp drop'])
+    pair.run.lab.add_faults(['oifname "client0" ip protocol icmp drop', 'oifname "client0" arp operation request drop'])
+
+
+def limit_pings(run):
+    """The gateway answers one ping in each permit, which with the default timing would be one a second."""
+    limit = "type echo-request limit rate over 40/minute burst 1 packets drop"
+    run.lab.add_faults([f'oifname "client0" {protocol} {limit}' for protocol in ("icmp", "icmpv6")])
+
+
+def outlast_standby_with_limited_pings(run):
+    pair = Pair(run)
+    limit_pings(run)
+    with run.watching() as probe:
+        run.beta.power_cut()
+        pair.wait_alone(run.alpha)
+        pair.hold(2 * PERMIT_MS / 1000, "the owner keeps its address", run.alpha.has_address)
+        run.judge(probe, only_by="alpha")
+    pair.repair()
 
 
 LOSSES_OF_A_NODE = (power_cut, freeze, kill_daemon, clean_stop)

@@ -1,5 +1,5 @@
 /* Pairs without a quorum disk (docs/internals/protocol.md, "Fence devices as the third vote" and "A gateway as the third vote").
-   -DFENCE or -DGATEWAY selects the mode. The model has no clock: a wait that a rule demands is a guard that says what the wait proves.
+   -DFENCE, -DGATEWAY or -DRACE selects the mode. The model has no clock: a wait that a rule demands is a guard that says what the wait proves.
 
    There are two groups. WEB has an address and no data. DATA has a replicated copy on each node, and its owner may write without the
    replica only after it has committed a mark. Each node stores its own decision: the owner of each group, and the mark.
@@ -7,11 +7,44 @@
    What it promises:
    - DATA never runs on two nodes, and never starts on a copy that lacks a write.
    - With FENCE, WEB never runs on two nodes either.
-   - With GATEWAY, WEB starts on a second node only while both nodes reach the gateway and not each other, and it runs on one node
-     once the nodes have joined again.
+   - With GATEWAY, WEB starts on a second node only while both nodes reach the gateway and neither hears the other, and it runs on
+     one node once the nodes have joined again.
+   - RACE checks only the turns to fence: they never collide, and a fit node goes before an unfit one.
 
    Left out: the steps of a join and of a move (permits.pml and decisions.pml), clean stops, `quorum force` and configurations.
    Removing a rule: -DNAME with a name that stands in an #ifdef below. */
+
+#ifdef RACE
+#define FIRST  0
+#define SECOND 1
+#define UNSURE 2  /* A leader that does not know which of two decisions its follower has. */
+byte head_start[2], place[2], turn[2];
+bool unfit[2], old[2];  /* Version 0.2.0 ignores its fitness. */
+#define BOTH (head_start[0] + head_start[1])
+#define FIT_TURN(n) (place[n] == FIRST -> 0 : (place[n] == SECOND -> head_start[n] : BOTH))
+#if defined(FITNESS_IGNORED)
+#define UNFIT_TURN(n) FIT_TURN(n)
+#elif defined(UNFIT_TURNS_TOO_EARLY)
+#define UNFIT_TURN(n) (FIT_TURN(n) + BOTH)
+#else
+#define UNFIT_TURN(n) (place[n] == FIRST -> BOTH + head_start[n] : (place[n] == SECOND -> 2 * BOTH : 2 * BOTH + head_start[n]))
+#endif
+
+active proctype race() {
+    byte n, value;
+    for (n : 0 .. 1) {
+        select (value : 1 .. 4); head_start[n] = value;
+        select (value : 0 .. 2); place[n] = value;
+        select (value : 0 .. 1); unfit[n] = value;
+        select (value : 0 .. 1); old[n] = value
+    }
+    place[0] != place[1];
+    for (n : 0 .. 1) { turn[n] = (unfit[n] && !old[n] -> UNFIT_TURN(n) : FIT_TURN(n)) }
+    n = (turn[1] > turn[0]);  /* The later node. */
+    assert(turn[n] - turn[1 - n] >= head_start[n]);
+    assert(unfit[n] || !unfit[1 - n] || old[1 - n])
+}
+#else
 
 #define WEB  0
 #define DATA 1
@@ -40,6 +73,8 @@ bool outdated_request[2];  /* The nodes have been joined since the request. */
 
 bool cable[2] = true;      /* The node reaches the gateway. */
 bool split;                /* Both nodes may reach the gateway, but probes for an address do not pass between them. */
+byte hearing = NOBODY;     /* The node that still receives heartbeats if the links work in one direction only. */
+bool wrong_plug[2];        /* This node's device reports "off" whatever the peer does. The node has seen that while joined. */
 
 #define BOTH_REACH_GATEWAY (cable[0] && cable[1])
 #define PEER_ANSWERS (runs[OF(peer, WEB)] && BOTH_REACH_GATEWAY && !split)
@@ -70,17 +105,30 @@ inline power_off(node) {
 }
 
 inline start(group) {
+#if defined(GATEWAY) && !defined(CLAIM_IGNORED)
+    /* The heartbeats claim a group for most of a permit before it starts. */
+    if
+    :: group == WEB && role[me] != JOINED && hearing == peer && runs[OF(peer, WEB)] -> stop_all(peer); role[peer] = SEEKING
+    :: else
+    fi;
+#endif
     runs[OF(me, group)] = true;
 #ifdef FENCE
     assert(!runs[OF(peer, group)]);
 #else
-    assert(!runs[OF(peer, group)] || (group == WEB && role[me] != JOINED && BOTH_REACH_GATEWAY && split));
+    assert(!runs[OF(peer, group)] || (group == WEB && role[me] != JOINED && BOTH_REACH_GATEWAY && split && hearing == NOBODY));
 #endif
     assert(group == WEB || behind != me)
 }
 
 /* A node that is alone starts what its decision gives it, in the same step. */
 inline start_own() {
+#if defined(GATEWAY) && !defined(CLAIMED_GROUP_STARTS)
+    if
+    :: role[me] == ALONE && hearing == me && runs[OF(peer, WEB)] && !runs[OF(me, WEB)] -> owner[OF(me, WEB)] = peer
+    :: else
+    fi;
+#endif
     if
     :: owner[OF(me, WEB)] == me && !runs[OF(me, WEB)] -> start(WEB)
     :: else
@@ -174,9 +222,16 @@ active [2] proctype node() {
 #ifdef FENCE
     :: d_step { MAY_FENCE && fencing[me] == IDLE -> fencing[me] = REQUESTED; outdated_request[me] = false }
     :: d_step { fencing[me] == REQUESTED -> fencing[me] = IDLE; outdated_request[me] = false }  /* The device fails. */
+    :: d_step { role[me] == JOINED && fencing[me] == IDLE -> wrong_plug[me] = !wrong_plug[me] }
+#ifdef WRONG_PLUG_BELIEVED
+    :: d_step { fencing[me] == REQUESTED && wrong_plug[me] && up[me] -> fencing[me] = CONFIRMED }
+#endif
+#ifdef EARLY_REPORT_BELIEVED
+    :: d_step { fencing[me] == REQUESTED && !wrong_plug[me] && up[me] -> fencing[me] = CONFIRMED }
+#endif
     /* The device acts even if the node that asked has died since. */
     :: d_step {
-        fencing[me] == REQUESTED ->
+        fencing[me] == REQUESTED && !wrong_plug[me] ->
         power_off(peer);
         outdated_request[peer] = fencing[peer] != IDLE;
         fencing[peer] = (fencing[peer] == REQUESTED);
@@ -201,6 +256,7 @@ active [2] proctype node() {
 #else
     :: cable[me] = !cable[me]
     :: split = !split
+    :: hearing = (hearing == me -> NOBODY : me)
     :: d_step {
         up[me] && role[me] == SEEKING && cable[me] && (current[me] || owner[OF(me, DATA)] != me) && OWN_ADDRESS_IS_FREE ->
         become_alone();
@@ -217,3 +273,4 @@ active [2] proctype node() {
 #endif
     od
 }
+#endif

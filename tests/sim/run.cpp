@@ -270,7 +270,7 @@ private:
         broken = true;
         later(f, [&broken] { broken = false; });
         if (f.kind != Kind::isolated && f.kind != Kind::partition) return;
-        f.kind = Kind::cut_both;
+        f.kind = f.kind == Kind::partition && f.detail % 2 == 1 ? Kind::cut_one_way : Kind::cut_both;
         cut_links(f, n);
     }
 

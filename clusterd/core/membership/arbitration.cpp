@@ -181,7 +181,7 @@ void Membership::decide_step_one(Now now, event::CycleDone const& done) {
     if (y.state == Role::alone && !retired(y.alone_term) && !quiet(done.started)) return;
     if (!may_claim() || terms_.accepting() != 0) return;
     terms_.choose_claim(self_.node);  // stored while it waits, so that step 2 costs no fsync
-    if (less_fit() && y.beat < baseline_beat_ + 3) {  // `seeking`, once more where its own disk is slow, and `alone`
+    if (beats_to_wait() != 0 && y.beat < baseline_beat_ + beats_to_wait()) {
         Instant const until = preference_deadline();
         if (now.mono < until) {
             next_cycle_ = std::min(next_cycle_, until);

@@ -90,6 +90,13 @@ bool Membership::less_fit() const {
     return self_.node == NodeIndex::a;
 }
 
+// A claim takes three beats: `seeking`, once more if the peer's own disk is slow, and `alone`. The fault that made this node unfit may
+// have cut the links too. The peer then knows nothing of it, and may itself wait for three beats first.
+std::uint64_t Membership::beats_to_wait() const {
+    bool const yields = around.unfit && terms_.joined() != 0 && !peer().abstains;
+    return (less_fit() ? 3U : 0U) + (yields ? 7U : 0U);
+}
+
 // For a claim to be in time for what runs here: three cycles, and one heartbeat to spare.
 Instant Membership::last_moment_to_claim() const { return permit_end_ - around.timing.kill - around.timing.heartbeat - 3 * cycle_p99(); }
 
@@ -254,6 +261,7 @@ void Membership::meet(Now now, Heartbeat const& h) {
 void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
     lapse(now);
     if (h.from == self_.node || h.incarnation == 0) return;
+    listen_for_deaf_peer(now, h);
     bool const names_me = h.echo.incarnation == self_.incarnation || h.greeting.incarnation == self_.incarnation;
     Instant const answers = h.echo.incarnation == self_.incarnation ? h.echo.sent : h.greeting.sent;
     if (h.incarnation != peer_view_.incarnation()) {
@@ -336,6 +344,7 @@ void Membership::send_heartbeat(Now now, Effects& out) {
     if (peer_view_.incarnation() != 0 && peer().sent != long_ago) h.echo = {peer_view_.incarnation(), peer().sent};
     h.greeting = peer_view_.greeting().incarnation == peer_view_.incarnation() ? Echo{} : peer_view_.greeting();
     bool const said = offer_.term != 0 && terms_.durable().highest >= offer_.term && terms_.durable().joined >= offer_.term;
+    h.offer = offer_with_claims(abstains_ || !listed() ? 0 : around.tiebreak.claims);
     if (said) h.offer = offer_;
     h.newest = around.newest;
     h.store = self_.store;

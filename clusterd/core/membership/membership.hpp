@@ -50,6 +50,7 @@ public:
         bool can_start = true;           // the guard would let it: else its claim would only keep the other one from serving
         std::uint32_t networks = 0;
         std::uint32_t scheduling_delay_us = 0;
+        bool unfit = false;              // It is seeking, and can serve less than the peer could (node/serving_ability.hpp).
         Tiebreaker::Facts tiebreak;
     };
 
@@ -110,6 +111,7 @@ public:
     // ---- with a fence device or a gateway as the third vote (tiebreak.cpp)
     void on_gateway_answer(Now now, Instant sent, Effects& out);
     bool on_addresses_probed(event::AddressesProbed const& round);  // Returns true if other groups are unanswered now.
+    bool is_current() const { return tiebreaker_.current(); }
     GatewayView const& gateway() const { return gateway_; }
     // The node is seeking, and keeps its permit for the groups that it runs. It starts nothing and commits nothing.
     bool holds_groups(Now now) const;
@@ -121,6 +123,7 @@ public:
     std::set<std::string> const* groups_to_take_by_gateway(Now now) const;
     Instant out_of_contact_since() const { return std::max(seeking_since_, last_contact_); }
     Reason why_permit_ends() const;
+    Heartbeat const* deaf_peer(Now now) const;  // Its newest heartbeat, or null unless the links work only towards this node.
 
     // ---- answers
     Role role() const { return role_; }
@@ -210,6 +213,7 @@ private:
     bool rejoin_possible() const;  // an offer, mine or the peer's, can lead back without the disk
     bool i_offer() const;
     bool less_fit() const;
+    std::uint64_t beats_to_wait() const;
     Instant preference_deadline() const;
     Instant last_moment_to_claim() const;
     void lapse(Now now);
@@ -240,6 +244,7 @@ private:
     bool outlasts_kill(Now now) const { return permit_end_ > now.mono + around.timing.kill; }
     void keep_permit_without_peer(Now now, Effects& out);
     bool wins_tie(Now now) const;
+    void listen_for_deaf_peer(Now now, Heartbeat const& heartbeat);
     bool loses_overlap(Heartbeat const& heartbeat) const;
     void meet_after_tiebreak(Now now, Heartbeat const& heartbeat, Effects& out);
     void give_way(Now now, ReasonCode because, Effects& out);
@@ -254,6 +259,7 @@ private:
     PeerView peer_view_;
     Tiebreaker tiebreaker_;
     GatewayView gateway_;
+    DeafPeer deaf_peer_;
     Instant last_contact_ = long_ago;  // The peer last echoed this node's heartbeats, and the two could have joined.
 
     Role role_ = Role::seeking;

@@ -21,8 +21,24 @@ bool Membership::may_fence_to_break_tie() const {
 }
 
 std::set<std::string> const* Membership::groups_to_take_by_gateway(Now now) const {
-    bool const peer_serves = peer_heard(now) && peer().fitness.groups_online > 0;
+    auto const serves = [](Heartbeat const& heard) {
+        return heard.fitness.groups_online > 0 || claims_of(heard) != 0 || heard.role == Role::joined;
+    };
+    Heartbeat const* const deaf = deaf_peer(now);
+    // One heartbeat counts for a whole permit, because its echo keeps the peer from seeing that this node is almost deaf.
+    bool const peer_serves = (peer_view_.heard_within(now, P_drift()) && serves(peer())) || (deaf != nullptr && serves(*deaf));
     return on_gateway_vote() && !peer_serves ? gateway_.unanswered_groups(now, around.timing) : nullptr;
+}
+
+// A packet from before the last join is late or recorded, and says nothing about the peer.
+void Membership::listen_for_deaf_peer(Now now, Heartbeat const& heartbeat) {
+    if (tiebreaker_.kind() != Tiebreaker::Kind::gateway || heartbeat.cluster != around.cluster) return;
+    if (heartbeat.highest >= terms_.joined()) deaf_peer_.hear(now, heartbeat, around.timing);
+}
+
+Heartbeat const* Membership::deaf_peer(Now now) const {
+    if (role_ == Role::joined || forced_ || only_vote()) return nullptr;
+    return deaf_peer_.heartbeat(now, around.timing);
 }
 
 Reason Membership::why_permit_ends() const {
@@ -31,7 +47,7 @@ Reason Membership::why_permit_ends() const {
 }
 
 void Membership::on_gateway_answer(Now now, Instant sent, Effects& out) {
-    if (sent <= now.mono) gateway_.note_answer(sent);
+    if (sent <= now.mono) gateway_.note_answer(sent, around.timing);
     advance(now, out);
 }
 
@@ -46,6 +62,7 @@ void Membership::keep_permit_without_peer(Now now, Effects& out) {
     if (tiebreaker_.kind() == Tiebreaker::Kind::none) return;
     if (echo_fresh(now) && rejoin_possible()) last_contact_ = now.mono;
     if (tiebreaker_.kind() == Tiebreaker::Kind::gateway) {
+        if (around.tiebreak.runs_contested_group && permitted(now)) return give_way(now, ReasonCode::deaf_peer_claims_group, out);
         bool const keeps = holds_groups(now) || (on_gateway_vote() && outlasts_kill(now));
         if (keeps && gateway_.answered() > long_ago) renew_permit(now, gateway_.answered() + P(), out);
     } else if (holds_groups(now) && permit_end_ - now.mono <= P() - around.timing.heartbeat) {
@@ -61,11 +78,14 @@ bool Membership::wins_tie(Now now) const {
     if (tiebreaker_.unbroken()) return now.mono - out_of_contact_since() >= around.timing.heartbeat;
     // The peer may have taken this node's groups. After a restart, the peer may even have taken them as the only vote.
     if (!facts.own_addresses_free || (facts.owns_fixed_group && !tiebreaker_.current())) return false;
+    bool const peer_is_alone = peer_view_.heard_within(now, P_drift()) && peer().role == Role::alone;
+    if (peer_is_alone && facts.contested == nullptr && (claims_of(peer()) & facts.claims) != 0) return false;
     return now.mono - out_of_contact_since() >= P_drift();
 }
 
 void Membership::give_way(Now now, ReasonCode because, Effects& out) {
     void_permit(out);
+    tiebreaker_.note_permit_ended();
     out.push_back(effect::EmergencyStop{text_of(Reason{because})});
     seek(now, because);
 }

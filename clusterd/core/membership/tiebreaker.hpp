@@ -4,8 +4,12 @@
 // Membership decides when the role changes (tiebreak.cpp). This class keeps the rights that those changes depend on.
 #pragma once
 
+#include "clusterd/core/membership/deaf_peer.hpp"
 #include "clusterd/core/model/resume.hpp"
 #include "clusterd/core/model/spec.hpp"
+
+#include <set>
+#include <string>
 
 namespace clusterd {
 
@@ -22,6 +26,9 @@ public:
         bool owns_fixed_group = false;     // It gives this node a group that does not fail over on the gateway vote.
         bool own_addresses_free = false;   // Nobody answers for the addresses of the other groups that it gives this node.
         std::uint32_t groups_of_peer = 0;  // How many groups it allows on the peer.
+        Claims claims = 0;
+        std::set<std::string> const* contested = nullptr;  // The groups of this node that a deaf peer claims, or null.
+        bool runs_contested_group = false;
     };
 
     Tiebreaker() = default;
@@ -33,6 +40,7 @@ public:
     void note_joined() { memory_.peer_off = false; }
     void note_peer_off() { memory_.peer_off = true; }
     void note_gateway_vote() { memory_.apart = true; }
+    void note_permit_ended() { memory_.unbroken = false; }
     void forget_rights() { memory_.current = memory_.unbroken = memory_.peer_off = false; }
 
     Kind kind() const { return static_cast<Kind>(memory_.kind); }

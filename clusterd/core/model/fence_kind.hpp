@@ -5,6 +5,9 @@
 
 namespace clusterd {
 
+// The message with which the check of a power device says that the node is off.
+inline constexpr char fence_status_off[] = "off";
+
 // A node that such a device has fenced keeps running, and its addresses and processes stay up until its permit expires.
 inline bool cuts_only_storage(ResourceSpec const& device) {
     auto const cuts = device.attributes.find("cuts");

@@ -19,7 +19,7 @@ struct Echo {
 
 struct Offer {
     Term term = 0;           // 0 = no offer
-    Incarnation to = 0;      // the incarnation it is made to
+    Incarnation to = 0;      // the incarnation it is made to; without an offer, see claims_of() in membership/deaf_peer.hpp
     bool operator==(Offer const&) const = default;
 };
 

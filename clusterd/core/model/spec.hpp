@@ -146,7 +146,9 @@ struct ResourceTraits {
     bool replicated = false;          // A server runs on both nodes, and "online" means primary (copies.hpp).
     bool acknowledges_early = false;  // That server acknowledges a write before the replica has it.
     bool agent_replicates = false;    // An agent decides which copy may be promoted, so the core keeps no marks.
+    bool shares_data = false;         // It writes data that both nodes use, in a way that no trait above describes.
     bool uses_block_device() const { return on_shared_disk || mirrored; }
+    bool holds_shared_data() const { return uses_block_device() || shares_data; }  // The same files are used on either node.
     bool operator==(ResourceTraits const&) const = default;
 };
 

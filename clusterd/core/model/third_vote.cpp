@@ -67,7 +67,7 @@ bool is_probed_address(ResourceSpec const& resource) {
 
 bool uses_shared_data(GroupSpec const& group) {
     return group.shares_data || std::ranges::any_of(group.resources, [](ResourceSpec const& resource) {
-               return resource.traits.uses_block_device() || resource.traits.replicated || waits_for_fence(resource);
+               return resource.traits.holds_shared_data() || resource.traits.replicated || waits_for_fence(resource);
            });
 }
 
@@ -90,6 +90,15 @@ Duration fencing_head_start(Spec const& spec, NodeIndex node) {
     for (FenceSpec const& fence : spec.fences)
         if (fence.node == node) total += fence.timeout;
     return total;
+}
+
+// The turns of the fit nodes are those of version 0.2.0. Each turn is at least a head start after every earlier turn of the peer.
+Duration fencing_turn(Spec const& spec, NodeIndex node, FencingPlace place, bool fit) {
+    Duration const own = fencing_head_start(spec, node);
+    Duration const both = own + fencing_head_start(spec, other(node));
+    if (place == FencingPlace::first) return fit ? Duration{0} : both + own;
+    if (place == FencingPlace::second) return fit ? own : 2 * both;
+    return fit ? both : 2 * both + own;
 }
 
 }  // namespace clusterd

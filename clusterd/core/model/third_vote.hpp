@@ -31,9 +31,13 @@ bool fails_over_on_gateway(GroupSpec const& group);
 // Why the group does not fail over on the gateway vote, as a clause that begins with "the group".
 std::string_view why_no_gateway_failover(GroupSpec const& group);
 
-// How often a node that is not joined pings the gateway and probes the addresses.
+// How often a node probes the gateway and, unless it is joined, the addresses.
 Duration gateway_probe_interval(Timing const& timing);
 // How long `node` lets its peer go first in a race to fence: longer than all the devices for `node` can take.
 Duration fencing_head_start(Spec const& spec, NodeIndex node);
+// The two nodes never have the same place. `unsure` is a leader whose follower may have either of the other two.
+enum class FencingPlace : std::uint8_t { first, second, unsure };
+// How much longer than one permit `node` waits before it fences its peer.
+Duration fencing_turn(Spec const& spec, NodeIndex node, FencingPlace place, bool fit);
 
 }  // namespace clusterd

@@ -36,6 +36,7 @@ PlanView Leader::plan_view(Now now) const {
     view.forced = node_.membership.forced();
     view.apart = node_.membership.on_gateway_vote();
     view.unanswered = node_.membership.groups_to_take_by_gateway(now);
+    if (view.apart) view.contested = node_.membership.surroundings().tiebreak.contested;
     if (node_.membership.role() == Role::alone) view.alone_for = now.mono - node_.membership.alone_since();
     return view;
 }

@@ -121,7 +121,7 @@ void warn_of_peer(Node::Impl const& n, Now now, Status& s) {
     if (Reason const& why = n.fencing.problem()) {
         s.warn(Cause::fencing, text_of(why) + ".", "If you are certain that " + peer + " is off, run: clusterctl fence confirm " + peer);
     }
-    if (hears_one_way(m, n.spec(), now)) {
+    if (hears_one_way(m, n.spec(), now) || m.deaf_peer(now) != nullptr) {
         s.warn(Cause::one_way_links, "Heartbeats from " + peer + " arrive, but " + peer + " receives none from this node: every link works in one direction only.",
                "Check the cables and firewalls on the way to " + peer + " (UDP port " + port + ").");
     }

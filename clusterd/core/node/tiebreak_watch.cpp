@@ -7,14 +7,16 @@
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/core/model/transition.hpp"
+#include "clusterd/core/model/warm.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd {
 namespace {
 
-// A joined node pings the gateway about once a second.
+// A joined node does not need the gateway, so a short silence is not reported.
 constexpr Duration gateway_missing_after = std::chrono::seconds(4);
 
 bool fences_second(Decision const& decision, NodeIndex node) {
@@ -31,16 +33,20 @@ void TiebreakWatch::count_shares(DecisionPtr const& decision) {
     shares_.of = decision;
     NodeIndex const self = node_.self();
     shares_.fences_second = fences_second(*decision, self);
+    Claims next_bit = 1;  // It becomes zero when the bits are used up.
     for (GroupSpec const& group : decision->config->spec.groups) {
         auto const found = decision->groups.find(group.name);
         bool const placed = found != decision->groups.end();
         if (!placed || found->second.owner != self || found->second.draining_to) ++shares_.allowed_on_peer;
+        bool const movable = fails_over_on_gateway(group);
+        Claims const bit = movable ? std::exchange(next_bit, next_bit << 1U) : 0;
         if (!placed) continue;
         bool const own = found->second.owner == self;
-        if (own && !fails_over_on_gateway(group)) shares_.owns_fixed_group = true;
-        if (own && fails_over_on_gateway(group)) shares_.own_movable.insert(group.name);
-        if (!found->second.wanted_online) continue;
-        if (own || (!decision->paused[at(self)] && possible_now(group, *decision, self))) shares_.gains_by_fencing = true;
+        bool const startable =
+            found->second.wanted_online && (own || (!decision->paused[at(self)] && possible_now(group, *decision, self)));
+        if (own && !movable) shares_.owns_fixed_group = true;
+        if (movable) shares_.movable.push_back({&group, bit, own, found->second.draining_to.has_value(), startable});
+        if (startable) shares_.gains_by_fencing = true;
     }
 }
 
@@ -60,14 +66,77 @@ Tiebreaker::Facts TiebreakWatch::facts(bool leaving) {
     Membership const& membership = node_.membership;
     bool const committed = node_.replication.confirmed() && id_of(node_.replication.acting()) == stored->id;
     bool const lists_both = stored->stores[at(node_.self())] == node_.start.store && stored->stores[at(node_.peer())] != 0;
-    auto const* const unanswered = membership.gateway().unanswered_groups(node_.now, membership.surroundings().timing);
-    return {.kind = kind,
-            .settled = committed && lists_both && stored->id.term == membership.term(),
-            .gives_up_vote = leaving && has_stopped_everything(),
-            .changes_config = !stored->making_way.empty(),
-            .owns_fixed_group = shares_.owns_fixed_group,
-            .own_addresses_free = unanswered && std::ranges::includes(*unanswered, shares_.own_movable),
-            .groups_of_peer = shares_.allowed_on_peer};
+    Tiebreaker::Facts result{.kind = kind,
+                             .settled = committed && lists_both && stored->id.term == membership.term(),
+                             .gives_up_vote = leaving && has_stopped_everything(),
+                             .changes_config = !stored->making_way.empty(),
+                             .owns_fixed_group = shares_.owns_fixed_group,
+                             .groups_of_peer = shares_.allowed_on_peer};
+    if (kind == TiebreakerSpec::Kind::gateway && !node_.joined()) add_gateway_facts(result);
+    return result;
+}
+
+void TiebreakWatch::add_gateway_facts(Tiebreaker::Facts& facts) {
+    find_contested_groups(facts);
+    Membership const& membership = node_.membership;
+    Timing const& timing = membership.surroundings().timing;
+    auto const* const unanswered = membership.gateway().unanswered_groups(node_.now, timing);
+    auto const falls_silent = [&](Movable const& group) {
+        return membership.gateway().falls_silent(group.spec->name, node_.now, timing);
+    };
+    // The first decision leaves a contested group to the peer, so its address need not be free.
+    facts.own_addresses_free =
+        unanswered && std::ranges::all_of(shares_.movable, [&](Movable const& group) {
+            return !group.own || unanswered->contains(group.spec->name) || contested_.contains(group.spec->name);
+        });
+    // A node that cannot become alone must not make its peer give way.
+    bool const may_decide = !facts.changes_config && (!facts.owns_fixed_group || membership.is_current());
+    bool const permitted = membership.permitted(node_.now);
+    auto const is_in_the_way = [&](Movable const& group) { return group.own && !falls_silent(group); };
+    bool const will_start =
+        membership.role() == Role::alone || (may_decide && (permitted || std::ranges::none_of(shares_.movable, is_in_the_way)));
+    for (Movable const& group : shares_.movable) {
+        if (group.bit == 0) break;
+        bool const keeps = permitted && group.own && !group.draining;
+        if (group.startable && (keeps || (will_start && falls_silent(group)))) facts.claims |= group.bit;
+    }
+}
+
+// An older peer claims nothing, and not every group has a bit. Then only the number of the peer's groups shows a takeover.
+void TiebreakWatch::find_contested_groups(Tiebreaker::Facts& facts) {
+    contested_.clear();
+    Heartbeat const* const peer = node_.membership.deaf_peer(node_.now);
+    if (peer == nullptr) return;
+    Claims const claims = claims_of(*peer);
+    bool const runs_too_many = peer->role == Role::alone && peer->fitness.groups_online > shares_.allowed_on_peer;
+    auto const runs = [this](ResourceSpec const& resource) {
+        return !is_clone(resource) && node_.reconciler.may_be_running(resource.name);
+    };
+    for (Movable const& group : shares_.movable) {
+        bool const claimed = claims != 0 && group.bit != 0 ? (claims & group.bit) != 0 : runs_too_many;
+        if (!group.own || !claimed) continue;
+        contested_.insert(group.spec->name);
+        bool const may_start = group.startable && shares_.of->id.term == node_.membership.term();
+        if (may_start || std::ranges::any_of(group.spec->resources, runs)) facts.runs_contested_group = true;
+    }
+    facts.contested = &contested_;
+}
+
+// A node that goes second anyway waits longer only if it is of no use, because its wait delays every takeover from a dead owner.
+// A skipped turn stays skipped: a node that fenced as soon as it recovered could do so during its peer's turn.
+bool TiebreakWatch::weigh_ability(NetworkStates const& networks) {
+    Membership const& membership = node_.membership;
+    if (membership.role() != Role::seeking) return false;
+    if (weighed_at_ <= node_.now.mono - membership.surroundings().timing.heartbeat) {  // It visits every resource.
+        weighed_at_ = node_.now.mono;
+        ability_ = serving_ability(node_, networks);
+    }
+    if (ability_ == ServingAbility::fit) return false;
+    if (membership.may_fence_to_break_tie() && node_.now.mono >= fencing_due()) {
+        bool const skips = ability_ == ServingAbility::cut_off || fencing_place() == FencingPlace::first;
+        if (skips) skipped_turn_after_ = membership.out_of_contact_since();
+    }
+    return true;
 }
 
 event::AddressesProbed TiebreakWatch::only_movable_groups(event::AddressesProbed round) const {
@@ -81,17 +150,20 @@ event::AddressesProbed TiebreakWatch::only_movable_groups(event::AddressesProbed
     return round;
 }
 
-// Even the node that goes first waits for one permit, so that a restarted worker or a short outage costs no power cut.
-Instant TiebreakWatch::fencing_due() const {
+FencingPlace TiebreakWatch::fencing_place() const {
     bool const goes_second = shares_.fences_second;
-    Instant const due = node_.membership.out_of_contact_since() + node_.membership.surroundings().timing.permit;
     // The follower may have stored either of two decisions that give different orders, so the leader waits for both cases.
     DecisionPtr const& acting = node_.replication.acting();
     bool const proposed_here =
         acting && shares_.of && acting->id != shares_.of->id && leader_of(shares_.of->id.term) == node_.self();
-    if (proposed_here && fences_second(*acting, node_.self()) != goes_second)
-        return due + fencing_head_start(node_.spec(), node_.self()) + fencing_head_start(node_.spec(), node_.peer());
-    return goes_second ? due + fencing_head_start(node_.spec(), node_.self()) : due;
+    if (proposed_here && fences_second(*acting, node_.self()) != goes_second) return FencingPlace::unsure;
+    return goes_second ? FencingPlace::second : FencingPlace::first;
+}
+
+// Even the node that goes first waits for one permit, so that a restarted worker or a short outage costs no power cut.
+Instant TiebreakWatch::fencing_due() const {
+    Instant const earliest = node_.membership.out_of_contact_since() + node_.membership.surroundings().timing.permit;
+    return earliest + fencing_turn(node_.spec(), node_.self(), fencing_place(), !has_skipped_turn());
 }
 
 void TiebreakWatch::ask_for_fencing(Fencing::View& view) const {
@@ -128,7 +200,8 @@ void TiebreakWatch::warn_of_fencing(Now now, Fencing const& fencing, Status& sta
     if (fencing.problem() || now.mono - node_.membership.out_of_contact_since() < node_.spec().timing.heartbeat) return;
     std::string const& peer = node_.peer_name();
     std::int64_t const seconds = std::max<std::int64_t>(0, to_ms(fencing_due() - now.mono) + 999) / 1000;
-    Reason const state = shares_.gains_by_fencing ? reasons::fencing_is_due(peer, seconds) : reasons::fencing_gains_nothing(peer);
+    auto const waits = has_skipped_turn() ? reasons::fencing_is_postponed : reasons::fencing_is_due;
+    Reason const state = shares_.gains_by_fencing ? waits(peer, seconds) : reasons::fencing_gains_nothing(peer);
     status.warn(Cause::fencing, text_of(state) + ".",
                 "To fence " + peer + " now, run: clusterctl fence " + peer + ". If you are certain that " + peer +
                     " is off, run: clusterctl fence confirm " + peer);
@@ -136,9 +209,15 @@ void TiebreakWatch::warn_of_fencing(Now now, Fencing const& fencing, Status& sta
 
 void TiebreakWatch::warn_of_gateway(Now now, Status& status) const {
     Membership const& membership = node_.membership;
-    Duration const patience = std::max(gateway_missing_after, node_.spec().timing.permit);
+    Timing const& timing = membership.surroundings().timing;
+    Duration const patience = node_.joined() ? std::max(gateway_missing_after, timing.permit) : timing.permit - timing.kill;
     status.quorum.gateway_responds = membership.gateway().answered() > now.mono - patience;
-    if (!membership.on_gateway_vote()) return;
+    if (status.quorum.gateway_responds && membership.gateway().unsteady(timing))
+        status.warn(
+            Cause::gateway_unsteady,
+            text_of(reasons::gateway_is_unsteady(status.quorum.tiebreaker.gateway, to_ms(gateway_probe_interval(timing)))) + ".",
+            "Use a router in this node's subnet, raise the router's rate limit, or use a longer permit.");
+    if (!membership.on_gateway_vote() || membership.deaf_peer(now) != nullptr) return;
     std::string const& peer = node_.peer_name();
     for (GroupSpec const& group : node_.spec().groups) {
         GroupDecision const* const decided = node_.decided(group);

@@ -282,11 +282,21 @@ private:
         if (taken_along_.contains(&g)) return;
         if (!view_.member(d.owner)) {
             take_over_if_allowed(g);
+        } else if (d.wanted_online && among(view_.contested, g)) {
+            leave_to_deaf_peer(g);
         } else if (d.draining_to) {
             finish_draining(g, d);
         } else {
             start_draining_if_due(g, d);
         }
+    }
+
+    void leave_to_deaf_peer(GroupSpec const& g) {
+        GroupDecision& d = edit(g);
+        d.owner = other(view_.self);
+        d.draining_to.reset();
+        d.cause = encode_cause({Why::node_lost, name(view_.self)});
+        because(Severity::warning, g, reasons::group_left_to_deaf_peer(name(d.owner)), EventKind::handed_over);
     }
 
     void take_over_if_allowed(GroupSpec const& g) {

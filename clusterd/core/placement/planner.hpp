@@ -26,6 +26,7 @@ struct PlanView {
     Duration alone_for{0};
     bool apart = false;      // This node is alone on the gateway vote, so the peer may be deciding too.
     std::set<std::string> const* unanswered = nullptr;  // The groups that it may take over all the same.
+    std::set<std::string> const* contested = nullptr;   // Its groups that a deaf peer claims. They do not run here.
     Duration failback_hold(GroupSpec const& g) const { return failback_holds ? failback_holds->remaining(g.name, now.mono) : Duration{0}; }
     NodeFacts facts(NodeIndex n) const { return {reports[at(n)], networks[at(n)]}; }
     // Can `n` be given a group now?

@@ -73,6 +73,7 @@ void Worker::observe(Now now, Event const& event) {
             connections_.keeper().online(changed->resource, changed->state == ResourceState::online && !enforcement_->is_stopping());
         guard_state_->action_ended(changed->action);
     }
+    if (auto const* beat = std::get_if<event::HeartbeatReceived>(&event)) fences_->heard({beat->heartbeat.incarnation, now.mono});
     if (auto const* call = std::get_if<event::CopyCallEnded>(&event)) guard_state_->action_ended(call->action);
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_.spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok)
@@ -253,7 +254,7 @@ void Worker::create_resource_parts(WorkerStart const& start) {
     hosts_->identify(self_, start.node.incarnation);
     hooks_ = std::make_unique<GroupHooks>(loop_, node_, *hosts_, recorder_, options_.run_dir);
     fences_ = std::make_unique<Fences>(
-        loop_, *hosts_, self_,
+        loop_, *hosts_, self_, options_.run_dir,
         Fences::Callbacks{
             .done = [this](event::FenceDone done) { queue_.dispatch(std::move(done)); },
             .note = [this](Severity severity, Reason const& why) { recorder_.record(severity, EventKind::fence_device, why); },

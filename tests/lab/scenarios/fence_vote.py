@@ -57,8 +57,36 @@ def fence_vote_frozen_owner(run):
 
 
 @scenario(**FENCE_PAIR)
+def fence_vote_owner_unplugged(run):
+    """The owner loses its cables, and still reaches the fence device. The standby fences the owner and takes over."""
+    pair = Pair(run)
+    tiebreakers.unplug(pair, run.alpha)
+    pair.wait("a fencing", lambda: pair.fenced)
+    if run.expect(pair.fenced == ["alpha"], f"fenced: {pair.fenced}"):
+        pair.wait_serving_alone(run.beta)
+        pair.repair()
+
+
+@scenario(**FENCE_PAIR)
 def fence_vote_random_faults(run):
     """There are never two owners, and the pair recovers, in two random faults (or as many as --faults says)."""
     faults = [*tiebreakers.LOSSES_OF_A_NODE, tiebreakers.unplug, tiebreakers.kill_worker]
     faults += [tiebreakers.cut_heartbeats, tiebreakers.cut_one_way, tiebreakers.partition]
     tiebreakers.run_faults(Pair(run), faults, count=2)
+
+
+@scenario(fresh=True, **{**FENCE_PAIR, "extra": tiebreakers.FENCE_XML.replace('timeout="4s"', 'timeout="30s" every="3s"')})
+def fence_vote_wrong_plug(run):
+    """The standby's device reports the running owner as off. Status says so, and not even a new worker believes the device."""
+    pair = Pair(run)
+    pair.set_switch(run.beta, "off")
+    pair.wait("the device to be reported", lambda: "was off while alpha was sending" in pair.status_text(run.beta))
+    run.alpha.power_cut()
+    run.beta.kill_worker()
+    pair.wait("the standby to announce the fencing", lambda: "clusterctl fence confirm alpha" in pair.status_text(run.beta))
+    ordered = run.beta.ctl("fence", "alpha")
+    run.expect(ordered.returncode == 1 and "plug" in ordered.stderr, f"the device was believed: {ordered}")
+    run.expect(not run.beta.has_address(), "the standby has taken over")
+    pair.set_switch(run.beta, "on")
+    pair.repair()
+    pair.wait("the device to count again", lambda: any(each["state"] == "ready" for each in run.view(run.beta)["fences"]))

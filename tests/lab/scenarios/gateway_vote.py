@@ -59,14 +59,35 @@ def gateway_vote_partition(run):
         pair.wait_serving_alone(run.beta)
         probe.wait_served(by="beta", since=when)
         run.expect(run.alpha.has_address(), "the first owner has stopped")
+        for node in pair.nodes:
+            run.expect("a second owner is possible" in pair.status_text(node), f"the status of {node.name} hides the risk")
         owner = pair.repair()
         pair.wait_sole_owner(owner)
         probe.wait_served(by=owner.name, since=when)
 
 
 @scenario(**GATEWAY_PAIR)
+def gateway_vote_one_way_cut(run):
+    """No frame of the owner reaches the standby. The owner gives way before the standby takes over."""
+    pair = Pair(run)
+    with run.watching() as probe:
+        run.lab.cut(one_way=True)
+        pair.wait_serving_alone(run.beta)
+        pair.wait("the old owner to leave the group to its peer", lambda: run.web(run.alpha)["owner"] == "beta")
+        run.expect("one direction only" in pair.status_text(run.alpha), "the status does not name the cause")
+        run.expect(pair.repair() is run.beta, "the group has moved back")
+        run.judge(probe)
+
+
+@scenario(**GATEWAY_PAIR)
+def gateway_vote_limited_pings(run):
+    """The gateway answers one ping a permit, and the standby loses power. The owner keeps running, by ARP."""
+    tiebreakers.outlast_standby_with_limited_pings(run)
+
+
+@scenario(**GATEWAY_PAIR)
 def gateway_vote_random_faults(run):
     """In two random faults (or as many as --faults says) the pair recovers, and has two owners only in the partition."""
     faults = [*tiebreakers.LOSSES_OF_A_NODE, tiebreakers.unplug, tiebreakers.kill_worker, tiebreakers.lose_gateway]
-    faults += [tiebreakers.cut_heartbeats, tiebreakers.cut_one_way, tiebreakers.partition]
+    faults += [tiebreakers.cut_heartbeats, tiebreakers.cut_one_way, tiebreakers.drop_frames_one_way, tiebreakers.partition]
     tiebreakers.run_faults(Pair(run), faults, count=2, may_have_two_owners=[tiebreakers.partition])

@@ -21,7 +21,7 @@ mutant("fencing-from-before-a-join-counts", "A confirmation counts although the 
 mutant("leaver-keeps-its-tiebreaker", "A node may fence its peer although the peer may have become the only vote.",
        (RIGHTS, "if («facts.gives_up_vote && role != Role::alone») memory_.gave_up_in", "false"))
 mutant("no-head-start-in-a-fence-race", "The node with fewer groups fences as early as its peer.",
-       (WATCH, "return «goes_second» ? due +", "false"))
+       (WATCH, "return «goes_second» ? FencingPlace::second", "false"))
 mutant("useless-node-fences", "A node that could run no group fences its peer.",
        (WATCH, "view.breaks_tie = «shares_.gains_by_fencing» &&", "true"))
 mutant("wrong-confirmation-ignored", "A node keeps its groups although it hears that its peer has continued alone.",
@@ -56,3 +56,33 @@ mutant("fence-order-from-an-uncommitted-decision", "The leader takes the fencing
        (WATCH, "if («proposed_here && fences_second(*acting, node_.self()) != goes_second»)", "false"))
 mutant("killed-groups-count-as-online", "A node without a permit reports its groups as online, and displaces the new owner.",
        ("node.cpp", "Kind::gateway && «!still_serves»)", "false"))
+mutant("unfit-node-keeps-its-turn", "A node that cannot serve clients fences as early as a fit one.",
+       (WATCH, "if («skips») skipped_turn_after_", "false"))
+mutant("recovered-node-fences-at-once", "A node that has skipped its turn fences as soon as it is fit again.",
+       (WATCH, "fencing_place(), «!has_skipped_turn()»);", "!has_skipped_turn() || ability_ == ServingAbility::fit"))
+mutant("unfit-turn-meets-an-unsure-leader", "An unfit node fences in the turn of a leader with an uncommitted decision.",
+       ("third_vote.cpp", "Duration{0} : «both + own»;", "both"))
+mutant("unfit-nodes-share-a-turn", "Two unfit nodes fence at the same time.",
+       ("third_vote.cpp", "fit ? own : «2 * both»;", "both + own"))
+mutant("unfit-node-claims-the-disk", "A node that has lost its carrier with the links does not let its peer win the disk.",
+       ("membership.cpp", "bool const yields = «around.unfit» &&", "false"))
+mutant("deaf-peers-claim-ignored", "A node keeps a group that its deaf peer is about to start.",
+       (RULES, "if («around.tiebreak.runs_contested_group» &&", "false"))
+mutant("takeover-without-a-claim", "A node claims a group only when it has taken the group over.",
+       (WATCH, "(«will_start» && falls_silent(group))", "false"))
+mutant("claim-without-a-takeover", "A node claims a group that it cannot start.",
+       (WATCH, "if («group.startable» && (keeps", "true"))
+mutant("contested-group-restarts", "A node that has given way starts the group again.",
+       ("planner.cpp", "&& «among(view_.contested, g)»)", "false"))
+mutant("takeover-from-a-deaf-peer", "A node takes over from a peer that it hears, because the peer has not echoed it.",
+       (RULES, "(«deaf != nullptr» && serves(*deaf))", "false"))
+mutant("one-stale-echo-means-deaf", "Both nodes give way at the first heartbeats after a partition.",
+       ("deaf_peer.cpp", "return «lasting» ?", "true"))
+mutant("older-deaf-peer-ignored", "A node keeps a group that a deaf peer of version 0.2.0 has taken over.",
+       (WATCH, ": «runs_too_many»;", "false"))
+mutant("only-disks-are-shared-data", "A group whose OCF agent writes shared data fails over on the gateway vote.",
+       ("third_vote.cpp", "«resource.traits.holds_shared_data()»", "resource.traits.uses_block_device()"))
+mutant("off-believed-despite-heartbeats", "A fence device is believed although the peer still sends heartbeats.",
+       ("fence_evidence.cpp", "if («latest.at <= now - suspect»)", "true"))
+mutant("occasional-heartbeat-ignored", "A node takes over between two heartbeats of a peer that it hears only now and then.",
+       (RULES, "(«peer_view_.heard_within(now, P_drift())» && serves(peer()))", "peer_heard(now)"))

@@ -63,7 +63,9 @@ TEST(Descriptors, TheBuilderCopiesTheTraits) {
         auto const spec = parse_config(test::group(std::string(type.example)), "f").spec;
         ASSERT_TRUE(spec) << type.name;
         for (ResourceSpec const& resource : spec->groups.at(0).resources) {
-            EXPECT_EQ(resource.traits, descriptor_of(resource).traits) << resource.type;
+            ResourceTraits expected = descriptor_of(resource).traits;
+            if (resource.type == "ocf") expected.shares_data = true;  // The example's agent runs a database.
+            EXPECT_EQ(resource.traits, expected) << resource.type;
             EXPECT_EQ(resource.repairable, descriptor_of(resource).repairable) << resource.type;
         }
     }

@@ -33,6 +33,12 @@ TEST(FenceAgentDefaults, TheTimeoutFitsTheAgent) {
     expect_warning(fence_with("agent='fence_aws' timeout='30s'"), "the agent may wait 1min");
 }
 
+TEST(FenceAgentDefaults, AMethodThatReportsEarlyIsWarnedAbout) {
+    expect_warning(fence_with("agent='fence_ilo4'", "<param name='method' value='Cycle'/>"), "before the power is off");
+    expect_no_problem(fence_with("agent='fence_ilo4'", "<param name='method' value='onoff'/>"));
+    expect_no_problem(fence_with("agent='fence_sbd'", "<param name='method' value='cycle'/>"));
+}
+
 TEST(FenceAgentDefaults, MistakesWithFenceScsiAreWarnedAbout) {
     std::string const key = "<param name='key' value='a1'/>";
     expect_no_problem(fence_with("agent='fence_scsi'", key));

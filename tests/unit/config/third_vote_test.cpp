@@ -69,5 +69,23 @@ TEST(ThirdVote, OnlyGroupsWithAnAddressAndWithoutDataFailOverOnTheGateway) {
     EXPECT_THAT(vote_problems(elements), ::testing::Not(::testing::HasSubstr("<group name=\"db\">")));
 }
 
+TEST(ThirdVote, OcfAgentsThatWriteSharedDataDoNotFailOverOnTheGateway) {
+    auto const fails_over = [](std::string const& attributes) {
+        std::string const elements =
+            "<quorum gateway='192.0.2.254'/><group name='g'><ip-address name='ip' address='192.0.2.100/24' interface='eth0'/><ocf "
+            "name='o' " +
+            attributes + "/></group>";
+        bool const result = fails_over_on_gateway(pair_with_vote(elements).spec.value().groups[0]);
+        EXPECT_EQ(vote_problems(elements).find("uses shared or replicated data") == std::string::npos, result) << attributes;
+        return result;
+    };
+    for (char const* agent : {"Filesystem", "LVM-activate", "exportfs", "iSCSITarget", "VirtualDomain", "sg_persist", "pgsql"})
+        EXPECT_FALSE(fails_over(std::string("agent='heartbeat:") + agent + "'")) << agent;
+    EXPECT_FALSE(fails_over("agent='heartbeat:Filesystem' protection='permit'"));
+    EXPECT_FALSE(fails_over("agent='site:unknown' protection='permit'"));
+    EXPECT_TRUE(fails_over("agent='heartbeat:Route' protection='permit'"));
+    EXPECT_TRUE(fails_over("agent='heartbeat:nginx'"));
+}
+
 }  // namespace
 }  // namespace clusterd

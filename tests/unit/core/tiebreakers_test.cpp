@@ -2,8 +2,11 @@
 // without an excuse, if a copy that lacks a write is promoted, or if a node decides alone before its peer is fenced.
 #include "tests/sim/tiebreakers.hpp"
 
+#include "clusterd/core/membership/fence_evidence.hpp"
 #include "clusterd/core/membership/reunion.hpp"
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/companions.hpp"
+#include "clusterd/core/model/third_vote.hpp"
 #include "tests/hand_built_types.hpp"
 #include "tests/sim/replicated.hpp"
 
@@ -37,6 +40,13 @@ protected:
     void cut_links(bool broken) const {
         pair->cut(first_node, broken);
         pair->cut(second_node, broken);
+    }
+    void set_carrier(NodeIndex node, bool present) const {
+        for (char const* address : {"web-ip", "mail-ip"}) pair->block(node, address, !present);
+    }
+    bool warns(NodeIndex node, Cause cause) const {
+        auto const warnings = pair->machine(node).node->status(pair->now_at(node)).typed_warnings;
+        return std::ranges::find(warnings, cause, &Warning::cause) != warnings.end();
     }
     void switch_off(NodeIndex node) const {
         pair->power_cut(node);
@@ -243,12 +253,103 @@ TEST_F(FenceVote, ANodeWithAnEmptyStateDirectoryIsAdmittedAgain) {
     EXPECT_TRUE(joined());
 }
 
+TEST_F(FenceVote, AnOwnerWithoutCarrierLosesTheRace) {
+    start();
+    cut_links(true);
+    set_carrier(first_node, false);
+    run(7 * one_second);
+    EXPECT_TRUE(runs(second_node, "web-ip"));
+    EXPECT_EQ(fencings(), 1U);
+}
+
+TEST_F(FenceVote, AnOwnerThatRecoversDoesNotFenceDuringItsPeersTurn) {
+    start();
+    cut_links(true);
+    set_carrier(first_node, false);
+    run(5250 * ms);
+    set_carrier(first_node, true);
+    run(30 * one_second);
+    EXPECT_EQ(role(second_node), Role::alone);
+    EXPECT_EQ(fencings(), 1U);
+}
+
+TEST_F(FenceVote, TheOwnerWinsIfBothNodesAreUnfit) {
+    start([](Spec& spec) {
+        spec.groups[0].resources[0].attributes["interface"] = spec.groups[1].resources[1].attributes["interface"] = "eth0";
+    });
+    cut_links(true);
+    for (NodeIndex const node : {first_node, second_node}) pair->network(node, false);
+    run(12 * one_second);
+    EXPECT_EQ(fencings(), 0U);
+    run(30 * one_second);
+    EXPECT_EQ(role(first_node), Role::alone);
+    EXPECT_EQ(fencings(), 1U);
+}
+
+TEST_F(FenceVote, AFaultThatBothNodesHadBeforeDelaysNothing) {
+    start();
+    for (NodeIndex const node : {first_node, second_node}) pair->network(node, false);
+    run(2 * one_second);
+    switch_off(second_node);
+    run(3 * one_second);
+    EXPECT_EQ(role(first_node), Role::alone);
+}
+
+// A node of version 0.2.0 always takes the turn of a fit node.
+TEST(FencingTurns, AnyTwoAreATimeoutApartAndTheFitNodeGoesFirst) {
+    Spec spec = with_tiebreaker(*sample_config(timing_of("default"), nullptr), TiebreakerSpec::Kind::fence)->spec;
+    auto const turn = [&](NodeIndex node, int kind) {
+        return fencing_turn(spec, node, static_cast<FencingPlace>(kind % 3), kind < 3);
+    };
+    for (int const seconds : {1, 3, 60}) {
+        spec.fences[0].timeout = std::chrono::seconds(seconds);
+        for (int kinds = 0; kinds < 36; ++kinds) {
+            int const of_a = kinds / 6;
+            int const of_b = kinds % 6;
+            if (of_a % 3 == of_b % 3) continue;
+            Duration const lead = turn(second_node, of_b) - turn(first_node, of_a);
+            EXPECT_TRUE(lead > spec.fences[1].timeout || -lead > spec.fences[0].timeout) << of_a << " " << of_b;
+            EXPECT_TRUE(of_a / 3 == of_b / 3 || (lead > Duration{0}) == (of_a < 3)) << of_a << " " << of_b;
+        }
+    }
+}
+
+TEST(FenceEvidence, OnlyLaterHeartbeatsOfTheSameProcessContradictADevice) {
+    auto const moment = [](int millis) { return Instant{} + std::chrono::milliseconds(millis); };
+    auto const verdict = [&](Incarnation heard, int heard_at, int now) {
+        return judge_off_report({7, moment(1000)}, {heard, moment(heard_at)}, moment(now), std::chrono::milliseconds(300));
+    };
+    EXPECT_EQ(verdict(7, 500, 1000), OffVerdict::silent);
+    EXPECT_EQ(verdict(7, 1010, 1100), OffVerdict::undecided);
+    EXPECT_EQ(verdict(7, 1400, 1450), OffVerdict::contradicted);
+    EXPECT_EQ(verdict(8, 1400, 1450), OffVerdict::restarted);
+}
+
+using DiskRace = TiebreakPair;
+
+TEST_F(DiskRace, AnOwnerThatLosesItsCarrierWithTheLinksLoses) {
+    for (int round = 0; round < 20; ++round) {
+        pair = std::make_unique<Cluster>(sim::Setup{.config = sample_config(timing_of("default"), nullptr)});
+        for (NodeIndex const node : {first_node, second_node}) pair->power_on(node);
+        run(5 * one_second + 7 * ms * round);
+        cut_links(true);
+        if (round % 2 == 0) set_carrier(first_node, false);
+        if (round % 2 == 1) pair->network(first_node, false);
+        run(3 * one_second);
+        EXPECT_TRUE(runs(second_node, "web-ip")) << round;
+    }
+}
+
 class GatewayVote : public TiebreakPair {
 protected:
     void start(std::function<void(Spec&)> const& change = {}) { TiebreakPair::start(TiebreakerSpec::Kind::gateway, change); }
     void partition(bool broken) const {
         cut_links(broken);
         pair->conditions.lan_split = broken;
+    }
+    void drop_frames_from(NodeIndex sender) const {
+        pair->cut(sender, true);
+        pair->conditions.lan_split = true;
     }
 };
 
@@ -261,6 +362,79 @@ TEST_F(GatewayVote, NothingStopsOrMovesInALinkCutWhileTheOwnerAnswers) {
     cut_links(false);
     run(3 * one_second);
     EXPECT_TRUE(joined());
+}
+
+TEST_F(GatewayVote, AnOwnerGivesWayToADeafStandbyAndKeepsItsData) {
+    start([](Spec& spec) { spec.groups[1].resources[0].traits.shares_data = true; });
+    drop_frames_from(first_node);
+    run(4 * one_second);
+    pair->conditions.nothing_may_stop = true;
+    run(20 * one_second);
+    EXPECT_FALSE(pair->memory.partitioned);
+    EXPECT_TRUE(runs(second_node, "web-ip") && runs(first_node, "mail-ip"));
+    partition(false);
+    run(5 * one_second);
+    EXPECT_TRUE(joined() && runs(second_node, "web-ip"));
+}
+
+TEST_F(GatewayVote, NothingMovesToADeafStandbyThatWouldNotTakeOver) {
+    for (bool const probes_pass : {true, false}) {
+        start();
+        ASSERT_TRUE(probes_pass || order(first_node, {.verb = Verb::pause, .target = "beta"}) == Outcome::done);
+        pair->conditions.nothing_may_stop = true;
+        pair->cut(first_node, true);
+        pair->conditions.lan_split = !probes_pass;
+        run(20 * one_second);
+        EXPECT_TRUE(runs(first_node, "web-ip"));
+    }
+}
+
+TEST_F(GatewayVote, AStandbyThatHearsAnOccasionalHeartbeatTakesNothing) {
+    start();
+    drop_frames_from(first_node);
+    pair->cut(second_node, true);
+    for (int heartbeat = 0; heartbeat < 10; ++heartbeat) {
+        run(700 * ms);
+        EXPECT_FALSE(runs(second_node, "web-ip"));
+        pair->cut(first_node, false);
+        run(60 * ms);
+        pair->cut(first_node, true);
+    }
+}
+
+TEST_F(GatewayVote, ARebootDuringAOneWayCutLeavesOneOwner) {
+    for (NodeIndex const rebooted : {first_node, second_node}) {
+        start();
+        drop_frames_from(first_node);
+        run(5 * one_second);
+        switch_off(rebooted);
+        run(5 * one_second);
+        EXPECT_TRUE(runs(other(rebooted), "web-ip"));
+        switch_on(rebooted);
+        run(200 * ms);
+        pair->memory.partitioned = false;  // Nothing was heard before the first heartbeat.
+        run(10 * one_second);
+        EXPECT_TRUE(runs(second_node, "web-ip") && !runs(first_node, "web-ip"));
+    }
+}
+
+TEST_F(GatewayVote, AnOwnerGivesWayToADeafStandbyOfTheOlderVersion) {
+    start();
+    pair->conditions.old_heartbeats = true;
+    drop_frames_from(first_node);
+    for (int look = 0; look < 5; ++look) {
+        run(2 * one_second);
+        EXPECT_TRUE(runs(second_node, "web-ip") && !runs(first_node, "web-ip"));
+    }
+}
+
+TEST_F(GatewayVote, AJoinedNodeReportsAGatewayThatAnswersOnlySomeProbes) {
+    start();
+    for (double const loss : {0.01, 0.7, 0.0}) {
+        pair->conditions.gateway_loss = loss;
+        run(10 * one_second);
+        EXPECT_EQ(warns(first_node, Cause::gateway_unsteady), loss > 0.5);
+    }
 }
 
 TEST_F(GatewayVote, AJoinedPairNeedsNoGateway) {

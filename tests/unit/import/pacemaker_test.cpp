@@ -147,6 +147,12 @@ primitive fs Filesystem device=/dev/sdb directory=/srv fstype=xfs)",
     EXPECT_EQ(imported.secrets[0].content, "hunter2\n");
 }
 
+TEST(ImportPacemaker, AFenceMethodThatReportsEarlyIsReplaced) {
+    Imported const imported = pacemaker(two_dummies + "primitive s stonith:fence_ipmilan method=cycle pcmk_host_list=alpha");
+    EXPECT_THAT(imported.xml, HasSubstr(R"(<param name="method" value="onoff"/>)"));
+    EXPECT_THAT(findings_of(imported, Level::ignored), HasSubstr("before the power is off"));
+}
+
 TEST(ImportPacemaker, OneOfTwoPowerSuppliesNeverCountsAsFencing) {
     std::string const outlets =
         two_dummies + "primitive left stonith:fence_apc ip=10.0.0.7\nprimitive right stonith:fence_apc ip=10.0.0.8\n";

@@ -27,6 +27,17 @@ protected:
         attributes.insert({{"agent", world.dir + "/agent"}, {"action", "reboot"}});
         return world.make(make_fence_device_driver, attributes);
     }
+    // An agent whose default method is `cycle`. It logs each action, and then runs the matching branch of `cases`.
+    Driver& cycling(std::string const& cases, std::map<std::string, std::string> attributes = {}) {
+        world.write("agent", "#!/bin/sh\ncd " + world.dir + R"sh(
+[ "$2" = metadata ] && echo '<parameter name="method"><content default="cycle"/></parameter>' && exit
+action=$(sed -n s/^action=//p); printf '%s ' $action >>log
+case $action in )sh" + cases + " esac\n",
+                    0755);
+        world.write("log", "");
+        attributes.insert({{"agent", world.dir + "/agent"}, {"action", "reboot"}});
+        return world.make(make_fence_device_driver, attributes);
+    }
     DriverWorld world;
 };
 
@@ -53,6 +64,22 @@ TEST_F(FenceAgents, OurActionIsTheOnlyOneAndComesLast) {
     script("", {{"param:Action", "off"}, {"param:option", "off"}, {"param:operation", "off"}, {"param:version", "2c"}})
         .start(in(60s));
     EXPECT_EQ(world.read("input"), "version=2c\naction=reboot\n");
+}
+
+TEST_F(FenceAgents, CycleRunsAsOffVerifyOn) {
+    Driver& device = cycling("status) grep -q 'status status' log && exit 2; exit 0;;");
+    device.probe(in(60s));
+    EXPECT_EQ(device.start(in(60s)).state, ResourceState::online);
+    EXPECT_EQ(world.read("log"), "monitor off status status on ");
+    EXPECT_EQ(cycling("", {{"param:method", "onoff"}}).start(in(60s)).state, ResourceState::online);
+    EXPECT_EQ(world.read("log"), "reboot ");
+}
+
+TEST_F(FenceAgents, CycleFailsIfThePowerStaysOnButNotIfItStaysOff) {
+    EXPECT_EQ(cycling("", {{"param:method", "cycle"}}).start(in(1s)).state, ResourceState::failed);
+    DriverOutcome const outcome = cycling("status) exit 2;; on) exit 1;;", {{"param:method", "cycle"}}).start(in(60s));
+    EXPECT_EQ(outcome.state, ResourceState::online);
+    EXPECT_THAT(outcome.message, HasSubstr("action 'on' exited"));
 }
 
 TEST_F(FenceAgents, DeviceOfAPeerThatIsOffIsReady) {

@@ -13,9 +13,9 @@ REASON(reached_gateway, "",
        "Check the other node and the links. 'clusterctl status' shows the state of each link.")
 REASON(gateway_timed_out, "",
        "this node did not get an answer from the gateway in time",
-       "Without the other node, this node renews its permit to run resources by pinging the gateway. No answer arrived in time, "
+       "Without the other node, this node renews its permit to run resources by probing the gateway. No answer arrived in time, "
        "so this node stops all its resources.",
-       "Check this node's connection to the gateway, and that the gateway does not limit the rate of pings.")
+       "Check this node's connection to the gateway.")
 REASON(own_permit_not_renewed, "",
        "clusterd did not renew its permit to run resources in time",
        "This node runs alone and renews its own permit. clusterd was frozen or got no processor time until the permit expired, "
@@ -31,6 +31,15 @@ REASON(groups_ran_on_both_nodes, "",
        "Both nodes reached the gateway but not each other, and both ran the same group. The node with fewer groups online stops "
        "all its resources. With equal numbers, the second node stops.",
        "Find out why the links failed. A second link, or a witness instead of the gateway, prevents this situation.")
+REASON(deaf_peer_claims_group, "",
+       "the other node receives nothing from this node and is taking over a group, so this node stops its resources",
+       "The links work in one direction only. Only this node can tell that both nodes are running, so this node gives way. The "
+       "groups that the other node does not take start again on this node.",
+       "Check the cables, switches and firewalls on the way to the other node.")
+REASON(group_left_to_deaf_peer, "peer",
+       "left to {peer}, which receives nothing from this node and has claimed the group",
+       "The links work in one direction only. This node does not run the group, so that the group has only one owner.",
+       "Check the cables, switches and firewalls on the way to the other node.")
 REASON(peer_continued_without_fencing, "",
        "the other node has taken over as if this node had been fenced, but this node is still running",
        "An operator or a fence device wrongly confirmed that this node was off. Groups may have run on both nodes, so this node "
@@ -43,6 +52,24 @@ REASON(fencing_is_due, "peer seconds",
        "The fence devices are the third vote of this pair. Until the other node is confirmed to be off, this node starts nothing "
        "and changes nothing. The node with fewer groups waits longer, so that the other node wins if both are running.",
        "Wait, or run 'clusterctl fence NODE' to fence the other node now.")
+REASON(fencing_is_postponed, "peer seconds",
+       "This node lost a network or something else that a group needs, so it lets {peer} fence first. It will fence {peer} in "
+       "{seconds} s unless {peer} responds",
+       "The fence devices are the third vote of this pair. A node that cannot serve clients waits longer, so that the other node "
+       "wins if both are running.",
+       "Check this node's cables and networks.")
+REASON(fence_device_contradicted, "device peer",
+       "fence device {device} reported that {peer} was off while {peer} was sending heartbeats. The device probably controls "
+       "another machine or outlet, and is not used for fencing",
+       "A confirmation from this device would let a group run on both nodes. The device is used again when its configuration "
+       "has changed, or, unless a fencing has failed, when it reports that the running node is on.",
+       "Correct the device's address or plug.")
+REASON(gateway_is_unsteady, "gateway interval",
+       "The gateway {gateway} answers only some of the probes that this node sends every {interval} ms. Without the other node, "
+       "this node may stop its groups or be unable to take over",
+       "The gateway must answer each probe before the next one is sent. Many routers limit the rate of pings, and ARP or "
+       "neighbour discovery can replace pings only within a subnet of this node.",
+       "Use a router in this node's subnet, raise the router's rate limit, or use a longer permit.")
 REASON(fencing_gains_nothing, "peer",
        "This node does not fence {peer}, because this node could not take over any group even if {peer} were fenced",
        "This node has no group that should be online, and cannot take one over. The node is paused, or its copies of the data are "
@@ -55,7 +82,7 @@ REASON(fence_agent_may_not_cut_power, "",
        "devices are the third vote, only a power cut proves that the other node has stopped.",
        "Use a device that cuts the power. If the other node is certainly off, run 'clusterctl fence confirm NODE'.")
 REASON(gateway_is_silent, "gateway",
-       "The gateway {gateway} does not answer this node's pings, so this node cannot run without the other node",
+       "The gateway {gateway} does not answer this node's probes, so this node cannot run without the other node",
        "The gateway is the third vote of this pair. A node that reaches neither the gateway nor the other node stops all its "
        "resources.",
        "Check the address in <quorum>, the route to that address, and that the router answers pings.")

@@ -69,7 +69,7 @@ Lack describe_difference(Setting const& here, std::string const& there, std::str
 
 bool has_shared_data(GroupSpec const& group) {
     return std::any_of(group.resources.begin(), group.resources.end(),
-                       [](ResourceSpec const& r) { return descriptor_of(r).holds_shared_data; });
+                       [](ResourceSpec const& r) { return r.traits.holds_shared_data(); });
 }
 
 void add_differences_of(Readiness& standby, Readiness const& owner, Spec const& spec, Decision const& decision) {

@@ -4,10 +4,12 @@
 // (resources/commands/fence_device.hpp). When to fence is the core's to decide: core/membership/fencing.hpp.
 #pragma once
 
+#include "clusterd/core/membership/fence_evidence.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/status.hpp"
 #include "clusterd/adapters/hosts/hosts.hpp"
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/programs/worker/votes/distrusted_devices.hpp"
 #include "clusterd/programs/worker/votes/unfencing.hpp"
 
 #include <functional>
@@ -25,11 +27,12 @@ public:
         std::function<void(event::ResourceChanged)> refused;  // a start that was held back
         std::function<Status()> status;
     };
-    Fences(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks);
+    Fences(Loop& loop, Hosts& hosts, NodeIndex self, std::string run_dir, Callbacks callbacks);
 
     void configure(Spec const& spec);
     // While the timing changes, a permit of the peer may last longer than the configuration says.
     void set_peer_permit(Duration with_drift) { permit_ = with_drift; }
+    void heard(SignOfLife const& sign) { peer_life_ = sign; }
     void perform(effect::Fence const& e);
     bool holds_back(effect::ResourceAction const& e) { return unfencing_.holds_back(e); }  // until this node is unfenced
     void emergency_stop() { unfencing_.emergency_stop(); }
@@ -47,9 +50,17 @@ private:
         Loop::HandlePtr next;
         Loop::HandlePtr confirmation;  // one that waits for the end of the peer's permit
         Instant asked = long_ago;
+        OffReport off;
+        Loop::HandlePtr comparison;  // of `off` with the heartbeats
+        bool distrusted = false;
     };
     void look(std::string const& name);
     void report(Device& d, bool fenced);
+    void take_check(Device& d, event::ResourceChanged const& e);
+    void compare_check(Device& d);
+    void confirm_when_silent(Device& d);
+    void distrust(Device& d);
+    Reason problem_of(Device const& d) const;
 
     Loop& loop_;
     Hosts& hosts_;
@@ -57,6 +68,10 @@ private:
     Callbacks callbacks_;
     Unfencing unfencing_;
     Loop::HandlePtr unfencing_retry_;
+    DistrustedDevices distrusted_;
+    SignOfLife peer_life_;
+    std::string peer_name_;
+    Duration suspect_{0};
     Duration permit_{0};
     bool breaks_ties_ = false;  // The devices are the third vote.
     std::vector<std::string> order_;

@@ -9,8 +9,6 @@
 namespace clusterd {
 namespace {
 
-// A joined node needs no gateway, and pings only so that the status can warn.
-constexpr Duration joined_gateway_ping_interval = std::chrono::seconds(1);
 constexpr int most_claims_per_round = 4096;  // A flood must not hold up the loop.
 
 bool has_gateway_vote(Spec const& spec) {
@@ -19,10 +17,10 @@ bool has_gateway_vote(Spec const& spec) {
 
 }  // namespace
 
-// A callback of the pinger may lead here, so the sockets are replaced only in the next round.
+// A callback of the probe may lead here, so the sockets are replaced only in the next round.
 void GatewayWatch::configure(std::vector<AddressKeeper::Address> const& floating) {
     Spec const& spec = uses_.node.spec();
-    if (!has_gateway_vote(spec) && !pinger_) return;
+    if (!has_gateway_vote(spec) && !probe_) return;
     std::set<std::string> probed;
     for (GroupSpec const& group : spec.groups) {
         if (!fails_over_on_gateway(group)) continue;
@@ -32,6 +30,8 @@ void GatewayWatch::configure(std::vector<AddressKeeper::Address> const& floating
     addresses_.clear();
     for (AddressKeeper::Address const& address : floating)
         if (probed.contains(address.resource)) addresses_.push_back(address);
+    floating_.clear();
+    for (AddressKeeper::Address const& address : floating) floating_.insert(address.address.address);
     addresses_changed_ = true;
     round_.reset();
     schedule(Duration{0});
@@ -41,7 +41,10 @@ void GatewayWatch::after_step() {
     if (!has_gateway_vote(uses_.node.spec())) return;
     ResumeState const state = uses_.node.resume_state();
     bool const was_joined = std::exchange(joined_, state.role == Role::joined);
-    if (was_joined && !joined_) schedule(Duration{0});  // The permit now depends on the next ping.
+    if (was_joined && !joined_) {
+        parted_at_ = uses_.loop.now().mono;
+        schedule(Duration{0});  // The silence of the addresses counts from the first probe.
+    }
     // The first decision after a join leaves one owner. Until then, the other node may have announced the same addresses.
     bool const reunited = joined_ && id_of(uses_.node.decision()).term == state.joined_term;
     if (reunited && std::exchange(announced_in_, state.joined_term) != state.joined_term) uses_.keeper.healed();
@@ -55,26 +58,36 @@ void GatewayWatch::run_round() {
     finish_probes();
     if (std::exchange(addresses_changed_, false) || joined_) listeners_.clear();
     Spec const& spec = uses_.node.spec();
-    if (!has_gateway_vote(spec)) return pinger_.reset();
+    if (!has_gateway_vote(spec)) return probe_.reset();
     Instant const now = uses_.loop.now().mono;
-    if (!joined_ || now - pinged_at_ >= joined_gateway_ping_interval) ping(now);
+    probe_gateway(now);  // A joined node does so too, so that the status shows what would happen without the peer.
     if (!joined_) begin_probes(now);
-    schedule(joined_ ? joined_gateway_ping_interval : gateway_probe_interval(spec.timing));
+    schedule(gateway_probe_interval(spec.timing));
 }
 
-// The pinger accepts an answer only to its latest ping, so an answer always belongs to `pinged_at_`.
-void GatewayWatch::ping(Instant now) {
-    std::string const& gateway = uses_.node.spec().tiebreaker.gateway;
-    if (!pinger_ || gateway != pinged_address_) {
-        pinged_address_ = gateway;
-        pinger_ = std::make_unique<Pinger>(uses_.loop, "", std::vector{gateway}, 1,
-                                           [this] { uses_.queue.dispatch(event::GatewayAnswered{pinged_at_}); });
+void GatewayWatch::probe_gateway(Instant now) {
+    Spec const& spec = uses_.node.spec();
+    if (!probe_ || spec.tiebreaker.gateway != gateway_) {
+        gateway_ = spec.tiebreaker.gateway;
+        probe_ = std::make_unique<GatewayProbe>(uses_.loop, gateway_,
+                                                [this](Instant sent) { uses_.queue.dispatch(event::GatewayAnswered{sent}); });
     }
-    pinged_at_ = now;
-    pinger_->assume(false);  // It reports only an answer that ends a silence.
-    pinger_->ping();
-    if (!pinger_->able() && !std::exchange(told_unable_, true))
-        uses_.recorder.record(Severity::error, EventKind::start_warning, reasons::gateway_cannot_be_pinged(pinger_->why_unable()));
+    probe_->begin({now, spec.timing, path_to_gateway(), joined_ ? forever : parted_at_});
+    if (!probe_->pinger().able() && !std::exchange(told_unable_, true))
+        uses_.recorder.record(Severity::error, EventKind::start_warning,
+                              reasons::gateway_cannot_be_pinged(probe_->pinger().why_unable()));
+}
+
+// A request from a floating address would announce that address.
+std::optional<RouterSolicitor::Path> GatewayWatch::path_to_gateway() const {
+    auto const gateway = parse_address(gateway_);
+    if (!gateway) return std::nullopt;
+    for (net::AddressOnLink const& own : uses_.interfaces.addresses()) {
+        if (!in_subnet(*gateway, {own.address, own.prefix}) || floating_.contains(own.address)) continue;
+        auto const interface = uses_.interfaces.find(own.link);
+        if (interface && interface->carrier && interface->resolves) return RouterSolicitor::Path{*interface, own.address, *gateway};
+    }
+    return std::nullopt;
 }
 
 bool GatewayWatch::peer_may_run(std::string const& group) const {

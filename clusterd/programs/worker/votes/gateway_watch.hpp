@@ -1,17 +1,18 @@
-// With <quorum gateway=...>, this pings the gateway, and asks who has the addresses of the groups that the peer may be running.
+// With <quorum gateway=...>, this probes the gateway, and asks who has the addresses of the groups that the peer may be running.
 // It reports both to the core. Without a gateway in the active configuration it does nothing.
 #pragma once
 
 #include "clusterd/adapters/gate/keeper.hpp"
 #include "clusterd/adapters/link/interfaces.hpp"
-#include "clusterd/adapters/link/pinger.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/event_queue.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
+#include "clusterd/programs/worker/votes/gateway_probe.hpp"
 
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,7 +39,8 @@ private:
 
     void schedule(Duration delay);
     void run_round();
-    void ping(Instant now);
+    void probe_gateway(Instant now);
+    std::optional<RouterSolicitor::Path> path_to_gateway() const;
     void begin_probes(Instant now);
     void finish_probes();
     bool peer_may_run(std::string const& group) const;
@@ -50,9 +52,10 @@ private:
     bool addresses_changed_ = false;
     bool joined_ = false;
     Term announced_in_ = 0;
-    std::string pinged_address_;
-    std::unique_ptr<Pinger> pinger_;
-    Instant pinged_at_ = long_ago;
+    Instant parted_at_;
+    std::set<IpAddress> floating_;
+    std::string gateway_;
+    std::unique_ptr<GatewayProbe> probe_;
     bool told_unable_ = false;
     std::map<Place, std::unique_ptr<net::Listener>> listeners_;
     std::optional<event::AddressesProbed> round_;  // The round under way, with the groups that nobody has answered for yet.

@@ -1,0 +1,17 @@
+// How well a node that has lost its peer can serve clients. This only ever lengthens a wait (protocol.md, "Who goes first").
+#pragma once
+
+#include "clusterd/core/node/network_states.hpp"
+#include "clusterd/core/node/node_view.hpp"
+
+namespace clusterd {
+
+enum class ServingAbility : std::uint8_t {
+    fit,
+    impaired,  // The node can serve less than its peer could when it last reported.
+    cut_off,   // In addition, no client reaches the node.
+};
+
+ServingAbility serving_ability(NodeView const& node, NetworkStates const& networks);
+
+}  // namespace clusterd
