@@ -254,7 +254,7 @@ void Worker::create_resource_parts(WorkerStart const& start) {
     hosts_->identify(self_, start.node.incarnation);
     hooks_ = std::make_unique<GroupHooks>(loop_, node_, *hosts_, recorder_, options_.run_dir);
     fences_ = std::make_unique<Fences>(
-        loop_, *hosts_, self_, options_.run_dir,
+        loop_, *hosts_, self_, options_.state_dir,
         Fences::Callbacks{
             .done = [this](event::FenceDone done) { queue_.dispatch(std::move(done)); },
             .note = [this](Severity severity, Reason const& why) { recorder_.record(severity, EventKind::fence_device, why); },

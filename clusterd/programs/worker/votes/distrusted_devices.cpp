@@ -15,7 +15,7 @@ namespace clusterd {
 std::string DistrustedDevices::path_of(ResourceSpec const& device) const {
     std::string attributes;
     for (auto const& [name, value] : device.attributes) attributes += fmt::format("{}={}\n", name, value);
-    return fmt::format("{}/distrusted-{}-{:04x}", run_dir_, device.name, std::hash<std::string>{}(attributes) & 0xffffU);
+    return fmt::format("{}/distrusted-{}-{:04x}", state_dir_, device.name, std::hash<std::string>{}(attributes) & 0xffffU);
 }
 
 bool DistrustedDevices::contains(ResourceSpec const& device) const {

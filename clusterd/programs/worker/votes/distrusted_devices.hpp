@@ -1,4 +1,4 @@
-// The fence devices that have reported a running peer as off. Each has a file in the run directory, because a worker that starts
+// The fence devices that have reported a running peer as off. Each has a file in the state directory, because a worker that starts
 // after the peer was lost could not find that out again. A device whose attributes have changed is another device.
 #pragma once
 
@@ -11,7 +11,7 @@ namespace clusterd {
 
 class DistrustedDevices {
 public:
-    explicit DistrustedDevices(std::string run_dir) : run_dir_(std::move(run_dir)) {}
+    explicit DistrustedDevices(std::string state_dir) : state_dir_(std::move(state_dir)) {}
 
     bool contains(ResourceSpec const& device) const;
     void set(ResourceSpec const& device, bool distrusted) const;
@@ -19,7 +19,7 @@ public:
 private:
     std::string path_of(ResourceSpec const& device) const;
 
-    std::string run_dir_;
+    std::string state_dir_;
 };
 
 }  // namespace clusterd

@@ -22,12 +22,12 @@ ResourceSpec survived_fencing(ResourceSpec device) {
 }
 }  // namespace
 
-Fences::Fences(Loop& loop, Hosts& hosts, NodeIndex self, std::string run_dir, Callbacks callbacks)
+Fences::Fences(Loop& loop, Hosts& hosts, NodeIndex self, std::string state_dir, Callbacks callbacks)
     : loop_(loop), hosts_(hosts), self_(self), callbacks_(std::move(callbacks)),
       unfencing_(self, {[this](effect::ResourceAction const& e) { hosts_.perform(e); }, callbacks_.refused,
                         callbacks_.note, callbacks_.status,
                         [this] { unfencing_retry_ = loop_.at(loop_.now().mono + unfencing_retry, [this] { unfencing_.retry(); }); }}),
-      distrusted_(std::move(run_dir)) {}
+      distrusted_(std::move(state_dir)) {}
 
 void Fences::configure(Spec const& spec) {
     std::map<std::string, Device> before = std::exchange(devices_, {});

@@ -27,7 +27,7 @@ public:
         std::function<void(event::ResourceChanged)> refused;  // a start that was held back
         std::function<Status()> status;
     };
-    Fences(Loop& loop, Hosts& hosts, NodeIndex self, std::string run_dir, Callbacks callbacks);
+    Fences(Loop& loop, Hosts& hosts, NodeIndex self, std::string state_dir, Callbacks callbacks);
 
     void configure(Spec const& spec);
     // While the timing changes, a permit of the peer may last longer than the configuration says.
