@@ -1,4 +1,5 @@
 """What an administrator, or the distribution's unit, does with each kind of server without clusterd."""
+import glob
 import os
 import shlex
 import signal
@@ -39,6 +40,14 @@ class ByHand:
     def empty(self, node):
         run(["find", node.data_disk.path(self.folder), "-mindepth", "1", "-delete"])
         run(["sync", "--file-system", node.data_disk.path()])
+
+    def remove_old_copies(self, node):
+        """clusterd never deletes the data that it has set aside, and the disk is small. Returns the number of copies."""
+        data = node.data_disk.path(self.folder)
+        old = glob.glob(f"{data}.clusterd/replaced-[0-9]*") + glob.glob(f"{data}/.clusterd/replaced-[0-9]*")
+        if old:
+            run(["rm", "-rf", *old])
+        return len(old)
 
     def back_up(self, node):
         run(["rm", "-rf", f"{node.directory}/backup"])

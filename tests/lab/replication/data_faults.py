@@ -140,7 +140,7 @@ class DataFault(Fault):
             return "copy-unknown" in self._questions()
         self.pair.wait("the status to ask which copy is right", asks)
         acks = list(self.pair.writer.acks())
-        self.pair.give_up(self.pair.promised_keys() - backup.keys)
+        self.pair.give_up(self.pair.promised_keys() - backup.keys, restored)
         self.pair.wait("the choice to be accepted", lambda: self._use(self.victim) or True)
         self.pair.settle()
         stored = self.pair.stored_keys()
@@ -172,6 +172,8 @@ class DataFault(Fault):
         if self._answered("discards") and not self.changed and not self._answered("losses_accepted"):
             raise Violation("a copy was preserved, although only clusterd has written to it")
         self.pair.compare_copies()
+        for node in self.pair.nodes:
+            self.pair.counts["old_copies_removed"] += self.by_hand.remove_old_copies(node)
 
 
 DATA_FAULTS = ("restore", "start_by_hand", "reboot_with_unit", "emptied_disk", "during_rebuild")

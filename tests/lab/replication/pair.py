@@ -27,6 +27,7 @@ class Pair:
 
     def __init__(self, run, adapter, *, start=True, write_interval_s=0.05):
         self.run, self.lab, self.adapter = run, run.lab, adapter
+        self._restored = 0
         self.nodes = list(self.lab.nodes.values())
         self.counts = collections.Counter()
         self.writer = None
@@ -229,8 +230,9 @@ class Pair:
         self.copy_command(node, verb)
         self.counts["losses_accepted"] += 1
 
-    def give_up(self, keys):
-        """The operator has restored a backup that lacks these writes."""
+    def give_up(self, keys, restored):
+        """The operator has restored a backup that lacks these writes, at the time `restored` (boot_ms)."""
+        self._restored = restored
         self._gone.update(keys)
         self.counts["given_up_by_restore"] += len(keys)
 
@@ -266,6 +268,8 @@ class Pair:
             return acks, self.ask(lambda connection: (self.adapter.write(connection, -round(boot_ms())),
                                                       set(self.adapter.keys(connection)))[1])
         acks, stored = self.wait("the primary to list its keys", read)  # The write proves that a primary answers.
+        # The kernel can deliver the old server's last answer after the restore, when the address has returned.
+        self._gone.update(ack.key for ack in acks if ack.began < self._restored < ack.ended and ack.key not in stored)
         missing = [ack for ack in acks if ack.key not in stored and ack.key not in self._gone]
         lost = [ack for ack in missing if ack.confirmed]
         self._gone.update(ack.key for ack in missing)
