@@ -351,7 +351,7 @@ TEST_F(Store, OnlyADamagedDecisionLeadsToTheAdviceToEmptyTheDirectory) {
         write_bytes(file(name), 0, store::encode_decision_file(bytes));
         for (char const* const terms_file : {"terms.0", "terms.1"}) write_bytes(file(terms_file), 0, store::encode_commit(commit));
     };
-    auto const is_a_newer_format = AllOf(HasSubstr(name), HasSubstr("format 99"), Not(HasSubstr("empty")));
+    auto const is_a_newer_format = AllOf(HasSubstr(name), HasSubstr("format 99"), Not(HasSubstr("move the contents")));
 
     write_bytes(file(name), 8, "\x63");  // The format of the file.
     EXPECT_THAT(open_error(), is_a_newer_format);
@@ -363,7 +363,7 @@ TEST_F(Store, OnlyADamagedDecisionLeadsToTheAdviceToEmptyTheDirectory) {
 
     bytes[0] ^= 1;
     store_as_decision(bytes);
-    EXPECT_THAT(open_error(), AllOf(HasSubstr(name), HasSubstr("If the disk is healthy, empty ")));
+    EXPECT_THAT(open_error(), AllOf(HasSubstr(name), HasSubstr("the other node is running, move the contents of ")));
 }
 
 TEST_F(Store, ACreationThatWasCutShortIsDoneAgain) {
