@@ -115,7 +115,10 @@ void Membership::on_read(Now now, event::DiskReadDone const& done, Effects& out)
     if (done.id != read_id_) return;
     read_id_ = 0;
     if (disk_.shows_older_contents(done)) {
+        bool const is_news = disk_.went_back_at() == forever;
         disk_.note_older_contents(now);
+        // Joined nodes accept the contents in a moment, so the status alone would hide a disk that loses writes.
+        if (is_news) out.push_back(effect::RecordEvent{Severity::warning, {}, {}, "third vote: " + disk_.error()});
         next_read_ = now.mono + around.timing.suspect;
         return advance(now, out);
     }

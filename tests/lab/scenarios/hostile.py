@@ -226,8 +226,8 @@ def disk_of_another_cluster(run):
 
 @scenario(disk="file")
 def disk_rolled_back(run):
-    """The quorum disk is set back to an old copy (a snapshot of its storage): with a healthy link nothing goes offline, both nodes say so and
-    what to do, and doing it helps. A decision that the old copy doesn't know is not lost."""
+    """The quorum disk is set back to an old copy (a snapshot of its storage): with a healthy link nothing goes offline, and the joined nodes
+    use the disk again by themselves. A decision that the old copy doesn't know is not lost."""
     run.start_both()
     image = disk_image(run)
     with run.watching() as probe:
@@ -240,15 +240,16 @@ def disk_rolled_back(run):
         wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta))
         with open(image + ".old", "rb") as old, open(image, "r+b") as file:
             file.write(old.read())
+        wait_for("an event", lambda: "gone back to an older state" in run.alpha.ctl("events").stdout)
+        probe.hold(3, run.beta.runs_nothing)  # each node reads the disk once a second
         for node in (run.alpha, run.beta):
-            complains(run, node, "The disk lost a write or was restored", "systemctl reload clusterd")
-            run.expect(run.view(node)["quorum"]["state"] == "failed", f"{node.name} trusts a disk that was set back")
-        probe.hold(1, run.beta.runs_nothing)
-        for node in (run.alpha, run.beta):
-            node.reload()
             wait_for(f"{node.name}'s quorum disk to be well", lambda: run.view(node)["quorum"]["state"] in ("ok", "slow"))
             paused = {each["name"]: each["paused"] for each in run.view(node)["nodes"]}
             run.expect(paused["beta"], f"{node.name} forgot that beta is paused")
+        run.lab.cut()
+        wait_for("the disk to vote again", lambda: run.permit(run.alpha) == "alone" and run.permit(run.beta) == "none")
+        run.lab.heal()
+        wait_for("both to be joined", lambda: "joined" == run.permit(run.alpha) == run.permit(run.beta))
         run.judge(probe, lost=0, only_by="alpha")
     run.alpha.ctl("resume", "beta", check=True)
 

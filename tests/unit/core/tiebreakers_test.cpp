@@ -418,6 +418,21 @@ TEST_F(GatewayVote, ARebootDuringAOneWayCutLeavesOneOwner) {
     }
 }
 
+TEST_F(GatewayVote, ARebootedStandbyTakesNothingFromADeafOwner) {
+    start();
+    drop_frames_from(second_node);
+    switch_off(second_node);
+    run(5 * one_second);
+    switch_on(second_node);
+    run(30 * one_second);
+    EXPECT_TRUE(runs(first_node, "web-ip"));
+    DecisionPtr const decision = pair->machine(second_node).node->decision();
+    ASSERT_TRUE(decision);
+    EXPECT_EQ(decision->groups.at("web").owner, first_node);
+    run(10 * one_second);
+    EXPECT_EQ(pair->machine(second_node).node->decision()->id, decision->id) << "the group is taken and given back";
+}
+
 TEST_F(GatewayVote, AnOwnerGivesWayToADeafStandbyOfTheOlderVersion) {
     start();
     pair->conditions.old_heartbeats = true;
