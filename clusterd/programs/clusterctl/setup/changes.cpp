@@ -71,7 +71,7 @@ void erase_quorum_disk(std::string const& path, DiskHeader const& made) {
     auto const header = decode_disk_header(block.view());
     if (!header || header->disk != made.disk) return;
     constexpr std::uint64_t step = 1U << 20U;
-    std::uint64_t const end = made.geometry.total();
+    std::uint64_t const end = made.geometry.scratch(NodeIndex::b) + disk_block;
     for (std::uint64_t offset = 0; offset < end; offset += step)
         value_or_stop(disk->write(offset, BlockBuffer(static_cast<std::size_t>(std::min(step, end - offset)))));
 }
