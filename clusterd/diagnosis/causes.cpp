@@ -183,6 +183,9 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "A check of a group fails on the node that does not run the group. The group still moves there if its node is lost.",
      "Fix the service that the check tests. If the service runs only together with the group, put the check into the service's "
      "resource instead."},
+    {Cause::machines_differ, "machines-differ", Severity::warning, "the standby differs from the owner",
+     "The two machines differ in a way that would break a takeover, or would change what clients get after a takeover.",
+     "Run 'clusterctl compare'. Remove the difference, or acknowledge the difference if it is intended."},
     {Cause::gateway_unsteady, "gateway-unsteady", Severity::warning, "the gateway answers only some probes",
      "The gateway is the third vote, and does not answer often enough for this node to run without the other node.",
      "Use a router in this node's subnet, raise the router's rate limit, or use a longer permit."},

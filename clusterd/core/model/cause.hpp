@@ -73,6 +73,7 @@ enum class Cause : std::uint8_t {
     address_gate,
     standby_not_ready,
     standby_check_failing,
+    machines_differ,
     gateway_unsteady,
     quorum_slow,
     quorum_setup,
