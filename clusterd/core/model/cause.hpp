@@ -40,6 +40,7 @@ enum class Cause : std::uint8_t {
     decision_blocked,
     peer_not_storing,
     // Groups and resources.
+    mirror_not_started,
     outdated_replica,
     foreign_server,
     copy_unknown,
