@@ -182,6 +182,12 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::standby_not_ready, "standby-not-ready", Severity::warning, "a takeover could fail",
      "A readiness check failed: something that a group needs is missing on the standby node.",
      "After fixing the problem, check again: clusterctl check-standby"},
+    {Cause::start_failed, "start-failed", Severity::warning, "a resource did not start on the standby",
+     "The last start of a resource on a node failed, and no start or trial has succeeded on that node since then.",
+     "Fix the cause. Then move the group to that node, or run 'clusterctl check-standby --trial'."},
+    {Cause::next_start_at_risk, "next-start-at-risk", Severity::warning, "clusterd would not come back after a reboot",
+     "clusterd is running on a node, but something that its next start needs is missing or has changed.",
+     "Fix the cause before you restart, reload or upgrade clusterd on that node."},
     {Cause::standby_check_failing, "standby-check-failing", Severity::warning, "a check of a group is failing on the standby",
      "A check of a group fails on the node that does not run the group. The group still moves there if its node is lost.",
      "Fix the service that the check tests. If the service runs only together with the group, put the check into the service's "
@@ -231,6 +237,9 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "Within the last hour, a shared filesystem was mounted on the wrong node, or a resource that was active on the wrong node "
      "could not be removed.",
      "Find out what started the resource, such as a line in /etc/fstab, and remove that cause."},
+    {Cause::program_replaced, "program-replaced", Severity::warning, "a server needs a restart",
+     "A resource is still running a program whose file was replaced or deleted, usually by a package upgrade.",
+     "Restart the resource, or move its group."},
     {Cause::restart_needed, "restart-needed", Severity::warning, "clusterd needs a restart to finish the upgrade",
      "A node was upgraded in place and still uses the resource drivers of version 0.1.0.",
      "Restart clusterd on the upgraded node. The node's groups move to the other node first."},
