@@ -26,9 +26,17 @@ struct AlertSpec {
     bool operator==(AlertSpec const&) const = default;
 };
 
+// A difference between the machines that status does not report.
+struct ExpectedDifference {
+    std::string in;
+    std::string values = {};  // A checksum of both nodes' values. If it is empty, all values are expected.
+    bool operator==(ExpectedDifference const&) const = default;
+};
+
 struct Telling {
     MetricsSpec metrics;
     std::vector<AlertSpec> alerts;
+    std::vector<ExpectedDifference> expected = {};
     bool operator==(Telling const&) const = default;
 };
 

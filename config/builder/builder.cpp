@@ -65,6 +65,7 @@ Spec SpecBuilder::build(Element const& root) {
                     {"fence", [&](Element const& e) { fence(e); }},
                     {"metrics", [&](Element const& e) { metrics(e); }},
                     {"alert", [&](Element const& e) { alert(e); }},
+                    {"expected-difference", [&](Element const& e) { expected_difference(e); }},
                     {"timing", [&](Element const& e) { timing(e); }},
                     {"network", [&](Element const& e) { network(e); }},
                     {"group", [&](Element const& e) { group(e); }}});

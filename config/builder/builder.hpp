@@ -39,6 +39,7 @@ private:
     void fence(Element const& e);
     void metrics(Element const& e);
     void alert(Element const& e);
+    void expected_difference(Element const& e);
     void timing(Element const& element);
     void network(Element const& element);
     void group(Element const& element);

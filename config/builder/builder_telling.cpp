@@ -11,6 +11,12 @@ constexpr std::size_t most_alerts = 16;
 
 }  // namespace
 
+void SpecBuilder::expected_difference(Element const& e) {
+    ElementAttributes const given(e, {&element("expected-difference").attributes}, problems_);
+    children(e, {});
+    telling_.expected.push_back({given.text("in"), given.text("values")});
+}
+
 void SpecBuilder::metrics(Element const& e) {
     if (!once(e, metrics_line_)) return;
     ElementAttributes const given(e, {&element("metrics").attributes}, problems_);

@@ -104,6 +104,7 @@ struct Row {
 void add_telling(std::vector<Row>& rows, Telling const& was, Telling const& is) {
     auto const where = [](MetricsSpec const& m) { return m.port == 0 ? std::string("local socket only") : fmt::format("{} port {}", m.address, m.port); };
     if (was.metrics != is.metrics) rows.push_back({'~', "metrics", fmt::format("{} -> {}", where(was.metrics), where(is.metrics))});
+    if (was.expected != is.expected) rows.push_back({'~', "expected-difference", "the acknowledged differences change"});
     if (was.alerts != is.alerts) rows.push_back({'~', "alert", "the alert settings change"});
 }
 
