@@ -188,6 +188,10 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::next_start_at_risk, "next-start-at-risk", Severity::warning, "clusterd would not come back after a reboot",
      "clusterd is running on a node, but something that its next start needs is missing or has changed.",
      "Fix the cause before you restart, reload or upgrade clusterd on that node."},
+    {Cause::trial_failed, "trial-failed", Severity::warning, "a trial start failed on the standby",
+     "The standby tried to start a service in a sandbox, and the start or a health check failed. A takeover would still be "
+     "attempted, and would probably fail in the same way.",
+     "Fix the cause on the standby. The trial is repeated automatically, or at once with: clusterctl check-standby --trial"},
     {Cause::standby_check_failing, "standby-check-failing", Severity::warning, "a check of a group is failing on the standby",
      "A check of a group fails on the node that does not run the group. The group still moves there if its node is lost.",
      "Fix the service that the check tests. If the service runs only together with the group, put the check into the service's "

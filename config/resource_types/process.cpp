@@ -1,5 +1,6 @@
 // The descriptor of the resource type <process>.
 #include "config/common_attributes.hpp"
+#include "config/resource_types/trial_attribute.hpp"
 #include "config/types.hpp"
 
 namespace clusterd {
@@ -35,6 +36,7 @@ TypeInfo process_type() {
          .default_value = "started"},
         warm_attribute(),
         runs_attribute(),
+        trial_attribute(),
     };
     return {
         .name = "process",

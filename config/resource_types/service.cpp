@@ -1,5 +1,6 @@
 // The descriptor of the resource type <service>.
 #include "config/common_attributes.hpp"
+#include "config/resource_types/trial_attribute.hpp"
 #include "config/types.hpp"
 #include "config/validation.hpp"
 
@@ -26,6 +27,7 @@ TypeInfo service_type() {
          .choices = {"TERM", "INT", "QUIT", "HUP", "USR1", "USR2", "WINCH", "KILL"}},
         warm_attribute(),
         runs_attribute(),
+        trial_attribute(),
     };
     return {
         .name = "service",

@@ -75,6 +75,7 @@ enum class Cause : std::uint8_t {
     standby_not_ready,
     start_failed,
     next_start_at_risk,
+    trial_failed,
     standby_check_failing,
     machines_differ,
     gateway_unsteady,

@@ -20,12 +20,13 @@ void compare_what_is_fixed(Spec const& was, Spec const& is, ConfigChange& change
 }
 
 // The driver of a virtual server applies changes of the real servers while it stays online (config/resource_types/virtual_servers.hpp).
-bool differ_only_in_real_servers(AttributeMap const& was, AttributeMap const& is) {
-    auto const without_real_servers = [](AttributeMap::Map attributes) {
-        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server "); });
+// The attribute `trial` concerns only the standby.
+bool differ_only_in_live_parts(AttributeMap const& was, AttributeMap const& is) {
+    auto const without_live_parts = [](AttributeMap::Map attributes) {
+        std::erase_if(attributes, [](auto const& attribute) { return attribute.first.starts_with("real-server ") || attribute.first == "trial"; });
         return attributes;
     };
-    return was == is || without_real_servers(was) == without_real_servers(is);
+    return was == is || without_live_parts(was) == without_live_parts(is);
 }
 
 // The resource is in both configurations, and has to be stopped and started again.
@@ -37,7 +38,7 @@ bool is_replaced(Found const& old, Found const& next, Spec const& was, Spec cons
 
 // What it depends on belongs to how it was started: it must not be online without what it needs.
 bool goes_on_as(ResourceSpec const& was, ResourceSpec const& is) {
-    return was.type == is.type && differ_only_in_real_servers(was.attributes, is.attributes) && was.depends == is.depends && was.isolate == is.isolate;
+    return was.type == is.type && differ_only_in_live_parts(was.attributes, is.attributes) && was.depends == is.depends && was.isolate == is.isolate;
 }
 
 bool loses_its_link(ResourceSpec const& resource, Spec const& was, Spec const& is) {
