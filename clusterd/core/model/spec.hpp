@@ -233,6 +233,7 @@ struct GroupSpec {
     std::vector<GroupCheckSpec> checks = {};
     std::vector<HookSpec> hooks = {};
     std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
+    bool client_check = true;     // The nodes test whether clients could reach the group. The results move nothing.
     bool operator==(GroupSpec const&) const = default;
 };
 
