@@ -28,7 +28,7 @@ constexpr auto fact_flags = std::to_array<std::pair<std::string_view, bool Statu
     {"disk_checked", &StatusFacts::disk_checked},
     {"disk_has_history", &StatusFacts::disk_has_history},
 });
-constexpr auto disk_fault_names = std::to_array<std::string_view>({"other", "unreachable", "bad-slot", "no-vote"});
+constexpr auto disk_fault_names = std::to_array<std::string_view>({"other", "unreachable", "bad-slot", "no-vote", "refused"});
 
 }  // namespace
 

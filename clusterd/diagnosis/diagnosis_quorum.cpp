@@ -79,6 +79,7 @@ std::string advice_for_failed_disk(Findings const& found) {
         case DiskFault::no_vote:
             if (!found.facts.disk_has_history) return "Check that both nodes are up and can read the quorum disk or witness.";
             return "Check the path. If the disk is lost, run this command while both nodes are up: clusterctl quorum replace";
+        case DiskFault::refused:
         case DiskFault::other:
             break;
     }

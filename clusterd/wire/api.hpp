@@ -19,6 +19,7 @@ struct EventRecord {
     std::string kind = "note";  // a name of event_kinds.hpp, or one that a newer clusterd wrote
     std::string evidence = {};  // what was known when it was decided; may be empty
     std::string code = {};      // the name of its reason (core/model/reason.hpp); may be empty
+    EventLinks links = {};
     bool operator==(EventRecord const&) const = default;
 };
 
@@ -72,6 +73,7 @@ std::vector<TimingRule> timing_rules(TimingInfo const& info);
 
 std::string_view spell(Verb verb);
 std::string_view spell(Outcome outcome);
+std::string_view spell(MoveOutcome outcome);
 std::string_view spell(Severity severity);
 std::optional<Verb> parse_verb(std::string_view text);
 

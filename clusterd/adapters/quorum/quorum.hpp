@@ -20,6 +20,7 @@ struct QuorumHealth {
     std::optional<Duration> in_flight;      // how long the request under way has been waiting
     DiskFault fault = DiskFault::other;     // Why the state is `failed`.
     bool only_writes_fail = false;
+    ReasonCode code = {};  // The reason that `message` was made from, if it has one.
 };
 
 class QuorumDisk {

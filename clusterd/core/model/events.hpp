@@ -53,6 +53,15 @@ struct Phase {
     bool operator==(Phase const&) const = default;
 };
 
+enum class MoveOutcome : std::uint8_t {
+    unknown,      // A version before 0.3.0 made the record.
+    completed,    // Everything that should run came online on the target.
+    waiting,      // A precondition is missing on the target. A record with the final outcome will replace this one.
+    failed,       // A resource did not start on the target.
+    cancelled,    // The group stayed where it was.
+    interrupted,  // The group moved on before it was online, or the recording node did not see the end.
+};
+
 struct FailoverRecord {
     std::string id;  // given by the shell
     std::string group;
@@ -61,7 +70,29 @@ struct FailoverRecord {
     std::int64_t start_wall_ms = 0;
     std::vector<Phase> phases;
     std::int64_t client_ms = -1;  // so long a client had no answer; -1: not measured (the shell does, afterwards)
+    MoveOutcome outcome = MoveOutcome::unknown;
+    std::string problem = {};  // Why the outcome is not `completed`.
+    DecisionId decision = {};  // The decision that began the move.
+    bool may_have_succeeded() const { return outcome <= MoveOutcome::completed; }
     bool operator==(FailoverRecord const&) const = default;
+};
+
+// What an event records so that `clusterctl why` can explain a group's state without guessing.
+struct EventLinks {
+    DecisionId decision = {};               // The decision that the event announces, or else the decision that was in force.
+    std::string cause = {};                 // Set if the event starts, stops or moves resources.
+    std::string placed_on = {};             // Set if the decision assigns the event's group to this node.
+    std::vector<std::string> affects = {};  // The groups of an event that has a cause but no single group. Empty: all on its node.
+    std::vector<std::string> led_by = {};   // The ids of the events that led to this one. The shell finds them from the Grounds.
+    bool operator==(EventLinks const&) const = default;
+};
+
+// The facts that a placement rests on.
+struct Grounds {
+    enum class Kind : std::uint8_t { none, command, resource, checks, node };
+    Kind kind = Kind::none;
+    std::string node = {}, resource = {};
+    int count = 1;  // How many failures or checks the decision counted.
 };
 
 enum class Severity : std::uint8_t { info, warning, error, critical };
@@ -192,6 +223,8 @@ struct RecordEvent {
     EventKind kind = EventKind::note;
     std::string evidence = {};
     ReasonCode code = {};  // The reason that `message` was made from (record_of).
+    EventLinks links = {};
+    Grounds grounds = {};
 };
 struct RecordFailover { FailoverRecord record; bool mine = true; };   // mine: give it an id; else it came from the peer with one
 struct Fence { std::uint64_t id = 0; std::string device; Duration timeout{}; };  // switch the peer off, and make sure; then FenceDone

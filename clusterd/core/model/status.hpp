@@ -53,6 +53,7 @@ struct ResourceStatus {
     std::optional<ResourceReport> on_standby;  // Of a resource that runs on both nodes, if the other node reports.
     std::vector<std::int64_t> restarts_until;  // wall clock, ms: until when each restart in the window counts, the oldest first
     bool held_offline = false;                 // An operator has taken it offline, or a resource that it depends on.
+    std::string last_failure = {};             // The reason for the newest restart in the window.
 };
 struct GroupCheckStatus {
     std::string label, type;
@@ -113,6 +114,7 @@ enum class DiskFault : std::uint8_t {
     unreachable,  // It cannot be opened or read, or it does not respond.
     bad_slot,     // A slot fails authentication: it was written with another key, or it is damaged.
     no_vote,      // It works, but it is not the disk that the cluster decided on.
+    refused,      // A witness responds, but one side does not accept the other's certificate or credentials.
 };
 // The evidence that the diagnosis needs in addition to the tables.
 struct StatusFacts {

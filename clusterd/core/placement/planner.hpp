@@ -42,6 +42,8 @@ struct PlannedEvent {
     std::string evidence = {};  // what the rule looked at, with its counters
     bool for_obstacle = false;
     ReasonCode code = {};  // The reason that `text` was made from.
+    EventLinks links = {};
+    Grounds grounds = {};
 };
 
 struct Plan {

@@ -14,7 +14,7 @@ REASON(quorum_init_has_data, "path content command",
        "existing content.",
        "Check the path. Add --force only if you are sure that the content is no longer needed.")
 REASON(quorum_init_repeated, "path content",
-       "{path} contains {content}, so nothing was written. A quorum disk is initialised only once, not on each node. Your next "
+       "{path} contains {content}, so nothing was written. A third vote is initialised only once, not on each node. Your next "
        "step is to start clusterd on both nodes. Use --force only if 'clusterctl status' advises it, because a running cluster "
        "would lose its third vote",
        "The disk is already the quorum disk of a cluster with the same name, and that cluster may be using the disk.",
@@ -38,6 +38,28 @@ REASON(witness_client_unusable, "cause",
        "{cause}",
        "This node cannot send requests to the witness. Either libcurl cannot be used, or a file named in <quorum> cannot be used.",
        "Install libcurl, or correct the file that the message names.")
+REASON(witness_certificate_untrusted, "url cause",
+       "{url} responds, but this node does not accept the server's certificate ({cause})",
+       "The server's certificate was replaced, has expired, or does not contain the address in the URL. A reinstalled witness "
+       "also has a new certificate.",
+       "If the server has a new certificate authority, put its certificate into the 'ca-file' of <quorum> on both nodes. "
+       "Otherwise check the certificate's names and dates, and this node's clock.")
+REASON(witness_access_denied, "url cause",
+       "{url} responds, but access is denied ({cause})",
+       "The server does not accept this node's credentials. They were changed or removed, or the server was reinstalled.",
+       "Check the attributes 'header-file', 'certificate-file' and 's3-key-file' in <quorum>, and see the server's log. Signed "
+       "requests also need a correct clock on this node.")
+REASON(etcd_gateway_certificate, "url cause",
+       "{url} responds, but etcd rejects its own server certificate as a client certificate ({cause})",
+       "clusterd uses etcd's JSON gateway, which logs in to etcd with the server's certificate. etcdctl does not use the gateway.",
+       "Give each member a --cert-file that allows both serverAuth and clientAuth, and that its --trusted-ca-file accepts. "
+       "etcd's JSON gateway needs this, although etcdctl does not.")
+REASON(etcd_users_enabled, "url cause",
+       "{url} responds, but has user authentication enabled, and its JSON gateway does not accept this node's certificate as a "
+       "login ({cause})",
+       "With user authentication, etcd's JSON gateway refuses a client certificate that has a common name, and needs a password "
+       "otherwise. etcdctl does not use the gateway.",
+       "clusterd cannot log in as an etcd user. Use an etcd that is protected only by client certificates, or another third vote.")
 
 // The heartbeat links and the networks.
 

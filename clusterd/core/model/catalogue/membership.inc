@@ -93,7 +93,7 @@ REASON(peer_decided_during_pause, "",
 
 // Why decisions cannot be stored or committed.
 REASON(quorum_disk_not_read, "", "not read yet",
-       "This node has not yet finished reading the quorum disk for the first time.",
+       "This node has not yet finished reading the third vote for the first time.",
        "If the read does not finish, check the quorum disk or witness, and this node's connection to it.")
 REASON(state_directory_unwritable, "error",
        "the state directory can't be written: {error}. Until the directory is writable, this node cannot store the cluster state "

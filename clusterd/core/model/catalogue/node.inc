@@ -294,12 +294,12 @@ REASON(apply_too_large_for_confirm, "limit",
        "disk.",
        "Apply the configuration without --confirm.")
 REASON(quorum_change_needs_peer, "peer",
-       "changing the quorum disk needs both nodes, and {peer} is not joined",
+       "changing the third vote needs both nodes, and {peer} is not joined",
        "A new quorum disk gets its vote only after both nodes have accessed the disk.",
        "Start clusterd on the other node, and try again when that node has joined.")
 REASON(quorum_change_not_separate, "resources",
-       "this configuration changes the quorum disk and also takes {resources} offline. Apply the changes to the resources first, "
-       "and change the quorum disk in a separate step",
+       "this configuration changes the third vote and also takes {resources} offline. Apply the changes to the resources first, "
+       "and change the third vote in a separate step",
        "One configuration change cannot both replace the quorum disk and remove or replace resources.",
        "Apply the two changes one after the other.")
 REASON(apply_needs_maintenance_off, "resource group",

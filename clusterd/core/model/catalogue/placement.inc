@@ -149,6 +149,33 @@ REASON(maintenance_interrupted, "group cause",
        "Maintenance ends when the group has to leave its node, because the other node must be able to start the group.",
        "If you still need the maintenance, run `clusterctl maintenance on GROUP` after the group has moved.")
 
+// Why a move did not complete.
+
+REASON(move_start_failed, "resource node cause",
+       "{resource} did not start on {node}: {cause}",
+       "The group was assigned to the node, but one of its resources failed there.",
+       "Fix the cause on that node, then run `clusterctl reset GROUP`.")
+
+REASON(move_overtaken, "cause",
+       "the group moved again before it was online ({cause})",
+       "Another move or a takeover began before this move had finished.",
+       "Run `clusterctl failovers` to see the outcome of the next move.")
+
+REASON(move_not_observed, "node",
+       "contact with {node} was lost during the move",
+       "The node that recorded the move did not learn whether the group came online on the target.",
+       "Run `clusterctl why GROUP` to see where the group is now.")
+
+REASON(move_not_wanted, "",
+       "the group was taken offline or removed during the move",
+       "An operator's command ended the move before the group was online on the target.",
+       "No action is needed.")
+
+REASON(move_awaits_copy, "",
+       "the group waits until an operator chooses a copy of its data",
+       "The previous owner was stopped while it was not known which node has the right data.",
+       "Follow the advice of `clusterctl status`.")
+
 // The evidence that is recorded with a failover.
 
 REASON(failover_target_available, "node",

@@ -168,7 +168,7 @@ REASON(key_rotation_switched, "peer",
        "Both nodes have stored the new key. The old key is still accepted as long as a node or the quorum disk uses the old key.",
        "No action is needed.")
 REASON(key_rotation_complete, "", "key rotation is complete: this node no longer accepts the old key",
-       "Both nodes and the quorum disk use only the new key.",
+       "Both nodes and the third vote use only the new key.",
        "If you keep a backup of the key file, update the backup.")
 REASON(key_rotation_blocked, "error", "key rotation cannot continue: {error}",
        "This node cannot write its key file. The node keeps using its current keys, and tries again to write the file.",
