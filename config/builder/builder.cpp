@@ -85,6 +85,7 @@ Spec SpecBuilder::build(Element const& root) {
     check_both_nodes();
     check_possible();
     check_companions();
+    check_files();
     check_room();
     check_addresses();
     check_tiebreaker();
@@ -271,7 +272,8 @@ void SpecBuilder::group(Element const& e) {
     if (index == config_max_groups)
         problems_.error(e.GetLineNum(), given.what() + ": too many groups; the limit is " + std::to_string(config_max_groups));
     made.resources.reserve(std::min(count_child_elements(e), config_max_resources));
-    children(e, {{"health", [&](Element const& h) { group_check(h, made); }}, {"hook", [&](Element const& h) { hook(h, made); }}},
+    children(e, {{"health", [&](Element const& h) { group_check(h, made); }}, {"hook", [&](Element const& h) { hook(h, made); }},
+                 {"files", [&](Element const& f) { files(f, made); }}},
              [&](Element const& r) { resource(r, made); });
     if (given.text("order") == "listed") order_as_listed(made);
     if (e.FirstChildElement() == nullptr)

@@ -53,6 +53,8 @@ private:
     void check_companion(GroupSpec const& group, std::vector<GroupSpec const*> const& members);
     void share_possible_nodes(GroupSpec const& anchor);
     void restart(Element const& element, ResourceSpec& resource);
+    void files(Element const& source, GroupSpec& group);  // this and the next: builder_files.cpp
+    void check_files();
     void param(Element const& e, ResourceSpec& of);
     void real_server(Element const& source, ResourceSpec& of);  // in builder_real_servers.cpp
     void expand_addresses();                                    // this and the next: builder_addresses.cpp

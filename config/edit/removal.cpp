@@ -64,7 +64,7 @@ public:
         removed_.insert(name_);
         if (dependents_ == Dependents::remove) add_dependents(*group);
         auto const stays = [this](ElementText const& each) {
-            return is_resource_element(each) && !removed_.contains(element_name(each));
+            return is_resource_element(each) && each.tag != "files" && !removed_.contains(element_name(each));
         };
         if (element_name(*group) == name_ || std::ranges::none_of(group->children, stays))
             remove_group(*group);
@@ -120,6 +120,9 @@ private:
             Dependency const dependency = written_dependency(resource);
             if (removed_.contains(element_name(resource))) {
                 editor_.remove(resource);
+            } else if (resource.tag == "files" && removed_.contains(std::string(trim(resource.value("reload"))))) {
+                notes_.push_back(fmt::format("The files {} are still kept equal.", element_name(resource)));
+                editor_.change(*resource.attribute("reload"), "");
             } else if (std::ranges::any_of(names_in(dependency), [this](auto const& each) { return removed_.contains(each); })) {
                 references_.push_back(
                     fmt::format("the resource {} has depends=\"{}\"", element_name(resource), resource.value("depends")));

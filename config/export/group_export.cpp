@@ -45,6 +45,7 @@ public:
         for (GroupSpec const& group : spec_.groups) {
             if (!group.checks.empty()) note(group, "The checks of this group do not carry over.");
             if (!group.hooks.empty()) note(group, "The hooks do not carry over. Pacemaker's alert agents can replace them.");
+            if (!group.files.empty()) note(group, "Pacemaker does not copy files. csync2 can replace the <files> elements.");
             if (!anchors_.contains(group.name)) continue;
             add_placement(group);
             add_relations(group);

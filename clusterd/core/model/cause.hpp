@@ -74,6 +74,10 @@ enum class Cause : std::uint8_t {
     link_down,
     only_vote,
     group_held,
+    files_outdated,
+    files_failing,
+    files_rejected,
+    files_conflict,
     failover_limit,
     node_flapping,
     fence_device,
@@ -110,6 +114,7 @@ enum class Cause : std::uint8_t {
     other,
     // Information only.
     config_file_outdated,
+    files_separate,
     recent_failovers,
     resource_message,
 };

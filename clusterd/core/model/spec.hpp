@@ -206,6 +206,17 @@ struct HookSpec {
     bool operator==(HookSpec const&) const = default;
 };
 
+// A file or tree that is kept equal on both nodes. It is no resource, and the core ignores it (config/file_sets.hpp).
+struct FilesSpec {
+    std::string name = {};
+    std::string path = {};  // Absolute, without a final slash.
+    std::string validate = {};
+    std::string reload = {};  // A resource of the same group, or empty.
+    std::vector<std::string> exclude = {};
+    Line line = {};
+    bool operator==(FilesSpec const&) const = default;
+};
+
 // The groups that stay together, as places in Spec::groups (companions.hpp). They follow from `with`, so they are no difference.
 struct Companions {
     std::shared_ptr<std::vector<std::size_t> const> places;  // It is null for a group that is on its own.
@@ -232,6 +243,7 @@ struct GroupSpec {
     Companions companions = {};
     std::vector<GroupCheckSpec> checks = {};
     std::vector<HookSpec> hooks = {};
+    std::vector<FilesSpec> files = {};
     std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
     bool client_check = true;     // The nodes test whether clients could reach the group. The results move nothing.
     bool operator==(GroupSpec const&) const = default;

@@ -131,7 +131,7 @@ std::string children_of_element(std::string_view name) {
     std::string choices;
     if (name == "group") {
         for (TypeInfo const& type : resource_types()) choices += child_element(type.name);
-        choices += child_element("health") + child_element("hook");
+        choices += child_element("health") + child_element("hook") + child_element("files");
     }
     for (ElementInfo const& child : elements()) {
         if (name == "cluster" && child.parents == "<cluster>") choices += child_element(child.name);

@@ -119,7 +119,7 @@ TEST_F(Schema, HasTheAttributesOfEveryElement) {
 }
 
 TEST_F(Schema, HasTheAttributesOfEveryTypeAndTakesItInAGroup) {
-    std::map<std::string, std::string> in_group{{"health", "health"}, {"hook", "hook"}};
+    std::map<std::string, std::string> in_group{{"health", "health"}, {"hook", "hook"}, {"files", "files"}};
     for (TypeInfo const& info : resource_types()) {
         std::string base;
         auto const& type = *named_["xs:complexType"].at(std::string(info.name));

@@ -92,6 +92,7 @@ std::string differences(GroupSpec const& was, GroupSpec const& is, Spec const& s
     differing(all, "with", was.with, is.with);
     if (was.checks != is.checks) all.push_back("health checks");
     if (was.hooks != is.hooks) all.push_back("hooks");
+    if (was.files != is.files) all.push_back("files");
     differing(all, "follows-replica", was.follows_replica, is.follows_replica);
     return fmt::format("{}", fmt::join(all, "; "));
 }
