@@ -60,6 +60,14 @@ struct GroupCheckStatus {
     int weight = 0;
     std::array<std::optional<GroupCheckReport>, 2> nodes;  // It is absent for a node that does not report.
 };
+// The latest trial start of a resource on the standby.
+struct TrialStatus {
+    std::string resource = {};
+    std::string outcome = {};  // One of the words in wire/trial.hpp.
+    std::string message = {};
+    std::string node = {};
+    std::string at = {};  // RFC 3339
+};
 struct GroupStatus {
     std::string name;
     GroupState state = GroupState::unknown;
@@ -77,6 +85,7 @@ struct GroupStatus {
     bool failover_backoff = false;  // Failovers beyond failover_limit are delayed, not forbidden.
     std::string with = {};
     std::vector<GroupCheckStatus> checks = {};
+    std::vector<TrialStatus> trials = {};
 };
 struct QuorumStatus {
     std::string disk;
