@@ -64,7 +64,7 @@ CheckOutcome HttpAnswer::judge(HttpExpectation const& expected, long status) con
         return {Health::failed, fmt::format("status {}, but the {} doesn't contain \"{}\"", status,
                                             cut_ ? "body's first 256 KiB" : "body", one_line(expected.body, 100))};
     }
-    return {Health::ok, fmt::format("status {}", status)};
+    return {.result = Health::ok, .message = fmt::format("status {}", status), .http_status = static_cast<int>(status)};
 }
 
 }  // namespace clusterd

@@ -18,6 +18,7 @@ struct CheckOutcome {
     Health result = Health::unknown;
     std::string message;  // one line: what was seen, what was expected
     bool starting = false;  // of a failure: the server says that it is still loading or recovering its data
+    int http_status = 0;    // Of an http check that passed. It does not leave the process that ran the check.
 };
 
 struct ResourceReport {
