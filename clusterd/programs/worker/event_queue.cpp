@@ -27,6 +27,7 @@ void EventQueue::dispatch(Event event) {
     waiting_.push_back(std::move(event));
     if (state_ != State::idle) return;
     state_ = State::stepping;
+    end_delay_window_if_due();
     while (!waiting_.empty()) {
         Event const next = std::move(waiting_.front());
         waiting_.pop_front();
@@ -46,14 +47,20 @@ void EventQueue::arm_timer() {
 }
 
 void EventQueue::timer_fired(Instant due) {
-    Instant const now = loop_.now().mono;
     record_timer_delay(due);
     timer_due_ = forever;
-    if (now - delay_window_start_ < delay_window) return dispatch(event::Tick{});
+    dispatch(event::Tick{});
+}
+
+// Any event can end a window, because the peer's heartbeats may keep arriving just before the timer would fire.
+void EventQueue::end_delay_window_if_due() {
+    Instant const now = loop_.now().mono;
+    if (now - delay_window_start_ < delay_window) return;
     auto const worst = std::chrono::duration_cast<std::chrono::microseconds>(worst_delay_);
     delay_window_start_ = now;
     worst_delay_ = Duration{0};
-    dispatch(event::Measured{static_cast<std::uint32_t>(std::min<std::int64_t>(worst.count(), INT32_MAX))});
+    if (std::holds_alternative<event::Tick>(waiting_.back())) waiting_.pop_back();  // Every step handles the deadlines.
+    waiting_.emplace_back(event::Measured{static_cast<std::uint32_t>(std::min<std::int64_t>(worst.count(), INT32_MAX))});
 }
 
 void EventQueue::record_timer_delay(Instant due) {

@@ -29,6 +29,7 @@ private:
     enum class State { not_started, idle, stepping };
     void arm_timer();
     void timer_fired(Instant due);
+    void end_delay_window_if_due();
     void record_timer_delay(Instant due);
 
     Loop& loop_;

@@ -44,5 +44,30 @@ TEST_F(EventQueueTest, NoStepRunsBeforeTheStart) {
     EXPECT_THAT(trace, testing::ElementsAre("begin early", "end early", "begin tick", "end tick"));
 }
 
+// Its timers never fire, as when each heartbeat of the peer arrives just before the next deadline.
+struct LoopWithoutTimers : Loop {
+    HandlePtr on_readable(int, std::function<void()>) override { return {}; }
+    HandlePtr on_writable(int, std::function<void()>) override { return {}; }
+    HandlePtr at(Instant, std::function<void()>) override { return std::make_unique<Handle>(); }
+    void post(std::function<void()>) override {}
+    Now now() const override { return time; }
+    Now time;
+};
+
+TEST(SchedulingDelay, APauseIsReportedOnceAlthoughNoTimerFires) {
+    LoopWithoutTimers loop;
+    std::vector<std::uint32_t> delays;
+    auto const step = [&delays](Event const& event) {
+        if (auto const* measured = std::get_if<event::Measured>(&event)) delays.push_back(measured->scheduling_delay_us / 1000);
+    };
+    EventQueue queue(loop, {.step = step, .next_wakeup = [] { return forever; }, .timer_delayed = [](Duration) {}});
+    queue.start();
+    for (int const pause : {2900, 500, 500, 500, 500}) {
+        loop.time.mono = loop.time.mono + std::chrono::milliseconds(pause);
+        queue.dispatch(event::CommandAbandoned{"any"});
+    }
+    EXPECT_THAT(delays, testing::ElementsAre(0, 2000, 0));
+}
+
 }  // namespace
 }  // namespace clusterd
