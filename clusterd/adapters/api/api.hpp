@@ -6,6 +6,7 @@
 #pragma once
 
 #include "clusterd/adapters/api/access.hpp"
+#include "clusterd/adapters/api/duty_requests.hpp"
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/status.hpp"
@@ -17,6 +18,7 @@
 #include "clusterd/wire/quorum_look.hpp"
 #include "clusterd/wire/readiness.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -58,6 +60,10 @@ struct ApiBackend {
     // Switch that node off; or a person has made sure that it is. Only where it is lost.
     virtual Result<Done> fence(std::string const& node, bool confirmed, std::string const& user) = 0;
     virtual Result<Done> switch_on(std::string const& node, std::string const& user) = 0;
+    // The role that a request needs; nullopt if there is no such request.
+    virtual std::optional<api::Access> duty_needs(api::DutyAddress const&) { return std::nullopt; }
+    // `done` is called once, and is followed by event_recorded() unless it is called at once.
+    virtual void ask_duty(api::DutyAddress const&, std::string const& /*body*/, std::string const& /*user*/, std::function<void(Result<std::string>)> const& /*done*/) {}
 };
 
 struct ApiLimits {

@@ -94,6 +94,8 @@ std::span<Route const> Routes::all() {
         {post, "/v1/quorum/look", Access::all, &Routes::look_at_quorum_disk},
         {get, "/v1/quorum/force", Access::all, &Routes::force_preview},
         {post, "/v1/quorum/force", Access::all, &Routes::force},
+        {post, "/v1/requests/{id}", Access::look, &Routes::ask_duty},
+        {get, "/v1/answers/{id}", Access::look, &Routes::duty_answer},
     };
     return table;
 }
@@ -247,6 +249,26 @@ std::optional<Answer> Routes::force(Call const& call) {
     auto const done = backend_.force();
     if (!done) return wrong(409, done.failure());
     return Answer{200, message_json("message", "quorum is forced: this node now runs without the other node and without the third vote")};
+}
+
+std::optional<Answer> Routes::ask_duty(Call const& call) {
+    DutyAddress const to = duty_address(call.id);
+    auto const needed = backend_.duty_needs(to);
+    if (!needed) return wrong(404, "there is no request '" + call.id + "'");
+    if (call.caller.access < *needed) return refuse(to.duty + " " + to.verb, *needed, call.caller, call.now);
+    std::string const id = fresh_id();
+    auto const entry = duty_requests_.open(id, call.caller.access, call.now);
+    if (!entry) return wrong(503, "too many requests are in progress. Wait until some have finished");
+    backend_.ask_duty(to, call.request.body, call.caller.name, [entry](Result<std::string> result) { entry->answer = std::move(result); });
+    return Answer{202, accepted_json(id)};
+}
+
+std::optional<Answer> Routes::duty_answer(Call const& call) {
+    auto const entry = duty_requests_.find(call.id, call.caller.access, call.now);
+    if (!entry) return wrong(409, "the request '" + call.id + "' is not known: its answer was fetched, or clusterd has restarted");
+    if (!entry->answer) return call.at_last ? std::optional(Answer{202, accepted_json(call.id)}) : std::nullopt;
+    Result<std::string>& result = *entry->answer;
+    return result ? Answer{200, std::move(*result)} : wrong(409, result.failure());
 }
 
 }  // namespace clusterd::api

@@ -19,6 +19,7 @@
 //   POST   /v1/quorum/look?wait_ms= {path,...}        {nodes[]}: does each node read the disk, or witness, there?
 //   GET    /v1/quorum/force                           what it would go on with (text);   POST {node}: do it
 //   GET    /v1/key                                    {key,changing,waits_for}: the key's name;   POST /v1/key/rotate: a new one
+//   POST   /v1/requests/DUTY/VERB[/NODE] {...}        {id}: asks a duty of the worker;   GET /v1/answers/ID?wait_ms=: its answer, once, or 202
 // What each takes (looking, operating, root) stands in the table of routes.cpp; a refused one is recorded.
 // For a caller with read-only access, secrets are removed from configurations and from every JSON response (redaction.hpp).
 // Errors are {error}, with {code} if the reason has one: 400 not understood, 403 not allowed, 404 unknown, 405 method, 409 refused, 413 too large, 503 too many.
@@ -94,9 +95,12 @@ private:
     std::optional<Answer> look_at_quorum_disk(Call const& call);
     std::optional<Answer> force_preview(Call const& call);
     std::optional<Answer> force(Call const& call);
+    std::optional<Answer> ask_duty(Call const& call);
+    std::optional<Answer> duty_answer(Call const& call);
 
     ApiBackend& backend_;
     CommandLog& commands_;
+    DutyRequests duty_requests_;
     RefusalLog refusals_;
     Redaction redaction_;
 };

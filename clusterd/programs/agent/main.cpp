@@ -1,8 +1,10 @@
 // cluster-agent NAME: one agent host. Started by the guard only, with two sockets by environment: CLUSTERD_GUARD_FD to the guard,
 // CLUSTERD_WORKER_FD to the worker. What it does is in host.hpp.
 // cluster-agent --try TYPE NAME=VALUE...: one check by hand (try.hpp).
+// cluster-agent job NAME: a job of the worker (jobs/job_channel.hpp).
 #include "clusterd/platform/databases/postgres_library.hpp"
 #include "clusterd/programs/agent/host.hpp"
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/memory.hpp"
 #include "clusterd/programs/agent/try.hpp"
 #include "clusterd/platform/guard/client.hpp"
@@ -36,6 +38,7 @@ int main(int argc, char** argv) {
     clear_libpq_environment();
     if (std::string const mode = argc > 1 ? argv[1] : ""; mode == "--try" || mode == "--try-json")
         return try_agent({argv + 2, argv + argc}, mode == "--try-json");
+    if (argc == 3 && std::string_view(argv[1]) == "job") return run_job(argv[2]);
     int const guard_fd = fd_from("CLUSTERD_GUARD_FD"), worker_fd = fd_from("CLUSTERD_WORKER_FD");
     if (argc != 2 || guard_fd < 0 || worker_fd < 0) {
         fmt::print(stderr,

@@ -45,8 +45,13 @@ void EffectRunner::perform(effect::ResourceAction const& action) {
         uses_.clients.gone(action.resource);
         uses_.addresses.keeper().online(action.resource, false);
     }
+    if (!uses_.duties.holds_back(action, [this](effect::ResourceAction const& start) { pass_to_driver(start); }))
+        pass_to_driver(action);
+}
+
+void EffectRunner::pass_to_driver(effect::ResourceAction const& action) {
     if (uses_.fences.holds_back(action)) return;
-    if (is_address) return uses_.addresses.perform(action);
+    if (uses_.addresses.contains(action.resource)) return uses_.addresses.perform(action);
     uses_.hosts.perform(action);
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/adapters/link/link.hpp"
 #include "clusterd/adapters/link/replica.hpp"
 #include "clusterd/programs/worker/configuration/config_changes.hpp"
+#include "clusterd/programs/worker/duties/duties.hpp"
 #include "clusterd/programs/worker/history/client_watch.hpp"
 #include "clusterd/programs/worker/history/group_hooks.hpp"
 #include "clusterd/programs/worker/peer/network_watch.hpp"
@@ -39,6 +40,7 @@ public:
         QuorumAccess& quorum;
         ApiServer& api;
         GroupHooks& hooks;
+        Duties& duties;
     };
     explicit EffectRunner(Uses const& uses) : uses_(uses) {}
 
@@ -56,6 +58,7 @@ private:
     void perform(effect::DiskStoreDecision const& store);
     void perform(effect::DiskLoadDecisions const& load);
     void perform(effect::ResourceAction const& action);
+    void pass_to_driver(effect::ResourceAction const& action);
     void perform(effect::Checks const& checks) { uses_.hosts.perform(checks); }
     void perform(effect::Fence const& fence) { uses_.fences.perform(fence); }
     void perform(effect::RevertConfiguration const& rollback) { uses_.config_changes.roll_back(rollback); }

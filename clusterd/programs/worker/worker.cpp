@@ -7,6 +7,7 @@
 #include "clusterd/programs/worker/permit/memory.hpp"
 
 #include <cstdlib>
+#include <filesystem>
 
 namespace clusterd {
 namespace {
@@ -50,6 +51,7 @@ void Worker::step(Event const& event) {
     enforcement_->sealed_ports().follow(node_.decision(), std::get_if<event::CopyObserved>(&event));
     for (Effect const& effect : effects) {
         breathe();
+        duties_.before(effect);
         effects_->run(effect);
     }
     guard_state_->publish_stop_deadline();
@@ -58,6 +60,7 @@ void Worker::step(Event const& event) {
     hooks_->after_step(event);
     quorum_->after_step();
     live_links_->after_step();
+    duties_.after_step(node_.config(), node_.decision());
 }
 
 // Shows an event to the parts that follow it, before the core gets it.
@@ -78,6 +81,7 @@ void Worker::observe(Now now, Event const& event) {
     if (auto const* checked = std::get_if<event::HealthResult>(&event)) counts_.check(node_.spec(), *checked);
     if (auto const* cycle = std::get_if<event::CycleDone>(&event); cycle && cycle->ok)
         counts_.disk_cycles.add(now.mono - cycle->started);
+    duties_.see(event);
     observations_.see(now.mono, node_.spec().timing, event);
     if (observations_.take_disk_recovery())
         loop_.post([this] { standby_->look(); });  // Otherwise its warning would stay for a minute.
@@ -150,6 +154,7 @@ void Worker::on_stray_resource(std::string const& resource, std::string const& m
 
 void Worker::on_peer_connected() {
     versions_.peer_connected();
+    duties_.peer_connected();
     live_links_->peer_connected();
     addresses_->peer_connected();
     connections_.peer_connected();
@@ -179,6 +184,7 @@ void Worker::route_peer_messages() {
     for (auto const type : {PeerMessage::revisions_known, PeerMessage::revisions_more, PeerMessage::revision})
         peer_.on(type, [this](Line line) { revisions_.take(line.text); });
     peer_.on(PeerMessage::client_answer, [this](Line line) { recorder_.take_peer_client_answer(line.text); });
+    peer_.on(PeerMessage::duty, [this](Line line) { duties_.take(line.payload); });
     peer_.on(PeerMessage::event, [this](Line line) { recorder_.take_peer_event(line.text); });
 }
 
@@ -220,7 +226,9 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       revisions_(loop, node_, peer_),
       metrics_(loop, recorder_, {.snapshot = [this] { return report_->metrics_snapshot(); }, .text_ready = [this] { wake_api(); }}),
       config_changes_(node_.spec().nodes[at(self_)].name, {loop, node_, queue_, recorder_, config_reader_, versions_},
-                      [this](effect::CommandUpdate const& update) { api_->server().command_update(update); }) {
+                      [this](effect::CommandUpdate const& update) { api_->server().command_update(update); }),
+      jobs_(loop, std::filesystem::read_symlink("/proc/self/exe").replace_filename("cluster-agent")),
+      duties_(loop, self_, {node_.spec().nodes[0].name, node_.spec().nodes[1].name}, peer_) {
     create_resource_parts(start);
     create_enforcement(start.shared);
     addresses_ = std::make_unique<FloatingAddresses>(
@@ -276,7 +284,7 @@ void Worker::create_enforcement(guard::Shared* shared) {
         loop_, *guard_, shared, std::move(gate),
         Enforcement::Callbacks{.permit_to_hosts = [this](effect::Permit const& permit) { hosts_->perform(permit); },
                                .use_address_lifetimes = [this] { hosts_->no_gate(); },
-                               .cancel_waiting_starts = [this] { fences_->emergency_stop(); },
+                               .cancel_waiting_starts = [this] { fences_->emergency_stop(); duties_.cancel_starts(); },
                                .addresses_closed = 
                                    [this] {
                                        addresses_->keeper().nothing_online();
@@ -299,6 +307,7 @@ void Worker::create_peer_parts(WorkerStart const& start) {
     sync.down = [this](std::string const&) {
         if (key_change_) key_change_->peer_down();
         connections_.keeper().peer_lost();
+        duties_.peer_lost();
         queue_.dispatch(event::SyncDown{});
     };
     sync.message = [this](SyncMessage message) { queue_.dispatch(event::SyncReceived{std::move(message)}); };
@@ -347,11 +356,17 @@ void Worker::create_standby() {
         std::vector{options_.state_dir, options_.run_dir});
 }
 
+void Worker::create_duties() {
+    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *standby_, *key_change_, jobs_, [this] { return report_->status(); }};
+    for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
+}
+
 Result<Done> Worker::open(StartWarnings const& warnings) {
     for (Reason const& warning : warnings.of_node) recorder_.record(Severity::warning, EventKind::start_warning, warning);
     for (Reason const& warning : warnings.of_file) recorder_.record(Severity::warning, EventKind::start_warning, warning);
     config_file_ = std::make_unique<ConfigFileWatch>(loop_, options_.config);
     create_status_report(warnings.of_node);
+    create_duties();
     if (!enforcement_->address_refusal().empty()) return Error{enforcement_->address_refusal()};
     if (!addresses_->empty() && !resumed_)
         if (auto swept = addresses_->sweep(); !swept) return swept;
@@ -362,14 +377,14 @@ void Worker::create_status_report(std::vector<Reason> const& start_warnings) {
     StatusReport::Sources const sources{loop_,        node_,         *store_,       counts_,     recorder_,
                                         versions_,    observations_, metrics_,      *standby_,   *guard_state_,
                                         *hosts_,      *hooks_, *fences_,      *enforcement_, *addresses_, *config_file_,
-                                        *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_};
+                                        *heartbeats_, *replica_,     *networks_,    *quorum_,    *key_change_, duties_};
     report_ = std::make_unique<StatusReport>(self_, sources, start_warnings);
 }
 
 Result<Done> Worker::create_api_and_effects() {
     WorkerApi::Uses const for_api{loop_,           node_,           queue_,    recorder_, plans_,      revisions_,
                                   metrics_,        config_changes_, *standby_, *fences_,  *addresses_, heartbeats_->links(),
-                                  quorum_->next(), *key_change_,    *report_};
+                                  quorum_->next(), *key_change_,    *report_,  duties_};
     try {
         api_ = std::make_unique<WorkerApi>(self_, options_.run_dir + "/clusterd.sock", for_api);
     } catch (std::exception const& error) {
@@ -378,7 +393,7 @@ Result<Done> Worker::create_api_and_effects() {
     EffectRunner::Uses const for_effects{loop_,     node_,           *store_,     peer_,         queue_,
                                          recorder_, config_changes_, *guard_,     *guard_state_, *hosts_,
                                          *fences_,  *enforcement_,   *addresses_, *clients_,     heartbeats_->links(),
-                                         *replica_, *networks_,      *quorum_,    api_->server(), *hooks_};
+                                         *replica_, *networks_,      *quorum_,    api_->server(), *hooks_, duties_};
     effects_ = std::make_unique<EffectRunner>(for_effects);
     return Done{};
 }

@@ -51,6 +51,7 @@ private:
     void create_peer_parts(WorkerStart const& start);
     void create_quorum_and_keys(KeyRing const& keys);
     void create_standby();
+    void create_duties();
     void create_status_report(std::vector<Reason> const& start_warnings);
     Result<Done> create_api_and_effects();
     void route_peer_messages();
@@ -106,6 +107,8 @@ private:
     std::unique_ptr<NetworkWatch> networks_;
     std::unique_ptr<QuorumAccess> quorum_;
     std::unique_ptr<KeyChange> key_change_;
+    Jobs jobs_;
+    Duties duties_;
     std::unique_ptr<StatusReport> report_;
     std::unique_ptr<WorkerApi> api_;
     std::unique_ptr<EffectRunner> effects_;

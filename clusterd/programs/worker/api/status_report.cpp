@@ -70,6 +70,7 @@ Status StatusReport::status() const {
     status.fences = from_.fences.status();
     add_restart_expiry(now, status);
     add_node_warnings(now, status);
+    from_.duties.complete(status);
     return status;
 }
 
@@ -283,7 +284,7 @@ metrics::Snapshot StatusReport::metrics_snapshot() const {
                                .counts = from_.counts,
                                .lacks = {},
                                .hosts = {}};
-    Readinesses const ready = from_.standby.both();
+    Readinesses const ready = from_.duties.with_findings(from_.standby.both());
     std::size_t const peer = at(other(self_));
     if (ready.own) snapshot.lacks[at(self_)] = ready.own->lacks.size();
     if (ready.peer && is_member(snapshot.status.nodes[peer])) snapshot.lacks[peer] = ready.peer->lacks.size();

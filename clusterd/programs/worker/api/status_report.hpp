@@ -7,6 +7,7 @@
 #include "clusterd/programs/worker/api/metrics_service.hpp"
 #include "clusterd/programs/worker/api/observations.hpp"
 #include "clusterd/programs/worker/configuration/config_file_watch.hpp"
+#include "clusterd/programs/worker/duties/duties.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/programs/worker/history/group_hooks.hpp"
 #include "clusterd/programs/worker/peer/heartbeats.hpp"
@@ -48,6 +49,7 @@ public:
         NetworkWatch const& networks;
         QuorumAccess const& quorum;
         KeyChange const& key_change;
+        Duties const& duties;
     };
     StatusReport(NodeIndex self, Sources const& sources, std::vector<Reason> start_warnings);
 

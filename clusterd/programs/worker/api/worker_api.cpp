@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/api/worker_api.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/names.hpp"
 #include "clusterd/programs/worker/votes/fence_requests.hpp"
 #include "clusterd/programs/worker/votes/force.hpp"
 
@@ -67,6 +68,15 @@ Result<Done> WorkerApi::switch_on(std::string const& node, std::string const& us
     if (auto begun = uses_.fences.switch_on(node); !begun) return begun;
     uses_.recorder.record(Severity::info, EventKind::fence_device, reasons::fence_power_on_requested(user_for_record(user), node));
     return Done{};
+}
+
+void WorkerApi::ask_duty(api::DutyAddress const& to, std::string const& body, std::string const& user, DutyReply const& done) {
+    auto const node = to.node.empty() ? std::optional(self_) : find_node(uses_.node.spec(), to.node);
+    if (!node) return done(Error{"there is no node '" + to.node + "'. 'clusterctl status' lists the nodes"});
+    uses_.duties.ask(*node, {to.duty, to.verb, body, user}, api::longest_duty_request, [this, done](Result<std::string> result) {
+        done(std::move(result));
+        server_.event_recorded({});
+    });
 }
 
 }  // namespace clusterd

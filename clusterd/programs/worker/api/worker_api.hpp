@@ -29,6 +29,7 @@ public:
         NextDisk& next_disk;
         KeyChange& key_change;
         StatusReport const& report;
+        Duties& duties;
     };
     // Listens immediately. Throws std::runtime_error if the socket cannot be created.
     WorkerApi(NodeIndex self, std::string socket_path, Uses const& uses);
@@ -49,7 +50,7 @@ private:
     bool revisions_read() override { return uses_.revisions.revisions() != nullptr; }
     std::vector<ConfigRevision> revisions() override { return uses_.revisions.revisions()->all(); }
     std::optional<std::string> revision_xml(std::uint64_t revision) override { return uses_.revisions.revisions()->xml(revision); }
-    Readinesses readiness() override { return uses_.standby.both(); }
+    Readinesses readiness() override { return uses_.duties.with_findings(uses_.standby.both()); }
     void look_at_readiness() override { uses_.standby.look_on_both(); }
     QuorumVote quorum_vote() override;
     std::optional<std::vector<QuorumSeen>> look_at_quorum_disk(QuorumPlace const& place, bool first, bool last) override;
@@ -60,6 +61,8 @@ private:
     void refused(std::string const& message) override;
     Result<Done> fence(std::string const& node, bool confirmed, std::string const& user) override;
     Result<Done> switch_on(std::string const& node, std::string const& user) override;
+    std::optional<api::Access> duty_needs(api::DutyAddress const& to) override { return uses_.duties.needs(to.duty, to.verb); }
+    void ask_duty(api::DutyAddress const& to, std::string const& body, std::string const& user, DutyReply const& done) override;
 
     NodeIndex self_;
     Uses uses_;

@@ -32,6 +32,7 @@ enum class PeerMessage {
     revisions_known,  // See revisions.hpp.
     revisions_more,
     revision,
+    duty,   // See wire/duty_message.hpp.
     event,  // An entry of the event log as JSON. It has no keyword, so an unknown line also has this type.
 };
 

@@ -1,0 +1,11 @@
+// The list of jobs. Each is a function in its own file or folder.
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
+
+namespace clusterd {
+
+std::vector<JobEntry> all_jobs() {
+    std::vector<JobEntry> all;
+    return all;
+}
+
+}  // namespace clusterd

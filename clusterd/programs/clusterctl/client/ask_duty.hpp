@@ -1,0 +1,16 @@
+// Sends a request to a duty of the daemon (programs/worker/duties/duty.hpp), and waits up to ten minutes for the answer.
+#pragma once
+
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
+
+#include <string>
+
+namespace clusterd::tool {
+
+// `request` is "DUTY/VERB", and `body` is JSON. An empty `node` means the daemon's own node.
+// The status is 404 if the daemon is too old for the request, 403 if the caller lacks the role, and 409 for the duty's error.
+Reply try_duty(Daemon& daemon, std::string const& request, std::string const& body = "{}", std::string const& node = {});
+// Returns the answer's JSON, and throws Stop for every failure.
+std::string ask_duty(Daemon& daemon, std::string const& request, std::string const& body = "{}", std::string const& node = {});
+
+}  // namespace clusterd::tool

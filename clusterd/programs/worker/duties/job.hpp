@@ -1,0 +1,45 @@
+// Jobs: the child processes `cluster-agent job NAME`, which do a duty's slow work at normal priority. The worker and a job exchange
+// lines, usually of JSON. The other end is programs/agent/jobs/job_channel.hpp.
+//
+// A job needs no permit, so it must never start a resource where clients can reach it. It ends with the worker.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+#include "clusterd/platform/loop/loop.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+namespace clusterd {
+
+// Destroying it kills the job's process group without waiting, and no callback follows. A callback may destroy it.
+class Job {
+public:
+    struct Callbacks {
+        std::function<void(std::string const& line)> line;
+        std::function<void(std::string const& why)> ended;  // After the last line, or if the job could not be started.
+    };
+    virtual ~Job() = default;
+    // Never blocks. `line` contains no newline. A job that leaves 16 MiB unread, or sends a longer line, is ended.
+    virtual void send(std::string_view line) = 0;
+};
+
+class Jobs {
+public:
+    Jobs(Loop& loop, std::string program);
+    ~Jobs();
+
+    std::unique_ptr<Job> start(std::string const& name, Job::Callbacks callbacks);
+    // Sends one line and passes the job's first line to `done`. The job is then killed, as it is when `patience` ends.
+    std::unique_ptr<Job> run(std::string const& name, std::string_view line, Duration patience,
+                             std::function<void(Result<std::string>)> done);
+
+    struct Processes;
+
+private:
+    std::shared_ptr<Processes> processes_;
+};
+
+}  // namespace clusterd
