@@ -4,6 +4,7 @@
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/mail_spec.hpp"
 
 #include <string>
 #include <vector>
@@ -17,12 +18,13 @@ struct MetricsSpec {
     bool operator==(MetricsSpec const&) const = default;
 };
 
-// Whom a node tells of its own events: a command, or a URL; exactly one of the first three is given.
+// Whom a node tells of its own events: exactly one of the first three and `mail` is given.
 struct AlertSpec {
     std::string command, webhook, webhook_file;  // webhook_file: the URL stands in that file
     std::string header_file;                     // webhook: further headers, secrets among them
     Severity severity = Severity::warning;       // from this one on
     Duration timeout = std::chrono::seconds(10);
+    MailSpec mail = {};
     bool operator==(AlertSpec const&) const = default;
 };
 

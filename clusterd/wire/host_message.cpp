@@ -157,6 +157,8 @@ void body(Writer& w, Alert const& m) {
     w.u64(m.ticket), w.string(m.command), w.string(m.webhook), w.string(m.webhook_file), w.string(m.header_file), put(w, m.timeout);
     w.count(m.fields.size());
     for (auto const& [name, value] : m.fields) w.string(name), w.string(std::string_view(value).substr(0, max_text));
+    if (m.mail == MailSpec{}) return;
+    for (auto const* text : {&m.mail.to, &m.mail.from, &m.mail.server, &m.mail.user, &m.mail.password_file, &m.mail.ca_file}) w.string(*text);
 }
 void body(Writer& w, Hook const& m) {
     w.u64(m.ticket), w.string(m.user), put(w, m.timeout);
@@ -299,6 +301,9 @@ void read(Reader& r, Alert& m) {
         std::string name = r.string(max_name);
         m.fields.emplace_back(std::move(name), r.string(max_text));
     }
+    if (r.left() == 0) return;
+    for (auto* text : {&m.mail.to, &m.mail.from, &m.mail.server, &m.mail.user, &m.mail.password_file, &m.mail.ca_file}) *text = r.string(max_frame);
+    if (m.mail.to.empty()) r.fail("a mail without a recipient");
 }
 void read(Reader& r, Hook& m) {
     m.ticket = r.u64();

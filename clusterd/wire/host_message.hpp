@@ -5,6 +5,7 @@
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/model/mail_spec.hpp"
 #include "clusterd/core/model/result.hpp"
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/wire/readiness.hpp"
@@ -110,7 +111,8 @@ struct Alert {  // worker to host: tell of an event
     std::uint64_t ticket = 0;
     std::string command, webhook, webhook_file, header_file;  // of AlertSpec
     Duration timeout{};
-    std::vector<std::pair<std::string, std::string>> fields;  // id, time, cluster, node, kind, severity, group, resource, message
+    std::vector<std::pair<std::string, std::string>> fields;  // id, time, cluster, node, kind, severity, group, resource, message, code
+    MailSpec mail = {};  // written only if it is used, because an older host reads no more than the fields
 };
 struct Alerted {  // host to worker
     std::uint64_t ticket = 0;

@@ -1,5 +1,6 @@
 // See builder.hpp: the elements by which a cluster tells others how it is, <metrics> and <alert>.
 #include "config/builder/builder.hpp"
+#include "config/text/values.hpp"
 
 #include <algorithm>
 
@@ -8,6 +9,38 @@ namespace clusterd {
 namespace {
 
 constexpr std::size_t most_alerts = 16;
+
+bool has_only_letters_digits_and(std::string_view text, std::string_view signs) {
+    return !text.empty() && std::ranges::all_of(text, [signs](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || signs.find(c) != std::string_view::npos;
+    });
+}
+
+bool is_mail_address(std::string_view text) {
+    std::size_t const sign = text.find('@');
+    return sign != std::string_view::npos && text.size() < 255 && has_only_letters_digits_and(text.substr(0, sign), ".+-_'=/") &&
+           has_only_letters_digits_and(text.substr(sign + 1), ".-");
+}
+
+MailSpec mail_of(ElementAttributes const& given, Problems& problems) {
+    auto const object = [&](std::string const& name, std::string const& rule) { problems.error(given.line(name), given.what() + ": attribute '" + name + "' " + rule); };
+    if (!given.written("mail")) {
+        for (char const* const name : {"from", "smtp", "user", "password-file", "ca-file"})
+            if (given.written(name)) object(name, "applies only together with 'mail'");
+        return {};
+    }
+    MailSpec mail{given.text("mail"), given.text("from"), given.text("smtp"), given.text("user"), given.text("password-file"), given.text("ca-file")};
+    std::ranges::replace(mail.to, ',', ' ');
+    if (auto const to = split_blanks(mail.to); to.empty() || !std::ranges::all_of(to, is_mail_address))
+        object("mail", "must list plain addresses, such as \"ops@example.com root@localhost\"");
+    if (given.written("from") && !is_mail_address(mail.from)) object("from", "must be one plain address, such as \"clusterd@example.com\"");
+    bool const has_scheme = mail.server.starts_with("smtp://") || mail.server.starts_with("smtps://");
+    if (!has_scheme || !has_only_letters_digits_and(std::string_view(mail.server).substr(mail.server.find("//") + 2), ".-_:[]/"))
+        object("smtp", "must have the form smtp://HOST[:PORT] or smtps://HOST[:PORT]; a login belongs in 'user' and 'password-file'");
+    if (mail.user.empty() && !mail.password_file.empty()) object("password-file", "needs the attribute 'user'");
+    if (!mail.user.empty() && mail.password_file.empty()) object("user", "needs the attribute 'password-file'");
+    return mail;
+}
 
 }  // namespace
 
@@ -29,9 +62,9 @@ void SpecBuilder::alert(Element const& e) {
     ElementAttributes const given(e, {&element("alert").attributes}, problems_);
     children(e, {});
     auto const count = [&](auto const&... names) { return (int{given.written(names)} + ...); };
-    if (count("command", "webhook", "webhook-file") != 1)
-        problems_.error(e.GetLineNum(), given.what() + ": set exactly one of the attributes 'command', 'webhook' and 'webhook-file'");
-    if (given.written("header-file") && given.written("command"))
+    if (count("command", "webhook", "webhook-file", "mail") != 1)
+        problems_.error(e.GetLineNum(), given.what() + ": set exactly one of the attributes 'command', 'webhook', 'webhook-file' and 'mail'");
+    if (given.written("header-file") && count("command", "mail") > 0)
         problems_.error(given.line("header-file"), given.what() + ": attribute 'header-file' applies only to webhooks; a command can read secrets from its own files");
     if (telling_.alerts.size() == most_alerts) problems_.error(e.GetLineNum(), given.what() + ": too many alerts; the limit is " + std::to_string(most_alerts));
     auto const& severities = element("alert").attributes;
@@ -42,7 +75,8 @@ void SpecBuilder::alert(Element const& e) {
                             .webhook_file = given.text("webhook-file"),
                             .header_file = given.text("header-file"),
                             .severity = static_cast<Severity>(from - row->choices.begin()),
-                            .timeout = given.duration("timeout")});
+                            .timeout = given.duration("timeout"),
+                            .mail = mail_of(given, problems_)});
 }
 
 }  // namespace clusterd

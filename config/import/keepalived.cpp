@@ -33,7 +33,7 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
     {"preempt_delay", Level::note, "the group fails back as soon as its preferred node is ready, without this delay"},
     {"dont_track_primary", Level::differs, "a group always leaves a node on which the interface of an address has no carrier"},
     {"notification_email* smtp_* no_email_faults no_checker_emails", Level::note,
-     "clusterd sends no mail itself. To be notified, add an <alert> with a command or a webhook"},
+     "to get mail, add an <alert> with the attributes 'mail' and 'smtp'"},
     {"enable_snmp* enable_traps snmp_socket enable_dbus dbus_*", Level::note,
      "clusterd has no SNMP or D-Bus interface. Use <metrics> or the API for monitoring"},
     {"static_ipaddress static_routes static_rules", Level::differs,

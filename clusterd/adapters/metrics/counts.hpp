@@ -49,6 +49,11 @@ struct Counts {
     // How much later than `interval` after the one before it a heartbeat came. What was silent for longer than `lost` was a link that is back.
     void heartbeat(std::size_t link, Duration since_last, Duration interval, Duration lost);
     void check(Spec const& spec, event::HealthResult const& result);
+    // Counts a renewal that comes in the permit's last quarter.
+    void permit_set(Instant now, Instant end, Duration length) {
+        if (end > permit_end && permit_end > now && permit_end - now < length / 4) ++late_renewals;
+        permit_end = end;
+    }
     // What the configuration doesn't have any more.
     void forget_all_but(Spec const& spec);
 
@@ -60,6 +65,8 @@ struct Counts {
     std::vector<Histogram> heartbeats;                                         // by link
     Histogram scheduling{short_times};
     Histogram disk_cycles{short_times};
+    Instant permit_end = long_ago;
+    std::uint64_t late_renewals = 0;
     std::size_t peer_connections = 0;
     std::uint64_t alerts_sent = 0, alert_tries_failed = 0, alerts_lost = 0;
 };

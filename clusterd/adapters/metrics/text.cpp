@@ -113,6 +113,7 @@ void write_permit_and_disk(std::ostream& out, Snapshot const& s) {
     one(out, s, "clusterd_permit_seconds", seconds(s.permit));
     one(out, s, "clusterd_permit_remaining_seconds", seconds(is.permit_remaining_ms));
     if (is.worst_margin_ms >= 0) one(out, s, "clusterd_permit_worst_margin_seconds", seconds(is.worst_margin_ms));
+    one(out, s, "clusterd_permit_late_renewals_total", s.counts.late_renewals);
     one(out, s, "clusterd_scheduling_delay_seconds", s.counts.scheduling);
     one(out, s, "clusterd_peer_client_connections", static_cast<double>(s.counts.peer_connections));
     disk.state({}, "state", is.quorum.state, {QuorumState::ok, QuorumState::slow, QuorumState::failed, QuorumState::uninitialised, QuorumState::none});
@@ -254,6 +255,7 @@ std::vector<Family> const& families() {
         {"clusterd_permit_seconds", Kind::gauge, "node", "The configured length of the permit."},
         {"clusterd_permit_remaining_seconds", Kind::gauge, "node", "The time until this node's permit to run resources expires. The permit is renewed continuously."},
         {"clusterd_permit_worst_margin_seconds", Kind::gauge, "node", "The shortest time that was left on the permit to run resources when the permit was renewed, since clusterd started."},
+        {"clusterd_permit_late_renewals_total", Kind::counter, "node", "The number of times that the permit was renewed in its last quarter."},
         {"clusterd_scheduling_delay_seconds", Kind::histogram, "node", "How late clusterd's event loop handled timers."},
         {"clusterd_peer_client_connections", Kind::gauge, "node", "The number of client connections to the other node's virtual IP addresses that this node would reset after a takeover."},
         {"clusterd_quorum_disk_state", Kind::gauge, "node, state", "1 for the quorum disk's current state as seen from this node, and 0 for the other states."},

@@ -315,7 +315,7 @@ private:
         d.drained_from.reset();
         d.cause = encode_cause(cause);
         auto const taken_over = let_go || view_.peer_reported_stop ? reasons::stopped_group_taken_over : reasons::group_taken_over;
-        because(Severity::warning, g, taken_over(name(from), name(self)), EventKind::takeover);
+        because(Severity::error, g, taken_over(name(from), name(self)), EventKind::takeover);
     }
 
     void tell_old_copy(GroupSpec const& g, GroupDecision const& seen, std::string const& mirror) {

@@ -51,6 +51,7 @@ void Worker::step(Event const& event) {
     enforcement_->sealed_ports().follow(node_.decision(), std::get_if<event::CopyObserved>(&event));
     for (Effect const& effect : effects) {
         breathe();
+        if (auto const* permit = std::get_if<effect::Permit>(&effect)) counts_.permit_set(now.mono, permit->end, node_.timing().permit);
         duties_.before(effect);
         effects_->run(effect);
     }
@@ -357,7 +358,7 @@ void Worker::create_standby() {
 }
 
 void Worker::create_duties() {
-    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *standby_, *key_change_, jobs_, [this] { return report_->status(); }};
+    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); }};
     for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
 }
 

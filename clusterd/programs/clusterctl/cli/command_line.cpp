@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/importing/import_verb.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/commands/export_verb.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
@@ -178,6 +179,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_rehearse(verbs, options, chosen);
     add_standby(verbs, options, chosen);
     add_metrics(verbs, options, chosen);
+    add_alert(verbs, options, chosen);
     add_drill(verbs, options, chosen);
     add_fence(verbs, options, chosen);
     add_quorum(verbs, options, chosen);

@@ -1,10 +1,12 @@
 // The list of duties. Each is made by a function in its own folder.
+#include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
 
 namespace clusterd {
 
 std::vector<DutyEntry> all_duties() {
     std::vector<DutyEntry> all;
+    all.push_back({"alerts", make_alerts_duty});
     return all;
 }
 

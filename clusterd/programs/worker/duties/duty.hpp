@@ -21,6 +21,7 @@
 namespace clusterd {
 
 class EventRecorder;
+class GuardClient;
 class Hosts;
 class KeyChange;
 class Node;
@@ -72,6 +73,7 @@ struct DutyContext {
     WorkerOptions const& options;
     EventRecorder& recorder;
     Hosts& hosts;
+    GuardClient& guard;
     Standby& standby;
     KeyChange const& keys;
     Jobs& jobs;

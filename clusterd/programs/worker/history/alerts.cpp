@@ -2,6 +2,7 @@
 #include "clusterd/programs/worker/history/alerts.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -21,6 +22,7 @@ constexpr int told_after = 3;                        // failures: a moment's tro
 // Without what may be a secret in a URL: its path.
 std::string name_of(AlertSpec const& spec) {
     if (!spec.command.empty()) return "the command " + spec.command;
+    if (!spec.mail.to.empty()) return "the mail server " + spec.mail.server + " for " + spec.mail.to;
     if (spec.webhook.empty()) return "the webhook in " + spec.webhook_file;
     std::size_t const host = spec.webhook.find("://") + 3;
     return "the webhook " + spec.webhook.substr(0, spec.webhook.find_first_of("/?#", host));
@@ -45,24 +47,44 @@ void Alerts::configure(std::string const& cluster, std::vector<AlertSpec> const&
     receivers_ = std::move(now);
 }
 
-void Alerts::tell(EventRecord const& e) {
+Alerts::Waiting Alerts::waiting_for(EventRecord const& e) const {
+    return {{{"id", e.id},
+             {"time", rfc3339(e.time_ms)},
+             {"cluster", cluster_},
+             {"node", e.node},
+             {"kind", e.kind},
+             {"severity", e.severity},
+             {"group", e.group},
+             {"resource", e.resource},
+             {"message", e.message},
+             {"code", e.code}},
+            loop_.now().mono};
+}
+
+void Alerts::test(EventRecord const& e, std::function<void(AlertTest const&)> done) {
+    auto const result = std::make_shared<AlertTest>(AlertTest{e.node});
+    if (receivers_.empty()) return done(*result);
+    for (auto const& r : receivers_) {
+        Waiting alert = waiting_for(e);
+        alert.tested = [result, done, name = name_of(r->spec), all = receivers_.size()](std::string const& error) {
+            result->deliveries.push_back({name, error});
+            if (result->deliveries.size() == all) done(*result);
+        };
+        r->waiting.insert(r->waiting.begin() + (r->ticket != 0 ? 1 : 0), std::move(alert));
+        if (r->ticket == 0) next(*r);
+    }
+}
+
+void Alerts::tell(EventRecord const& e, Severity audience) {
     if (e.kind == info_of(alerts_fail).name) return;
     for (auto const& r : receivers_) {
-        if (severity_of(e.severity) < r->spec.severity) continue;
-        if (r->waiting.size() == most_waiting) {
+        if (std::max(severity_of(e.severity), audience) < r->spec.severity) continue;
+        if (r->failures > 0 && e.code == cause_info(Cause::alerts_failing).code) continue;
+        if (r->waiting.size() >= most_waiting) {
             r->waiting.erase(r->waiting.begin() + (r->ticket != 0 ? 1 : 0));
             ++counts_.alerts_lost;
         }
-        r->waiting.push_back({{{"id", e.id},
-                               {"time", rfc3339(e.time_ms)},
-                               {"cluster", cluster_},
-                               {"node", e.node},
-                               {"kind", e.kind},
-                               {"severity", e.severity},
-                               {"group", e.group},
-                               {"resource", e.resource},
-                               {"message", e.message}},
-                              loop_.now().mono});
+        r->waiting.push_back(waiting_for(e));
         if (r->ticket == 0 && !r->timer) next(*r);
     }
 }
@@ -80,7 +102,7 @@ void Alerts::next(Receiver& r) {
         callbacks_.hangs(r.ticket);
         failed(r, fmt::format("it did not finish within {} s", (r.spec.timeout + grace) / std::chrono::seconds(1)));
     });
-    callbacks_.send({r.ticket, r.spec.command, r.spec.webhook, r.spec.webhook_file, r.spec.header_file, r.spec.timeout, r.waiting.front().fields});
+    callbacks_.send({r.ticket, r.spec.command, r.spec.webhook, r.spec.webhook_file, r.spec.header_file, r.spec.timeout, r.waiting.front().fields, r.spec.mail});
 }
 
 void Alerts::answered(std::uint64_t ticket, std::string const& error) {
@@ -89,6 +111,7 @@ void Alerts::answered(std::uint64_t ticket, std::string const& error) {
     Receiver& r = **it;
     if (!error.empty()) return failed(r, error);
     ++counts_.alerts_sent;
+    if (r.waiting.front().tested) r.waiting.front().tested({});
     r.waiting.pop_front();
     r.ticket = 0;
     r.failures = 0;
@@ -101,6 +124,10 @@ void Alerts::failed(Receiver& r, std::string const& error) {
     ++counts_.alert_tries_failed;
     r.ticket = 0;
     r.error = error;
+    std::erase_if(r.waiting, [&error](Waiting const& alert) {
+        if (alert.tested) alert.tested(error);
+        return alert.tested != nullptr;
+    });
     Duration const pause = std::min<Duration>(std::chrono::seconds(1) * (1 << std::min(r.failures, 6)), longest_pause);
     r.timer = loop_.at(loop_.now().mono + pause, [this, &r] { next(r); });
     if (++r.failures < told_after || std::exchange(r.told, true)) return;

@@ -10,6 +10,7 @@
 
 #include "clusterd/adapters/metrics/counts.hpp"
 #include "clusterd/platform/loop/loop.hpp"
+#include "clusterd/wire/alert_deliveries.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/host_message.hpp"
 #include "config/telling.hpp"
@@ -32,7 +33,9 @@ public:
     Alerts(Loop& loop, metrics::Counts& counts, Callbacks callbacks) : loop_(loop), counts_(counts), callbacks_(std::move(callbacks)) {}
 
     void configure(std::string const& cluster, std::vector<AlertSpec> const& wanted);  // what waits for one that stays goes on waiting
-    void tell(EventRecord const& event);
+    void tell(EventRecord const& event, Severity audience = Severity::info);  // to those who want the higher of the two severities
+    // Each receiver gets it next, and only once. `done` is called when all have answered or failed.
+    void test(EventRecord const& event, std::function<void(AlertTest const&)> done);
     void answered(std::uint64_t ticket, std::string const& error);  // empty: it got through
     std::vector<std::string> warnings() const;
 
@@ -40,6 +43,7 @@ private:
     struct Waiting {
         std::vector<std::pair<std::string, std::string>> fields;
         Instant since;
+        std::function<void(std::string const& error)> tested = {};
     };
     struct Receiver {
         AlertSpec spec;
@@ -50,6 +54,7 @@ private:
         bool told = false;            // that it fails
         std::string error;
     };
+    Waiting waiting_for(EventRecord const& e) const;
     void next(Receiver& r);
     void failed(Receiver& r, std::string const& error);
 

@@ -33,11 +33,24 @@ EventRecorder::EventRecorder(Loop& loop, std::string node, WorkerOptions const& 
                .note = [this](Severity severity, Reason const& reason) { record(severity, alerts_fail, reason); }}) {}
 
 void EventRecorder::record(effect::RecordEvent const& event) {
-    EventRecord const recorded = history_.add(loop_.now(), event);
+    alerts_.tell(keep_and_share(event, {}));
+}
+
+void EventRecorder::record_problem(effect::RecordEvent const& event, std::string const& code, Severity audience) {
+    alerts_.tell(keep_and_share(event, code), audience);
+}
+
+void EventRecorder::test_alerts(std::string const& user, std::function<void(AlertTest const&)> done) {
+    std::string const message = "this is a test alert from " + node_ + ", requested by " + user;
+    alerts_.test(keep_and_share({Severity::info, "", "", message, test_alert}, {}), std::move(done));
+}
+
+EventRecord EventRecorder::keep_and_share(effect::RecordEvent const& event, std::string const& code) {
+    EventRecord recorded = history_.add(loop_.now(), event, code);
     counts_.recorded(event.kind);
-    alerts_.tell(recorded);
     callbacks_.recorded(recorded);
     if (peer_.connected()) peer_.send(PeerMessage::event, event_json(recorded));
+    return recorded;
 }
 
 std::optional<FailoverRecord> EventRecorder::record(effect::RecordFailover const& failover) {

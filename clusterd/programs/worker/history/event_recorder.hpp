@@ -30,6 +30,9 @@ public:
     // Returns the record with its id, or nothing if the peer has sent it before.
     std::optional<FailoverRecord> record(effect::RecordFailover const& failover);
     void record(ClientAnswer const& answer);
+    // `code` is the finding's. The receivers that ask for `audience` or less are alerted, whatever the event's own severity.
+    void record_problem(effect::RecordEvent const& event, std::string const& code, Severity audience);
+    void test_alerts(std::string const& user, std::function<void(AlertTest const&)> done);
 
     void take_peer_event(std::string const& json);
     void take_peer_client_answer(std::string const& line);
@@ -41,6 +44,8 @@ public:
     Alerts const& alerts() const { return alerts_; }
 
 private:
+    EventRecord keep_and_share(effect::RecordEvent const& event, std::string const& code);
+
     Loop& loop_;
     std::string node_;
     metrics::Counts& counts_;

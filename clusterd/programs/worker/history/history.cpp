@@ -47,9 +47,9 @@ std::uint64_t History::number_of(std::string const& id) const {
     return n;
 }
 
-EventRecord History::add(Now now, effect::RecordEvent const& e) {
+EventRecord History::add(Now now, effect::RecordEvent const& e, std::string const& code) {
     EventRecord r{node_ + "-" + std::to_string(++last_event_), now.wall_ms, node_, std::string(spell(e.severity)), e.group, e.resource, e.message,
-                  std::string(info_of(e.kind).name), e.evidence, reason_name(e.code)};
+                  std::string(info_of(e.kind).name), e.evidence, code.empty() ? reason_name(e.code) : code};
     log_.write(r);
     keep(r);
     return r;

@@ -21,7 +21,7 @@ class History {
 public:
     History(std::string node, std::string const& state_dir, StateStore& store, Log log);
 
-    EventRecord add(Now now, effect::RecordEvent const& e);
+    EventRecord add(Now now, effect::RecordEvent const& e, std::string const& code = {});  // `code` replaces the reason's
     FailoverRecord add(FailoverRecord record);
     // From the peer: false where it is known already.
     bool take(EventRecord const& event);

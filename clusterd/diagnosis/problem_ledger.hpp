@@ -1,0 +1,57 @@
+// Turns successive diagnoses into the beginnings and ends of problems, so that everything that status shows has its events.
+#pragma once
+
+#include "clusterd/diagnosis/diagnosis.hpp"
+
+#include <compare>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <vector>
+
+namespace clusterd {
+
+// Messages contain times and counts, so they cannot identify a problem.
+struct ProblemKey {
+    std::string code, group, resource;
+    auto operator<=>(ProblemKey const&) const = default;
+};
+
+struct ProblemChange {
+    ProblemKey key;
+    bool ended = false;
+    Severity severity = Severity::warning;  // Of an ended problem, the highest that it had.
+    std::string message;
+};
+
+class ProblemLedger {
+public:
+    using Open = std::map<ProblemKey, Severity>;
+
+    // A problem begins once it has lasted for `settle`, and ends once it has been absent for as long.
+    explicit ProblemLedger(Duration settle) : settle_(settle) {}
+    // An earlier worker reported its beginning and not its end.
+    void resume(ProblemKey const& key, Severity severity, Instant now);
+    // What the peer has reported is not reported again. A problem that grows or becomes more severe begins again.
+    std::vector<ProblemChange> update(Instant now, Diagnosis const& diagnosis, Open const& of_peer);
+    Open open() const;
+
+private:
+    struct Sighting {
+        Severity severity = Severity::info;
+        std::vector<std::string> messages = {};
+    };
+    struct Problem {
+        Instant seen;
+        Instant news_since = forever;
+        Sighting reported = {};  // Without messages, nothing has been reported.
+    };
+
+    std::map<ProblemKey, Sighting> sightings_in(Instant now, Diagnosis const& diagnosis);
+
+    Duration settle_;
+    Instant planned_stop_began_ = forever, planned_stop_seen_ = long_ago;
+    std::map<ProblemKey, Problem> problems_;
+};
+
+}  // namespace clusterd

@@ -1,0 +1,119 @@
+// See mail.hpp.
+#include "clusterd/programs/agent/mail.hpp"
+
+#include "agents/text.hpp"
+#include "clusterd/platform/net/curl_library.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <map>
+
+namespace clusterd {
+namespace {
+
+// Quoted-printable (RFC 2045) carries any bytes and any length of line.
+std::string quoted_printable(std::string_view text) {
+    std::string out;
+    std::size_t line_start = 0;
+    for (char const letter : text) {
+        if (letter == '\n' || out.size() - line_start > 72) {
+            out += letter == '\n' ? "\r\n" : "=\r\n";
+            line_start = out.size();
+        }
+        if (letter >= ' ' && letter <= '~' && letter != '=')
+            out += letter;
+        else if (letter != '\n')
+            out += fmt::format("={:02X}", static_cast<unsigned char>(letter));
+    }
+    return out;
+}
+
+std::string mail_text(host::Alert const& alert, std::string const& sender) {
+    std::map<std::string, std::string> field(alert.fields.begin(), alert.fields.end());
+    std::string const first_sentence = field["message"].substr(0, field["message"].find(". "));
+    std::string subject = fmt::format("[{}] {}: {}", field["cluster"], field["severity"], one_line(first_sentence, 140));
+    std::ranges::replace_if(subject, [](char letter) { return letter < ' ' || letter > '~'; }, '?');
+    std::string body = field["message"] + "\n\n";
+    for (auto const& [name, value] : alert.fields)
+        if (name != "message" && !value.empty()) body += fmt::format("{}: {}\n", name, value);
+    std::string unique = field["id"] + field["time"] + field["cluster"];
+    std::erase_if(unique, [](char letter) { return letter == ':' || letter == '.'; });
+    return fmt::format(
+        "Date: {:%a, %d %b %Y %H:%M:%S} +0000\r\nFrom: clusterd <{}>\r\nTo: {}\r\nSubject: {}\r\nMessage-ID: "
+        "<{}@clusterd.invalid>\r\n"
+        "Auto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
+        "Content-Transfer-Encoding: quoted-printable\r\n\r\n{}",
+        fmt::gmtime(std::time(nullptr)), sender, fmt::join(split_blanks(alert.mail.to), ",\r\n "), subject, unique,
+        quoted_printable(body));
+}
+
+std::size_t give_mail(char* buffer, std::size_t size, std::size_t count, void* unsent) {
+    auto& rest = *static_cast<std::string_view*>(unsent);
+    std::size_t const given = rest.copy(buffer, size * count);
+    rest.remove_prefix(given);
+    return given;
+}
+
+// libcurl reports only the number of a refusal, and the server's words say what to change.
+std::size_t keep_refusal(char* data, std::size_t size, std::size_t count, void* refusal) {
+    std::string_view const line(data, size * count);
+    if (line.starts_with('4') || line.starts_with('5')) *static_cast<std::string*>(refusal) = line;
+    return line.size();
+}
+
+// A password is never sent in the clear.
+Result<Done> set_mail_security(CURL* easy, MailSpec const& mail) {
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
+    curl().easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+#else
+    curl().easy_setopt(easy, CURLOPT_PROTOCOLS, static_cast<long>(CURLPROTO_SMTP | CURLPROTO_SMTPS));
+#endif
+    if (!mail.user.empty() || !mail.ca_file.empty()) curl().easy_setopt(easy, CURLOPT_USE_SSL, static_cast<long>(CURLUSESSL_ALL));
+    if (!mail.ca_file.empty()) curl().easy_setopt(easy, CURLOPT_CAINFO, mail.ca_file.c_str());
+    if (mail.user.empty()) return Done{};
+    auto const secret = read_secret_file(mail.password_file);
+    if (!secret) return secret.failure();
+    curl().easy_setopt(easy, CURLOPT_USERNAME, mail.user.c_str());
+    curl().easy_setopt(easy, CURLOPT_PASSWORD, secret->substr(0, secret->find_first_of("\r\n")).c_str());
+    return Done{};
+}
+
+}  // namespace
+
+std::string send_mail(host::Alert const& alert) {
+    if (auto const loaded = load_curl(); !loaded) return loaded.error();
+    auto const addresses = split_blanks(alert.mail.to);
+    if (addresses.empty()) return "the alert has no recipient";
+    CurlList recipients;
+    for (std::string const& address : addresses) append(recipients, "<" + address + ">");
+    std::string const sender = alert.mail.from.empty() ? addresses.front() : alert.mail.from;
+    std::string const text = mail_text(alert, sender);
+    std::string_view unsent = text;
+    std::string refusal;
+    std::array<char, CURL_ERROR_SIZE> error{};
+    CurlHandle const easy(curl().easy_init());  // It says QUIT when it is destroyed, and uses the variables above until then.
+    if (!easy) return "cannot initialize libcurl, probably because memory is short";
+    set_up_request(easy.get(), alert.mail.server, error.data());
+    if (auto const secured = set_mail_security(easy.get(), alert.mail); !secured) return secured.error();
+    curl().easy_setopt(easy.get(), CURLOPT_TIMEOUT_MS, static_cast<long>(to_ms(alert.timeout)));
+    curl().easy_setopt(easy.get(), CURLOPT_MAIL_FROM, ("<" + sender + ">").c_str());
+    curl().easy_setopt(easy.get(), CURLOPT_MAIL_RCPT, recipients.get());
+    curl().easy_setopt(easy.get(), CURLOPT_UPLOAD, 1L);
+    curl().easy_setopt(easy.get(), CURLOPT_READFUNCTION, give_mail);
+    curl().easy_setopt(easy.get(), CURLOPT_READDATA, &unsent);
+    curl().easy_setopt(easy.get(), CURLOPT_HEADERFUNCTION, keep_refusal);
+    curl().easy_setopt(easy.get(), CURLOPT_HEADERDATA, &refusal);
+    CURLcode const code = curl().easy_perform(easy.get());
+    if (code == CURLE_OK) return {};
+    if (!refusal.empty()) return "the mail server answered: " + one_line(refusal, 200);
+    return one_line(error[0] != 0 ? error.data() : curl().easy_strerror(code));
+}
+
+}  // namespace clusterd
