@@ -115,7 +115,7 @@ constexpr auto kinds = std::to_array<EventKindInfo>({
      "Bring the lost node back. The group then starts on that node. If the lost node's data cannot be recovered, `clusterctl mirror accept-loss NAME` (DRBD) or `clusterctl copy accept-loss NAME` (a database) starts the group with the outdated replica."},
     {EventKind::copy_outdated, "copy-outdated", "The replica of a replicated resource is marked as outdated",
      "The primary continues without its replica, or a new primary is being promoted. The group cannot fail over until the replica is current again.",
-     "The replica catches up automatically. If no `copy-current` event follows, run `clusterctl status`."},
+     "If no `copy-current` event follows, `clusterctl status` shows what prevents the replica from catching up."},
     {EventKind::copy_current, "copy-current", "A copy of a replicated resource is current",
      "The copy has every acknowledged write, so the copy may be promoted to primary.",
      "No action is needed."},

@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
+#include "clusterd/core/model/copy_trouble.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -64,6 +65,10 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
 bool Copies::advance(Now now, Rights const& rights, Round const& round, Effects& out) {
     bool changed = false;
     for (auto& [name, control] : controls_) {
+        if (reconciler_.start_is_due(name) && !obstacle_of(control.state()).empty()) {
+            reconciler_.block_held_start(now, name, obstacle_of(control.state()));
+            changed = true;
+        }
         control.advance(situation_of(control, now, rights, round), spec_->timing.permit, next_action_, out);
         if (control.promotion_is_overdue(now.mono))
             reconciler_.fail_held_start(now, name, text_of(reasons::promotion_overdue()), false, out);
@@ -86,10 +91,10 @@ void Copies::on_call_ended(Now now, event::CopyCallEnded const& ended, Effects& 
     if (auto const problem = found->second.call_ended(now, ended)) report_problem(now, found->second, *problem, out);
 }
 
-// On the owner, a server that cannot start is a failure of the resource, so that the group fails over.
+// On the owner, a server that cannot start is a failure of the resource, unless the server waits for a precondition.
 void Copies::report_problem(Now now, CopyControl const& control, CopyControl::Problem const& problem, Effects& out) {
     std::string const& name = control.resource().name;
-    if (problem.prevents_start && reconciler_.start_is_due(name))
+    if (problem.prevents_start && reconciler_.start_is_due(name) && obstacle_of(control.state()).empty())
         return reconciler_.fail_held_start(now, name, text_of(problem.reason), true, out);
     if (std::exchange(last_problems_[name], problem.reason) == problem.reason) return;
     out.push_back(record_of(Severity::warning, EventKind::replica_problem, problem.reason, {control.group().name, name}));

@@ -1,5 +1,7 @@
 #include "clusterd/core/copies/replica_steps.hpp"
 
+#include "clusterd/core/model/copy_trouble.hpp"
+
 #include <algorithm>
 
 namespace clusterd {
@@ -77,6 +79,9 @@ std::optional<ActionKind> ReplicaSteps::next_call(CopySituation const& situation
 
 void ReplicaSteps::observe(Instant now, CopyState const& state) {
     if (running_since_ != forever && now - running_since_ >= stable_server_after) attempts_.erase(ActionKind::start_copy);
+    bool const has_obstacle = !obstacle_of(state).empty();
+    if (had_obstacle_ && !has_obstacle) attempts_.erase(ActionKind::start_copy);
+    had_obstacle_ = has_obstacle;
     bool const runs = state.role == CopyRole::replica || state.role == CopyRole::primary;
     running_since_ = runs ? std::min(running_since_, now) : forever;
     if (state.role == CopyRole::stopped) attempts_.erase(ActionKind::stop_copy);

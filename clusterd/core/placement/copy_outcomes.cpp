@@ -1,5 +1,6 @@
 // See copy_commands.hpp: when a command about a copy is complete.
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_commands.hpp"
 #include "clusterd/core/placement/copy_draft.hpp"
@@ -54,6 +55,8 @@ Reason awaited_copy_choice(Operations::View const& view, ResourceSpec const& res
         CopyReport const* const copy = copy_report_in(view.reports[at(node)], resource.name);
         CopyState const state = copy != nullptr ? copy->state : CopyState{};
         if (first_start && state.foreign_server) return reasons::server_needs_adoption(resource.name, name_of(view.spec, node));
+        if (first_start && state.has_data && !obstacle_of(state).empty() && !hindrance_of(state).empty())
+            return reasons::command_resource_waiting(resource.name, name_of(view.spec, node), obstacle_of(state));
         if (state.role == CopyRole::replica && state.has_data) ++with_data;
         // A server that is still starting may turn out to be empty.
         bool const settled =

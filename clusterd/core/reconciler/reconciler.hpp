@@ -73,6 +73,7 @@ public:
     // For Copies (core/copies), which holds back the start of a replicated resource until its promotion is safe.
     bool hold_start(Now now, std::string const& resource, Reason const& why);  // An empty reason allows the start. True: it changed.
     bool start_is_due(std::string const& resource) const { return locals_.at(resource).start_due; }
+    void block_held_start(Now now, std::string const& resource, std::string const& obstacle);
     void fail_held_start(Now now, std::string const& resource, std::string const& why, bool restart_here, Effects& out);
     bool report_copy(std::string const& resource, CopyReport report) { return report_.set_copy(resource, std::move(report)); }
 

@@ -46,6 +46,16 @@ void Reconciler::begin_waiting(Now now, Local& l, bool untouched, Effects& out) 
     l.attempts.hold_until(l.hands_off ? now.mono + look_pace : long_ago);
 }
 
+// A start that is held never reaches the driver, so the driver cannot refuse it. The wait ends like any other, with a probe.
+void Reconciler::block_held_start(Now now, std::string const& resource, std::string const& obstacle) {
+    Local& l = locals_.at(resource);
+    l.start_due = false;
+    l.waiting.obstacle = obstacle;
+    l.waiting.checked = now.mono;
+    l.waiting.confirmed = l.waiting.holds_start = true;
+    touched(now, l);
+}
+
 std::string const* Reconciler::shown_obstacle(Local const& l) {
     Waiting const& w = l.waiting;
     bool const online = l.state == ResourceState::online;

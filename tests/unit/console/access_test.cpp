@@ -130,7 +130,7 @@ TEST_F(ConsoleGatekeeper, ACredentialEndsWithLogoutAndWithTime) {
 
 TEST(ConsoleDirectCluster, EnforcesRolesAndTargetsItself) {
     DirectCluster cluster({.socket = "/nonexistent", .clusterctl = "/nonexistent"});
-    for (auto const kind : {Call::Kind::apply, Call::Kind::confirm})
+    for (auto const kind : {Call::Kind::apply, Call::Kind::confirm, Call::Kind::preflight})
         EXPECT_EQ(cluster.call({"ann", Role::operate}, {kind}).status, 403U);
     for (auto const kind : {Call::Kind::restart, Call::Kind::drill})
         EXPECT_EQ(cluster.call({"ann", Role::look}, {kind}).status, 403U);

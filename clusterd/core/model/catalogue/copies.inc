@@ -58,7 +58,7 @@ REASON(replication_step_failed, "cause",
 REASON(copy_marked_outdated, "resource node cause",
        "the copy of {resource} on {node} is marked as outdated, because {cause}",
        "The primary continues without the replica. The group cannot move to the replica's node until the replica has caught up.",
-       "The replica catches up automatically. If the replica stays outdated, run `clusterctl status`.")
+       "`clusterctl status` shows the replica's progress, or what prevents the replica from catching up.")
 
 REASON(mark_for_promotion, "",
        "the other copy is being promoted to primary",

@@ -52,7 +52,7 @@ bool Console::serves(HttpRequest const& request) const {
 
 std::size_t Console::body_limit(HttpRequest const& head) {
     std::string_view const path = path_of(head.target);
-    bool const takes_configuration = path == "/console/config/check" || path == "/console/operations";
+    bool const takes_configuration = path.starts_with("/console/config/") || path == "/console/operations";
     // Without a session, the page must still get the 401 for a configuration of a usual size.
     if (takes_configuration) return logins_.session_of(head) ? largest_configuration_body : 16 * largest_plain_body;
     return largest_plain_body;

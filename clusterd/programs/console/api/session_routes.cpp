@@ -79,7 +79,7 @@ HttpResponse SessionRoutes::get(HttpRequest const& request, Session const& sessi
 HttpResponse SessionRoutes::post(HttpRequest const& request, Identity const& identity) {
     std::string_view const path = path_of(request.target);
     if (path == "/console/operations") return start_operation(request, identity);
-    if (path == "/console/config/check") return check_configuration(request, identity);
+    if (path == "/console/config/check" || path == "/console/config/plan") return check_configuration(request, identity);
     if (path == "/console/logout") {
         logins_.log_out(request);
         return {.body = "{}"};
@@ -175,7 +175,8 @@ HttpResponse SessionRoutes::check_configuration(HttpRequest const& request, Iden
     auto const* const xml = member(body, "xml").if_string();
     if (xml == nullptr) return bad_request("the request's body must be a JSON object with the text 'xml'");
     if (xml->size() > config_max_bytes) return error_response(413, "too-large", "the configuration is larger than 4 MiB");
-    return run_limited(identity, {.kind = Call::Kind::check, .body = std::string(*xml)});
+    bool const asks_nodes = path_of(request.target) == "/console/config/plan";
+    return run_limited(identity, {.kind = asks_nodes ? Call::Kind::preflight : Call::Kind::check, .body = std::string(*xml)});
 }
 
 HttpResponse SessionRoutes::run_limited(Identity const& identity, Call const& call) {

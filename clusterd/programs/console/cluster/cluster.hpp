@@ -19,6 +19,7 @@ struct Call {
         drill,
         apply,  // `body` is a configuration.
         confirm,
+        preflight,  // `body` is a configuration.
         login,  // `target` is a one-time token. Only the privileged process implements this kind and the next.
         logout,
     };

@@ -20,7 +20,7 @@ Answer failed_call(unsigned status, std::string_view code, std::string const& me
 }
 
 Role role_needed_for(Call::Kind kind) {
-    if (kind == Call::Kind::apply || kind == Call::Kind::confirm) return Role::apply;
+    if (kind == Call::Kind::apply || kind == Call::Kind::confirm || kind == Call::Kind::preflight) return Role::apply;
     return kind == Call::Kind::restart || kind == Call::Kind::drill ? Role::operate : Role::look;
 }
 
@@ -78,6 +78,8 @@ Answer DirectCluster::call(Identity const& identity, Call const& call) {
             return apply(identity, call);
         case Call::Kind::confirm:
             return run_clusterctl(identity, call, {"confirm"}, 1h);
+        case Call::Kind::preflight:
+            return run_clusterctl(identity, call, {"plan", "apply", "-"}, 60s);
         case Call::Kind::login:
         case Call::Kind::logout:
             break;

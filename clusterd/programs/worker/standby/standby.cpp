@@ -14,12 +14,12 @@ namespace clusterd {
 
 namespace {
 
-constexpr Duration pace = std::chrono::minutes(1);
+constexpr Duration pace = std::chrono::seconds(45);          // With `patience`, a fault is named within a minute.
 constexpr Duration patience = std::chrono::seconds(8);       // for a look; systemd is given 5 s
 constexpr std::int64_t clocks_apart_ms = 2000;               // more is told: windows of failback and the history go by the wall clock
 constexpr std::size_t most_warnings = 10;
 constexpr std::size_t inspections_per_turn = 500;  // The loop also has heartbeats to send.
-constexpr Duration pace_while_lacking = std::chrono::seconds(15);  // so that a warning does not outlast its cause for long
+constexpr Duration pace_while_lacking = std::chrono::seconds(3);  // so that a warning does not outlast its cause for long
 constexpr std::uint64_t least_free_bytes = 256 << 10;
 
 // f_bfree includes the blocks that are reserved for root.
@@ -56,6 +56,7 @@ void Standby::look() {
     asked_again_ = is_looking();
     if (asked_again_) return;
     ConfigPtr const config = callbacks_.config();
+    began_ = loop_.now().mono;
     next_ = {};
     owned_.clear();
     next_.node = config->spec.nodes[at(self_)].name;
@@ -125,7 +126,20 @@ void Standby::finish() {
     std::stable_sort(next_.settings.begin(), next_.settings.end(), by_resource);
     both_.own = next_;
     tell_own();
-    if (asked_again_ || !next_.lacks.empty()) pace_ = loop_.at(loop_.now().mono + (asked_again_ ? Duration{0} : pace_while_lacking), [this] { look(); });
+    Instant const now = loop_.now().mono;
+    // Inspections that take long are repeated less often.
+    next_quick_look_ = now + std::clamp<Duration>(10 * (now - began_), pace_while_lacking, 5 * pace_while_lacking);
+    if (asked_again_) pace_ = loop_.at(now, [this] { look(); });
+    else look_soon_if_lacking();
+}
+
+// A difference between the nodes may be corrected on either of them.
+void Standby::look_soon_if_lacking() {
+    if (!both_.own || is_looking() || asked_again_) return;
+    Readinesses found = both_;
+    if (DecisionPtr const decision = callbacks_.decision()) add_differences(found, callbacks_.config()->spec, *decision);
+    bool const peer_differs = found.peer && both_.peer && found.peer->lacks.size() > both_.peer->lacks.size();
+    if (peer_differs || (found.own && !found.own->lacks.empty())) pace_ = loop_.at(next_quick_look_, [this] { look(); });
 }
 
 Readinesses Standby::both() const {
@@ -150,6 +164,7 @@ void Standby::take_peer_report(std::string_view json) {
     clock_apart_ms_ = told->wall_ms - loop_.now().wall_ms;
     both_.peer = std::move(*told);
     callbacks_.peer_reported(*both_.peer);
+    look_soon_if_lacking();
 }
 
 void Standby::look_on_both() {

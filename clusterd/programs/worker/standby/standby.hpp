@@ -1,4 +1,4 @@
-// Could this node take over now, and could the other one? Each looks at itself every minute and when asked, and tells the other. What
+// Could this node take over now, and could the other one? Each looks at itself every 45 s and when asked, and tells the other. What
 // lacks is shown in the status of both, before a failover needs it; `clusterctl check-standby` shows all of it.
 //
 // The worker makes one and passes on what hosts and peer say. Decides nothing that the core knows of.
@@ -32,7 +32,7 @@ public:
     // A takeover has to write to `directories`.
     Standby(Loop& loop, Hosts& hosts, NodeIndex self, Callbacks callbacks, std::vector<std::string> directories);
 
-    void look();                        // now; again every minute
+    void look();                        // now; again every 45 s
     void peer_up() { tell_own(); }      // it may have missed what was told
     void take_peer_report(std::string_view json);
     void test_vote_and_look();
@@ -48,6 +48,7 @@ private:
     void take_inspection(std::string const& resource, Inspection found);
     void finish();
     void tell_own();
+    void look_soon_if_lacking();
 
     Loop& loop_;
     Hosts& hosts_;
@@ -61,6 +62,7 @@ private:
     bool asked_again_ = false;       // while a look was in progress, which may have missed the newest change
     std::unique_ptr<IoThread> thread_;  // exists while the directories are checked
     std::uint64_t rounds_ = 0;
+    Instant began_ = long_ago, next_quick_look_ = forever;
     std::int64_t clock_apart_ms_ = 0;
     Loop::HandlePtr patience_, pace_;
     Loop::HandlePtr next_turn_;  // exists while there are groups that the hosts have not been asked about

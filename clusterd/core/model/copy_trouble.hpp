@@ -1,0 +1,21 @@
+// What keeps a copy's server from working, in its driver's words. The texts are attributes, which version 0.2.0 ignores.
+#pragma once
+
+#include "clusterd/core/model/copy_orders.hpp"
+
+namespace clusterd {
+
+inline constexpr char const* copy_obstacle_key = "obstacle";
+inline constexpr char const* copy_hindrance_key = "hindrance";
+
+// The precondition that the server's start waits for, such as the data directory.
+inline std::string obstacle_of(CopyState const& state) {
+    return copy_property(state.attributes, copy_obstacle_key);
+}
+
+// Why the copy has been unable to start or to follow the primary for several seconds.
+inline std::string hindrance_of(CopyState const& state) {
+    return copy_property(state.attributes, copy_hindrance_key);
+}
+
+}  // namespace clusterd
