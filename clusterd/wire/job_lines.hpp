@@ -9,6 +9,7 @@
 namespace clusterd {
 
 inline constexpr int job_descriptor = 3;
+inline constexpr int job_shared_descriptor = 4;
 inline constexpr std::size_t longest_job_line = 16U << 20U;
 
 class JobLines {

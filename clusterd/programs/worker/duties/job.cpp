@@ -53,6 +53,7 @@ public:
         os::ChildOptions options{.argv = {processes_.program, "job", name_},
                                  .descriptors = {{0, os::null_device}, {1, os::null_device}, {job_descriptor, ends[1]}},
                                  .own_process_group = true};
+        if (shared_ >= 0) options.descriptors[job_shared_descriptor] = shared_;
         processes_.starter->run([link = weak_from_this(), all = &processes_, back = processes_.starter->back(),
                                  options = std::move(options), theirs = std::make_shared<UniqueFd>(ends[1])] {
             as_any_thread();
@@ -75,6 +76,7 @@ public:
     }
 
     void close_after_first_line() { one_line_ = true; }
+    void share(int descriptor) { shared_ = descriptor; }
 
     void close() {
         closed_ = true;
@@ -132,6 +134,7 @@ private:
     Job::Callbacks callbacks_;
     bool closed_ = false;
     bool one_line_ = false;
+    int shared_ = -1;
     os::ChildProcess child_;
     UniqueFd socket_;
     std::string unsent_;
@@ -164,12 +167,13 @@ std::unique_ptr<Job> Jobs::start(std::string const& name, Job::Callbacks callbac
 }
 
 std::unique_ptr<Job> Jobs::run(std::string const& name, std::string_view line, Duration patience,
-                               std::function<void(Result<std::string>)> done) {
+                               std::function<void(Result<std::string>)> done, int shared) {
     Job::Callbacks callbacks;
     callbacks.line = [done](std::string const& answer) { done(answer); };
     callbacks.ended = [done = std::move(done)](std::string const& why) { done(Error{why}); };
     auto link = std::make_shared<JobLink>(*processes_, name, std::move(callbacks));
     link->close_after_first_line();
+    link->share(shared);
     link->end_after(patience, "did not answer within " + std::to_string(to_ms(patience) / 1000) + " s");
     link->send(line);
     return std::make_unique<JobOwner>(std::move(link));

@@ -33,8 +33,9 @@ public:
 
     std::unique_ptr<Job> start(std::string const& name, Job::Callbacks callbacks);
     // Sends one line and passes the job's first line to `done`. The job is then killed, as it is when `patience` ends.
+    // The job gets `shared` as job_shared_descriptor. The caller must never close it.
     std::unique_ptr<Job> run(std::string const& name, std::string_view line, Duration patience,
-                             std::function<void(Result<std::string>)> done);
+                             std::function<void(Result<std::string>)> done, int shared = -1);
 
     struct Processes;
 
