@@ -83,6 +83,26 @@ TEST(ConsoleThrottle, LimitsOneUserAcrossClients) {
     EXPECT_TRUE(throttle.admit("10.0.1.1", "bob", start));
 }
 
+TEST(ConsoleThrottle, StrangersDoNotLockAnAdministratorOut) {
+    LoginThrottle throttle;
+    throttle.succeeded("10.9.9.9", "ann");
+    for (int count = 0; count < 10; ++count) throttle.admit("10.0.1." + std::to_string(count), "ann", start);
+    for (int count = 0; count < 5; ++count) throttle.admit("10.9.9.9", "stranger", start);
+    for (int count = 0; count < 1000; ++count)
+        throttle.admit("10.0.0." + std::to_string(count % 200), std::to_string(count), start);
+    EXPECT_FALSE(throttle.admit("10.0.0.199", "bob", start));
+    EXPECT_TRUE(throttle.admit("10.8.8.8", "bob", start));
+    for (int count = 0; count < 5; ++count) EXPECT_TRUE(throttle.admit("10.9.9.9", "ann", start));
+    EXPECT_FALSE(throttle.admit("10.9.9.9", "ann", start));
+}
+
+TEST(ConsoleThrottle, LogsEachRefusedClientOnceAMinute) {
+    LoginThrottle throttle;
+    EXPECT_TRUE(throttle.is_worth_logging("10.0.0.1", start));
+    EXPECT_FALSE(throttle.is_worth_logging("10.0.0.1", start + 59s));
+    EXPECT_TRUE(throttle.is_worth_logging("10.0.0.1", start + 60s));
+}
+
 TEST(ConsolePasswordRequest, RefusesFieldsThatWouldShift) {
     using namespace std::string_literals;
     PasswordRequest const good{"ann", "pass wörd\n", "::1"};

@@ -85,6 +85,14 @@ Logins::Verdict Logins::check_password(std::string const& user, std::string cons
     return Identity{user, std::min(*verdict == "look" ? Role::look : Role::operate, settings_.highest_role), LoginMethod::password};
 }
 
+HttpResponse Logins::too_many_attempts(std::string const& address) {
+    if (throttle_.is_worth_logging(address, Clock::now()))
+        log_line("logins from " + address + " are refused after too many failures");
+    HttpResponse refusal = error_response(429, "too-many-attempts", "too many logins have failed. Try again in a minute");
+    refusal.headers.emplace_back("Retry-After", "60");
+    return refusal;
+}
+
 std::variant<std::string, HttpResponse> Logins::log_in(HttpRequest const& request) {
     json::value const body = parse_json(request.body);
     bool const by_certificate = flag_member(body, "certificate");
@@ -92,20 +100,21 @@ std::variant<std::string, HttpResponse> Logins::log_in(HttpRequest const& reques
     if (!by_certificate && !by_token && !member(body, "password").is_string())
         return error_response(400, "bad-request", "a login needs the member 'token', 'certificate', or 'user' and 'password'");
     std::string const user = by_token ? "" : text_member(body, "user");
-    if (!by_certificate && !throttle_.admit(request.client_address, user, Clock::now())) {
-        HttpResponse refusal = error_response(429, "too-many-attempts", "too many logins have failed. Try again in a minute");
-        refusal.headers.emplace_back("Retry-After", "60");
-        return refusal;
-    }
+    bool const by_password = !by_certificate && !by_token;
+    if (by_password && !throttle_.admit(request.client_address, user, Clock::now()))
+        return too_many_attempts(request.client_address);
     Verdict verdict = by_certificate ? check_certificate(request)
                       : by_token     ? check_token(text_member(body, "token"))
                                      : check_password(user, text_member(body, "password"), request.client_address);
     if (auto* const refusal = std::get_if<HttpResponse>(&verdict)) {
+        // A token is too long to guess, and all local users share one address, so a valid token is never refused.
+        if (by_token && !throttle_.admit(request.client_address, user, Clock::now()))
+            return too_many_attempts(request.client_address);
         // The name is left out, because users sometimes type their password there.
         if (!by_certificate) log_line("a login from " + request.client_address + " failed");
         return std::move(*refusal);
     }
-    if (!by_certificate) throttle_.succeeded(request.client_address, user);
+    if (by_password) throttle_.succeeded(request.client_address, user);
     Identity const& identity = std::get<Identity>(verdict);
     log_line(identity.user + " logged in from " + request.client_address + (identity.role == Role::look ? " (read-only)" : ""));
     return sessions_.open(identity, Clock::now());

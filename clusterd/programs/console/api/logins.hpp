@@ -37,6 +37,7 @@ public:
 private:
     using Verdict = std::variant<Identity, HttpResponse>;
 
+    HttpResponse too_many_attempts(std::string const& address);
     Verdict check_token(std::string const& token);
     Verdict check_certificate(HttpRequest const& request) const;
     Verdict check_password(std::string const& user, std::string const& password, std::string const& address) const;

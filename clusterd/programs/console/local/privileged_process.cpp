@@ -79,6 +79,8 @@ struct CallService {
 };
 
 void answer_call(std::shared_ptr<CallService> const& service, UniqueFd const& line) {
+    timeval const limit{.tv_sec = 10, .tv_usec = 0};  // A stalled web server must not keep one of the few threads.
+    for (int const option : {SO_RCVTIMEO, SO_SNDTIMEO}) setsockopt(line.get(), SOL_SOCKET, option, &limit, sizeof limit);
     auto const bytes = os::read_up_to(line.get(), largest_call);
     auto const message = decode_call(bytes ? *bytes : std::string());
     Answer const answer = message ? service->gatekeeper.answer(*message, Clock::now())
