@@ -22,7 +22,7 @@ bool is_mail_address(std::string_view text) {
            has_only_letters_digits_and(text.substr(sign + 1), ".-");
 }
 
-MailSpec mail_of(ElementAttributes const& given, Problems& problems) {
+MailSpec mail_of(ElementAttributes const& given, ProblemList& problems) {
     auto const object = [&](std::string const& name, std::string const& rule) { problems.error(given.line(name), given.what() + ": attribute '" + name + "' " + rule); };
     if (!given.written("mail")) {
         for (char const* const name : {"from", "smtp", "user", "password-file", "ca-file"})

@@ -113,7 +113,7 @@ void write_permit_and_disk(std::ostream& out, Snapshot const& s) {
     one(out, s, "clusterd_permit_seconds", seconds(s.permit));
     one(out, s, "clusterd_permit_remaining_seconds", seconds(is.permit_remaining_ms));
     if (is.worst_margin_ms >= 0) one(out, s, "clusterd_permit_worst_margin_seconds", seconds(is.worst_margin_ms));
-    one(out, s, "clusterd_permit_late_renewals_total", s.counts.late_renewals);
+    one(out, s, "clusterd_permit_late_renewals_total", static_cast<double>(s.counts.late_renewals));
     one(out, s, "clusterd_scheduling_delay_seconds", s.counts.scheduling);
     one(out, s, "clusterd_peer_client_connections", static_cast<double>(s.counts.peer_connections));
     disk.state({}, "state", is.quorum.state, {QuorumState::ok, QuorumState::slow, QuorumState::failed, QuorumState::uninitialised, QuorumState::none});

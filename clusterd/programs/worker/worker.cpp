@@ -185,7 +185,10 @@ void Worker::route_peer_messages() {
     for (auto const type : {PeerMessage::revisions_known, PeerMessage::revisions_more, PeerMessage::revision})
         peer_.on(type, [this](Line line) { revisions_.take(line.text); });
     peer_.on(PeerMessage::client_answer, [this](Line line) { recorder_.take_peer_client_answer(line.text); });
-    peer_.on(PeerMessage::duty, [this](Line line) { duties_.take(line.payload); });
+    peer_.on(PeerMessage::duty, [this](Line line) {
+        versions_.peer_has_duties();
+        duties_.take(line.payload);
+    });
     peer_.on(PeerMessage::event, [this](Line line) { recorder_.take_peer_event(line.text); });
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/transition.hpp"
 #include "config/first_format.hpp"
+#include "config/second_format.hpp"
 
 #include <fmt/format.h>
 
@@ -27,8 +28,8 @@ void MixedVersions::found_old_agent_hosts(NodeIndex node) {
 }
 
 Result<Done> MixedVersions::check_readable(Spec const& spec, std::string const& xml) const {
-    if (peer_.connected() && peer_format_ == Format::first)
-        if (auto const addition = addition_to_first_format(xml))
+    if (peer_.connected() && peer_format_ != Format::third)
+        if (auto const addition = peer_format_ == Format::first ? addition_to_first_format(xml) : addition_to_second_format(xml))
             return Error{fmt::format("{0} runs an older clusterd, which cannot read {1}. Upgrade {0} first",
                                      spec.nodes[at(other(self_))].name, *addition)};
     for (std::size_t node = 0; node < hosts_.size(); ++node) {

@@ -1,4 +1,4 @@
-// Knows which parts of the pair still run the first release during an upgrade, and refuses a configuration that they cannot read.
+// Knows which parts of the pair still run an earlier release during an upgrade, and refuses a configuration that they cannot read.
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
@@ -17,6 +17,7 @@ public:
     // Forgets what the peer reported in its last session, and sends this node's capabilities.
     void peer_connected();
     void peer_reads_second_format() { peer_format_ = Format::second; }
+    void peer_has_duties() { peer_format_ = Format::third; }  // They came with the third format.
     // Agent hosts survive an upgrade in place, so they can be older than the worker.
     void found_old_agent_hosts(NodeIndex node);
 
@@ -27,7 +28,7 @@ public:
     void add_warnings(Status& status) const;
 
 private:
-    enum class Format { first, second };  // See config/first_format.hpp.
+    enum class Format { first, second, third };  // See config/first_format.hpp and second_format.hpp.
     enum class AgentHosts { current, old };
 
     NodeIndex self_;
