@@ -3,6 +3,33 @@
 groups:
   - name: clusterd
     rules:
+      # It remembers each cluster for a day, so it needs no list of clusters and no particular job name.
+      - alert: ClusterdClusterAbsent
+        expr: |
+          (group by (cluster) (max_over_time(clusterd_build_info[1d])) unless group by (cluster) (clusterd_build_info))
+          or absent(max_over_time(clusterd_build_info[1d]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of {{ or $labels.cluster \"any cluster\" }} reports metrics"
+          description: "Both nodes may be off. Check the machines, and the way from Prometheus to their metrics port."
+
+      - alert: ClusterdNodeAbsent
+        expr: group by (cluster, node) (clusterd_node_state) unless group by (cluster, node) (clusterd_build_info)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} reports no metrics"
+          description: "Check that the node runs, that it is a target of Prometheus, and that its metrics port is open."
+
+      - alert: ClusterdProblem
+        expr: group by (cluster, code) (clusterd_diagnosis{code!~"ok|maintenance|node-paused"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} reports the problem {{ $labels.code }}"
+          description: "Run 'clusterctl status' to see the cause and the next step."
+
       - alert: ClusterdGroupNotOnline
         expr: |
           max by (cluster, group) (clusterd_group_state{state="online"}) == 0
@@ -77,10 +104,10 @@ groups:
           description: "Run 'clusterctl failovers' to see the cause and the duration of each phase."
 
       - alert: ClusterdPermitRunsShort
-        expr: clusterd_permit_worst_margin_seconds < 0.25 * clusterd_permit_seconds
+        expr: increase(clusterd_permit_late_renewals_total[15m]) > 2.5   # A drill causes one.
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} renewed its permit only {{ $value | humanizeDuration }} before it would have expired"
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} repeatedly renewed its permit shortly before it would have expired"
           description: "If the permit expires, all resources on the node are stopped. The machine, its disk or the network is overloaded. Run 'clusterctl show timing'."
 
       - alert: ClusterdAlertsLost

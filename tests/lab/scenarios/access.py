@@ -57,10 +57,11 @@ def api_as_documented(run):
     failover = check("GET", "/v1/failovers")["failovers"][-1]["id"]
     revision = str(check("GET", "/v1/config/revisions")["revisions"][-1]["revision"])
     known = {"/v1/commands/{id}": given, "/v1/failovers/{id}": failover, "/v1/config/revisions/{id}": revision}
+    known |= {"/v1/requests/{id}": "alerts/test", "/v1/answers/{id}": check("POST", "/v1/requests/{id}", id="alerts/test/beta")["id"]}
     bodies = {"/v1/commands": command, "/v1/plan": {"verb": "fail", "target": "web-server"}, "/v1/quorum/force": {"node": "alpha"}, "/v1/quorum/look": {"path": "/dev/null"}, "/v1/fence": {"node": "beta", "confirmed": False}}
     for path, methods in document["paths"].items():
         for method in sorted((m.upper() for m in methods), reverse=True):
-            check(method, path, bodies.get(path) if method == "POST" else None, known.get(path, ""), "?wait_ms=20000" if path in ("/v1/plan", "/v1/quorum/look") else "")
+            check(method, path, bodies.get(path) if method == "POST" else None, known.get(path, ""), "?wait_ms=20000" if path in ("/v1/plan", "/v1/quorum/look", "/v1/answers/{id}") else "")
             ok = next(int(code) for code in methods[method.lower()]["responses"])
             wanted = 409 if (method, path) in (("POST", "/v1/quorum/force"), ("POST", "/v1/fence")) else ok  # the pair has quorum, and nobody is lost
             run.expect((method, path, wanted) in seen, f"{method} {path} doesn't answer {wanted}: {sorted(each for each in seen if each[1] == path)}")
