@@ -60,9 +60,13 @@ std::vector<FileSet> file_sets(Config const& config) {
     for (std::string const& written : shared_secret_files(config)) {
         std::string const path = plain_path(written);
         if (std::ranges::none_of(sets, [&](FileSet const& set) { return covers(set.files, path); }))
-            sets.push_back({.files = {.name = path, .path = path}});
+            sets.push_back(secret_file_set(path));
     }
     return sets;
+}
+
+FileSet secret_file_set(std::string const& path) {
+    return {.files = {.name = path, .path = path, .exclude = {"*"}}};
 }
 
 std::string plain_path(std::string const& path) {

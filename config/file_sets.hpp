@@ -20,6 +20,8 @@ struct FileSet {
 std::vector<FileSet> file_sets(Spec const& spec);
 // The same, and a set for each shared secret file that they do not cover. Such a set is named by its path.
 std::vector<FileSet> file_sets(Config const& config);
+// If the path is a directory by mistake, its contents are not copied.
+FileSet secret_file_set(std::string const& path);
 // The password and witness files that must be equal on both nodes.
 std::vector<std::string> shared_secret_files(Config const& config);
 

@@ -19,7 +19,7 @@ LAYERS = [
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard", "clusterd/platform/daemon"],
     ["clusterd/platform/databases"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
-    + ["agents"],
+    + ["clusterd/adapters/files", "agents"],
     ["resources"],
     ["clusterd/programs/console"],
     ["clusterd/programs/" + name

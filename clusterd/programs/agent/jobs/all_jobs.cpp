@@ -1,10 +1,12 @@
 // The list of jobs. Each is a function in its own file or folder.
+#include "clusterd/programs/agent/files/files_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 
 namespace clusterd {
 
 std::vector<JobEntry> all_jobs() {
     std::vector<JobEntry> all;
+    all.push_back({"files", run_files_job});
     return all;
 }
 

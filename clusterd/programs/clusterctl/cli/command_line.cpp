@@ -1,6 +1,7 @@
 // The whole command line of clusterctl, in one place: it is parsed here, the man page is written from it (packaging/man) and the shells
 // complete by it (complete.cpp).
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
+#include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/importing/import_verb.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
@@ -186,6 +187,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_witness(verbs, options, chosen);
     add_mirror(verbs, options, chosen);
     add_copy(verbs, options, chosen);
+    add_files(verbs, options, chosen);
     add_key(verbs, options, chosen);
     add_agent(verbs, options, chosen);
     add_show(verbs, options, chosen);

@@ -1,12 +1,14 @@
 // The list of duties. Each is made by a function in its own folder.
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
+#include "clusterd/programs/worker/files/files_duty.hpp"
 
 namespace clusterd {
 
 std::vector<DutyEntry> all_duties() {
     std::vector<DutyEntry> all;
     all.push_back({"alerts", make_alerts_duty});
+    all.push_back({"files", make_files_duty});
     return all;
 }
 

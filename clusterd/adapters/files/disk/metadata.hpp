@@ -1,0 +1,34 @@
+// Reads and sets a file's owner, mode, ACLs and extended attributes. Accounts go by name, because their ids differ between
+// machines.
+#pragma once
+
+#include "clusterd/adapters/files/model/manifest.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace clusterd::files {
+
+// It caches the accounts, so use one object for one scan or one change. Descriptors may be opened with O_PATH.
+class Metadata {
+public:
+    // Everything but a file's content. The entry of a device, socket or FIFO is absent. An id without a name becomes "#ID".
+    Entry read(int fd, std::string const& shown);
+    void write(int fd, Entry const& entry, std::string const& shown);
+    // Throws unless every account of an entry from the other node exists here.
+    void check_accounts(Entry const& entry, std::string const& shown);
+
+private:
+    std::string const& account_name(bool is_group, std::uint32_t id);
+    std::uint32_t account_id(bool is_group, std::string const& name, std::string const& shown);
+    std::string acl_with_names(std::string_view acl);
+    std::string acl_with_ids(std::string_view acl, std::string const& shown);
+
+    std::map<std::pair<bool, std::uint32_t>, std::string> names_;
+    std::map<std::pair<bool, std::string>, std::uint32_t> ids_;
+};
+
+// Each machine's own policy labels its files, so a replacement keeps the SELinux label of the file that it replaces.
+void keep_security_label(int replaced, int replacement);
+
+}  // namespace clusterd::files

@@ -1,0 +1,159 @@
+#include "clusterd/adapters/files/exchange/exchange.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::files {
+
+Exchange::Exchange(FileSet set, NodeNames nodes, std::array<CallLine, 2> lines, Manifest const& common)
+    : set_(std::move(set)), nodes_(std::move(nodes)), lines_(std::move(lines)), common_(common) {
+    comparison_.is_secret = set_.group.empty();
+}
+
+template <class Call>
+typename Call::Answer Exchange::ask(std::size_t node, Call const& call) const {
+    try {
+        return unpacked<typename Call::Answer>(lines_[node](request_of(call)));
+    } catch (Interrupted const& error) {
+        throw Interrupted(fmt::format("on {}, {}", nodes_[node], error.what()));
+    } catch (Failure const& error) {
+        throw Failure(fmt::format("on {}, {}", nodes_[node], error.what()));
+    }
+}
+
+void Exchange::run(bool scan_first) {
+    comparison_.push.reset();
+    for (int turn = 0; turn < 8; ++turn) {
+        look(scan_first && turn == 0);
+        plan_ = plan_copies(comparison_);
+        if (!plan_.copies.empty() && !source_is_valid()) continue;
+        if (plan_.agreed.empty()) return conclude(true);
+        try {
+            carry_out("copied from " + nodes_[plan_.source]);
+        } catch (Interrupted const&) {
+            throw;
+        } catch (Failure const&) {
+            conclude(false);
+            throw;
+        }
+    }
+    throw Interrupted(set_.files.path + " keeps changing");
+}
+
+void Exchange::plan_push(PushOrder const& order, bool force) {
+    look(true);
+    if (!view(order.source).exists())
+        throw Failure(fmt::format("{} is missing on {}; push from the other node", set_.files.path, nodes_[order.source]));
+    for (std::size_t node = 0; node < 2 && !force; ++node) {
+        TreeState const state = view(node).state;
+        if (state == TreeState::unmounted || (state == TreeState::emptied && node == order.source))
+            throw Failure(fmt::format("{} {} on {}; if that is intended, add --force", set_.files.path, tree_state_in_words(state),
+                                      nodes_[node]));
+    }
+    comparison_.push = order;
+    plan_ = plan_copies(comparison_);
+    if (force || plan_.copies.empty() || source_is_valid()) return;
+    throw Failure(fmt::format("on {}, {}; correct the files, or add --force\n{}", nodes_[order.source], rejection(order.source).why,
+                              rejection(order.source).output));
+}
+
+void Exchange::look(bool scan_first) {
+    auto& views = comparison_.views;
+    for (std::size_t node = 0; node < 2; ++node) views[node] = ask(node, LookCall{.scan_first = scan_first});
+    // A node that has just returned may not know yet that it has lost the group.
+    if (views[0].owner && views[1].owner && !comparison_.is_secret) throw Interrupted("the nodes disagree about the group's owner");
+    for (std::size_t node = 0; node < 2; ++node) {
+        if (views[0].common_id == views[1].common_id || views[node].proposed_id != views[1 - node].common_id) continue;
+        ask(node, AdoptCall{views[node].proposed_id});
+        views[node] = ask(node, LookCall{});
+    }
+    comparison_.common = views[0].common_id == views[1].common_id ? &common_ : nullptr;
+    for (std::size_t node = 0; node < 2 && comparison_.common == nullptr; ++node)
+        views[node] = ask(node, LookCall{.list_all = true});
+}
+
+bool Exchange::source_is_valid() {
+    std::size_t const source = plan_.source;
+    bool const deletes =
+        std::ranges::any_of(plan_.copies, [source](auto const& copy) { return !copy.second.entries[source].exists(); });
+    rejections_[source] = ask(source, ValidateCall{view(source).version, deletes});
+    comparison_.rejected[source] = !rejections_[source].why.empty();
+    return !comparison_.rejected[source];
+}
+
+void Exchange::carry_out(std::string const& origin) {
+    std::size_t const source = plan_.source, target = 1 - source;
+    transfer();
+    bool const from_nothing = comparison_.common == nullptr;
+    CommitCall commit{{view(target).common_id, from_nothing, plan_.agreed}, {}, view(target).state, view(source).parents, origin};
+    for (auto const& [path, copy] : plan_.copies) commit.replaced[path] = copy.entries[target];
+    Hash const proposed = ask(source, ProposeCall{{view(source).common_id, from_nothing, plan_.agreed}});
+    ask(target, commit);
+    ask(source, AdoptCall{proposed});
+}
+
+void Exchange::transfer() const {
+    std::size_t const source = plan_.source, target = 1 - source;
+    std::map<Hash, std::uint64_t> sizes;
+    LackCall wanted;
+    std::uint64_t total = 0;
+    for (auto const& [path, copy] : plan_.copies) {
+        Entry const& entry = copy.entries[source];
+        if (!entry.is_file()) continue;
+        sizes[entry.content] = entry.size;
+        wanted.contents.insert(entry.content);
+        total += std::min(entry.size, most_bytes + 1);
+    }
+    check_size(sizes.size(), total);
+    // If the source fails during a long transfer, the target must know that it takes over with old files.
+    if (total > bytes_in_a_call) conclude(false);
+    ReadCall batch;
+    std::uint64_t bytes = 0;
+    auto const send = [&] {
+        if (!batch.pieces.empty()) ask(target, StoreCall{ask(source, std::exchange(batch, {}))});
+        bytes = 0;
+    };
+    for (Hash const& lacking : ask(target, wanted)) {
+        for (Piece piece{.content = lacking}; !piece.last; piece.offset += piece.size) {
+            piece.size = std::min<std::uint64_t>(bytes_in_a_call, sizes[lacking] - piece.offset);
+            piece.last = piece.offset + piece.size == sizes[lacking];
+            batch.pieces.push_back(piece);
+            bytes += piece.size + sizeof piece;
+            if (bytes >= bytes_in_a_call) send();
+        }
+    }
+    send();
+}
+
+void Exchange::conclude(bool is_final) const {
+    for (std::size_t node = 0; node < 2; ++node) {
+        Paths lacks;
+        for (auto const* differences : {&plan_.remaining, &plan_.copies})
+            for (auto const& [path, difference] : *differences)
+                if (view(1 - node).changes.contains(path) || view(node).state != TreeState::whole) lacks.insert(path);
+        ask(node, ConcludeCall{is_final, is_final && plan_.remaining.empty(), paths_in_words(set_.files.path, lacks)});
+    }
+}
+
+std::string Exchange::content(std::size_t node, Entry const& entry) const {
+    auto const pieces = ask(node, ReadCall{{Piece{.content = entry.content, .size = entry.size}}});
+    return pieces.empty() ? std::string() : pieces.front().bytes;
+}
+
+std::string paths_in_words(std::string const& root, Paths const& paths) {
+    std::string text;
+    std::size_t named = 0;
+    for (std::string const& path : paths) {
+        if (named == 3) return fmt::format("{} and {} more", text, paths.size() - named);
+        text += (named++ == 0 ? "" : ", ") + joined(root, path);
+    }
+    return text;
+}
+
+char const* tree_state_in_words(TreeState state) {
+    if (state == TreeState::emptied) return "is empty";
+    return state == TreeState::unmounted ? "has lost a mounted filesystem" : "is missing";
+}
+
+}  // namespace clusterd::files

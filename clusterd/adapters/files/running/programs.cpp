@@ -1,0 +1,77 @@
+#include "clusterd/adapters/files/running/programs.hpp"
+
+#include "clusterd/adapters/files/running/writers.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/run_child.hpp"
+#include "config/text/words.hpp"
+
+#include <fmt/format.h>
+
+#include <pwd.h>
+
+namespace clusterd::files {
+namespace {
+
+Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, int> descriptors = {}) {
+    std::vector<std::string> environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8"};
+    return os::run_child({.argv = std::move(argv),
+                          .environment = std::move(environment),
+                          .descriptors = std::move(descriptors),
+                          .own_process_group = true,
+                          .parent_death_signal = SIGKILL},
+                         {.timeout = std::chrono::seconds(30), .kill_leftovers = true});
+}
+
+// Returns the explanation for a message.
+std::string drop_validation_rights(std::vector<std::string>& argv, std::string const& path) {
+    std::vector<std::string> paths{path};
+    if (argv.front().starts_with('/')) paths.push_back(argv.front());
+    auto const writers = find_other_writers(paths);
+    if (!writers) return {};
+    constexpr uid_t nobody = 65534;
+    passwd user{}, *found = nullptr;
+    std::array<char, 16384> buffer{};
+    if (writers->only_user) ::getpwuid_r(*writers->only_user, &user, buffer.data(), buffer.size(), &found);
+    bool const is_known = found != nullptr;
+    argv.insert(argv.begin(), {"/usr/bin/setpriv", fmt::format("--reuid={}", is_known ? user.pw_uid : nobody),
+                               fmt::format("--regid={}", is_known ? user.pw_gid : nobody),
+                               is_known ? "--init-groups" : "--clear-groups", "--no-new-privs", "--"});
+    return fmt::format(" (it ran as {}, because not only root can write {})", is_known ? user.pw_name : "nobody", writers->example);
+}
+
+}  // namespace
+
+Rejection run_validation(FilesSpec const& files) {
+    auto argv = split_words(files.validate);
+    if (!argv || argv->empty()) return {"the validate command is empty"};
+    std::string const program = "the validate command " + argv->front();
+    std::string const account = ::geteuid() == 0 ? drop_validation_rights(*argv, files.path) : "";
+    auto const ran = run_program(*argv);
+    if (!ran) return {fmt::format("{} cannot be run: {}", program, ran.error())};
+    if (ran->success()) return {};
+    return {fmt::format("{} {}{}", program, ran->end == os::RunEnd::timed_out ? "did not end within 30 s" : "failed", account),
+            std::string(trim(ran->output))};
+}
+
+std::string reload_unit(std::string const& unit) {
+    auto const is_running = [&unit] {
+        auto const state = run_program({"systemctl", "is-active", "--", unit});
+        return state && (state->success() || trim(state->output) == "activating");
+    };
+    if (!is_running()) return {};
+    auto const ran = run_program({"systemctl", "reload", "--job-mode=fail", "--", unit});
+    if (!ran) return ran.error();
+    return ran->success() || !is_running() ? "" : fmt::format("'systemctl reload {}' failed", unit);
+}
+
+std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents) {
+    auto const before = os::memory_file("before", contents[0]), after = os::memory_file("after", contents[1]);
+    if (!before || !after) return "The contents differ.\n";
+    auto const ran = run_program({"diff", "-u", "--label", labels[0], "--label", labels[1], "/proc/self/fd/3", "/proc/self/fd/4"},
+                                 {{3, before->get()}, {4, after->get()}});
+    if (!ran) return fmt::format("The contents differ, and diff cannot be run: {}\n", ran.error());
+    return ran->output.size() < os::RunOptions{}.max_output ? ran->output : ran->output + "\nThe rest is left out.\n";
+}
+
+}  // namespace clusterd::files

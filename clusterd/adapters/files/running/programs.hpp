@@ -1,0 +1,15 @@
+// The other programs that are run for a set of files. Each call blocks for at most 30 s.
+#pragma once
+
+#include "clusterd/adapters/files/exchange/calls.hpp"
+#include "clusterd/core/model/spec.hpp"
+
+namespace clusterd::files {
+
+// A server's configuration can load code, so the command gets no more rights than those who can write the files.
+Rejection run_validation(FilesSpec const& files);
+// Returns why it failed, or nothing. A unit that does not run is left alone.
+std::string reload_unit(std::string const& unit);
+std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents);
+
+}  // namespace clusterd::files

@@ -1,0 +1,38 @@
+// Says when a set should be scanned: shortly after the last of a series of writes. It uses inotify, and polls where that fails.
+#pragma once
+
+#include "clusterd/core/model/spec.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
+
+#include <map>
+#include <set>
+#include <string>
+
+struct inotify_event;
+
+namespace clusterd::files {
+
+class Watcher {
+public:
+    explicit Watcher(FilesSpec files);
+
+    int fd() const { return inotify_.get(); }
+    void read_events();
+    void scan_begins();
+    void watch_directory(int directory, std::string const& path);
+    Instant scan_due() const;
+
+private:
+    int add_watch(std::string const& path);
+    void take(inotify_event const& event);
+
+    FilesSpec files_;
+    UniqueFd inotify_;
+    std::map<int, std::string> directories_;
+    std::set<std::pair<int, std::string>> roots_;  // The set's own name in its directory, before and after following links.
+    std::set<std::string> being_written_;
+    Instant scanned_ = long_ago, first_event_ = forever, last_event_ = long_ago, last_removal_ = long_ago;
+    bool must_poll_ = false;
+};
+
+}  // namespace clusterd::files
