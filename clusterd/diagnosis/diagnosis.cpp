@@ -96,6 +96,20 @@ bool explains(Findings const& found, Impact impact, StatusFinding const& finding
     }
 }
 
+// A fault of an address or interface is a mere risk while another link works, and otherwise the reason for the lost contact.
+void prefer_fault_of_link(Findings& found) {
+    if (found.all.empty()) return;
+    Cause const root = found.all.front().cause;
+    bool const peer_runs = (root >= Cause::one_way_links && root <= Cause::sync_blocked) || root == Cause::split ||
+                           root == Cause::joining || root == Cause::peer_seeking;
+    bool const only_link_is_silent = (root == Cause::no_quorum || root == Cause::peer_down) && found.self.links.size() == 1;
+    auto const fault = std::ranges::find_if(found.all, [&](StatusFinding const& finding) {
+        bool const of_address = finding.cause == Cause::node_address_conflict || finding.cause == Cause::link_address_missing;
+        return of_address ? peer_runs || only_link_is_silent : peer_runs && finding.cause == Cause::link_flapping;
+    });
+    if (fault != found.all.end()) std::rotate(found.all.begin(), fault, fault + 1);
+}
+
 std::string headline_without_permit(Findings const& found, StatusFinding const& root) {
     if (root.cause == Cause::node_stopping || root.cause == Cause::joining) return "no permit: " + root.summary;
     auto const& slot = found.status.quorum.slots[at(other(found.status.self))];
@@ -175,6 +189,7 @@ Diagnosis diagnose(Status const& status, TimeText const& time_text, std::size_t 
     result.impact = impact_of(found);
     auto const root = std::ranges::find_if(found.all, [&](StatusFinding const& f) { return explains(found, result.impact, f); });
     if (root != found.all.end()) std::rotate(found.all.begin(), root, root + 1);
+    prefer_fault_of_link(found);
     result.headline = headline_of(found, result.impact);
     if (result.impact == Impact::none) {
         result.code = "ok";

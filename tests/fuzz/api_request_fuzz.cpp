@@ -3,6 +3,7 @@
 // libFuzzer's entry point. The first byte picks the reader; for targets the second the method.
 #include "clusterd/adapters/api/request.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/client_survey.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"
 #include "clusterd/diagnosis/status.hpp"
@@ -46,6 +47,9 @@ void read_rest(std::string_view text) {
     (void)parse_force(text);
     if (auto const a = parse_node_addresses(text)) (void)node_addresses_json(*a);  // from the daemon, and from the peer
     (void)parse_quorum_vote(text);
+    if (auto const s = clients::parse_survey(text); s && !clients::parse_survey(clients::survey_json(*s))) std::abort();
+    (void)clients::parse_summary(text);
+    (void)clients::parse_acceptance(text);
     if (auto const p = parse_quorum_place(text); p && *parse_quorum_place(quorum_place_json(*p)) != *p) std::abort();  // from clusterctl, and from the peer
     if (auto const s = parse_quorum_seen(text)) (void)quorum_seen_json(*s);
     if (auto const l = parse_quorum_look(text)) (void)quorum_look_json(*l);

@@ -3,6 +3,7 @@
 // The seeds of text formats are written by hand. Nothing random goes in, so an unchanged format gives unchanged files.
 #include "clusterd/adapters/store/record.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/client_survey.hpp"
 #include "clusterd/wire/decision.hpp"
 #include "clusterd/wire/disk.hpp"
 #include "clusterd/wire/heartbeat.hpp"
@@ -148,6 +149,7 @@ void documents_of_the_api() {
     group.resources.push_back(resource);
     status.groups.push_back(group);
     status.warnings = {"something to look at"};
+    seed("api_request", "survey", "\x03" + clients::survey_json({.ports = {{"web", "server", "10.0.0.100", 80}}, .notes = {{"key", "yes", 1}}}));
     seed("api_request", "status", "\x02" + status_json(status));
     Command command;
     command.verb = Verb::move;

@@ -78,6 +78,7 @@ struct Link {
     SocketAddress own, peer;
     std::shared_ptr<LinkSocket> socket;  // Null if the addresses are unusable.
     Instant noted = long_ago;
+    Instant gap_ended = long_ago;
     ReplayGuard replay;
     LinkInfo info;
     std::array<Drops, 5> drops;  // by Drop
@@ -107,7 +108,7 @@ struct Links::Impl {
     KeyRing keys;
     Instant other_key_heard = long_ago;
     ClusterTag cluster;
-    Duration silence;
+    Duration silence, gap;
     Callbacks callbacks;
     std::uint64_t counter = 0;
     Incarnation peer_incarnation = 0;  // that the core counts as its peer
@@ -127,7 +128,14 @@ struct Links::Impl {
         use_links({links_of(spec)});
     }
 
-    void use_timing(Timing const& timing) { silence = std::max(timing.suspect, 3 * timing.heartbeat); }
+    void use_timing(Timing const& timing) {
+        silence = std::max(timing.suspect, 3 * timing.heartbeat);
+        gap = std::max<Duration>(200ms, 3 * timing.heartbeat);  // TCP's first retransmission repairs a shorter one.
+    }
+
+    Instant last_gap(Link const& link, Instant now) const {
+        return link.info.last_heard != long_ago && now - link.info.last_heard > gap ? now : link.gap_ended;
+    }
 
     void use_links(LinkSet const& set) {
         changing = set.changing;
@@ -292,6 +300,7 @@ struct Links::Impl {
             return count_drop(drops, loop.now().mono, text_of(reasons::heartbeat_repeated(to_text(source), to_text(link.own))));
         }
         ++count.received;
+        link.gap_ended = last_gap(link, link.info.last_packet);
         link.info.last_heard = loop.now().mono;
         if (by_other) other_key_heard = link.info.last_heard;
         callbacks.heartbeat(*heartbeat, index);
@@ -363,6 +372,11 @@ void Links::send(Heartbeat const& heartbeat) {
 bool Links::up(int link) const {
     auto const i = static_cast<std::size_t>(link);
     return i < impl_->links.size() && impl_->up(*impl_->links[i]);
+}
+
+Instant Links::last_gap(int link) const {
+    auto const i = static_cast<std::size_t>(link);
+    return i < impl_->links.size() ? impl_->last_gap(*impl_->links[i], impl_->loop.now().mono) : long_ago;
 }
 
 std::vector<std::string> Links::warnings() const {

@@ -62,6 +62,7 @@ public:
     // For status: what was dropped within the last minute, how much of it, and what to do. Empty: nothing worth a word.
     std::vector<std::string> warnings() const;
     bool up(int link) const;
+    Instant last_gap(int link) const;  // The latest time at which several heartbeats in a row were missing.
 
 private:
     struct Impl;

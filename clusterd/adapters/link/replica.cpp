@@ -72,6 +72,7 @@ struct Replica::Impl {
         c.down = [this](std::string const& reason) { held = nullptr, callbacks.down(reason); };
         c.message = [this](std::string_view frame) { held ? void(held->emplace_back(frame)) : take(frame); };
         c.note = callbacks.note;
+        c.last_gap = callbacks.last_gap;
         c.link_up = callbacks.link_up;
         return c;
     }

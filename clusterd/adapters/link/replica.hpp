@@ -26,6 +26,7 @@ public:
         std::function<void(std::string xml, std::function<void(Result<ConfigPtr> const&)> done)> parse_aside;
         std::function<void(Severity, Reason const&)> note;                 // for the record; may be empty
         std::function<bool(int link)> link_up;                           // may be empty
+        std::function<Instant(int link)> last_gap = {};  // Links::last_gap; may be empty
     };
 
     Replica(Loop& loop, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& cluster_key, Callbacks callbacks);

@@ -174,6 +174,9 @@ struct SyncChannel::Impl : Session::Owner {
             stalls = {};
             return;
         }
+        // If small packets were lost too, the stall says nothing about the MTU.
+        bool const interrupted = callbacks.last_gap && callbacks.last_gap(ends[static_cast<std::size_t>(ended.link())].number) > ended.opened();
+        if (interrupted && !(again && stalls.count >= stalls_that_tell)) return;
         stalls = {again ? std::min(stalls.count, stalls_that_tell) + 1 : 1, ended.link(), ended.peer(), now};
         if (stalls.count != stalls_that_tell) return;
         note(Severity::warning, reasons::sync_stalls(to_text(ends[static_cast<std::size_t>(ended.link())].peer)));

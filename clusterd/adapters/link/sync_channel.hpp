@@ -46,6 +46,7 @@ public:
         std::function<void(std::string_view frame)> message;
         std::function<void(Severity, Reason const&)> note;  // for the record; may be empty
         std::function<bool(int link)> link_up;            // which links work, for the choice; may be empty
+        std::function<Instant(int link)> last_gap = {};  // Links::last_gap; may be empty
     };
 
     SyncChannel(Loop& loop, Spec const& spec, NodeIndex self, Incarnation incarnation, Key const& cluster_key, Callbacks callbacks);

@@ -322,6 +322,7 @@ void Worker::create_peer_parts(WorkerStart const& start) {
         config_reader_.read_in_background(std::move(xml), peer_config_name, Standing::counts, std::move(done));
     };
     sync.note = [this](Severity severity, auto const& what) { recorder_.record(severity, EventKind::sync_problem, what); };
+    sync.last_gap = [this](int link) { return heartbeats_->links().last_gap(link); };
     sync.link_up = [this](int link) { return heartbeats_->links().up(link); };
     replica_ = std::make_unique<Replica>(loop_, node_.spec(), self_, start.node.incarnation, start.keys.key, std::move(sync));
     live_timing_ = std::make_unique<LiveTiming>(

@@ -107,6 +107,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (hash_config(file.xml) == base && (how.confirm.count() != 0 || !on_trial(options))) return nothing_to_do(options);
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
+    advise_renumbering(options, counts.spec, file.spec);
     std::optional<NewQuorumDisk> disk;
     if (file.spec.quorum_disk && (file.spec.quorum_disk != counts.spec.quorum_disk || file.spec.witness != counts.spec.witness))
         disk.emplace(options, counts.spec, file.spec, NewQuorumDisk::Wishes{how.init_quorum, how.force, how.confirm.count() != 0});

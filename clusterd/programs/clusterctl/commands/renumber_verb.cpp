@@ -1,7 +1,9 @@
 #include "clusterd/programs/clusterctl/commands/renumber_verb.hpp"
 
 #include "clusterd/adapters/store/renumbering.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -57,6 +59,15 @@ int renumber_node(Options const& options, RenumberRequest const& request) {
 }
 
 }  // namespace
+
+void advise_renumbering(Options const& options, Spec const& active, Spec const& proposed) {
+    if (active.nodes == proposed.nodes) return;
+    auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
+    if (!status || status->permit == PermitSource::joined) return;
+    fmt::print(stderr,
+               "warning: 'apply' changes links only while the nodes are joined. If the machines already have their new addresses, "
+               "stop clusterd and run 'clusterctl renumber FILE' on both nodes.\n");
+}
 
 void add_renumber(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<RenumberRequest>();

@@ -4,10 +4,13 @@
 // `apply` then makes the links part of the configuration.
 #pragma once
 
+#include "clusterd/core/model/spec.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 
 namespace clusterd::tool {
 
 void add_renumber(Syntax const& app, Options const& options, Chosen& chosen);
+// Names this command if `apply` is to change the links of nodes that are not joined.
+void advise_renumbering(Options const& options, Spec const& active, Spec const& proposed);
 
 }  // namespace clusterd::tool

@@ -1,4 +1,5 @@
 // The list of duties. Each is made by a function in its own folder.
+#include "clusterd/programs/worker/clients/clients_duty.hpp"
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
@@ -9,6 +10,7 @@ std::vector<DutyEntry> all_duties() {
     std::vector<DutyEntry> all;
     all.push_back({"alerts", make_alerts_duty});
     all.push_back({"files", make_files_duty});
+    all.push_back({"clients", clients::make_clients_duty});
     return all;
 }
 

@@ -1,0 +1,130 @@
+// See clients_job.hpp.
+#include "clusterd/programs/agent/clients/clients_job.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/agent/clients/knocker.hpp"
+#include "clusterd/programs/agent/clients/own_network.hpp"
+#include "clusterd/programs/agent/clients/requests.hpp"
+#include "clusterd/programs/agent/clients/served_ports.hpp"
+
+#include <algorithm>
+#include <array>
+#include <stdexcept>
+
+namespace clusterd::clients {
+namespace {
+
+constexpr std::chrono::seconds time_for_requests(5);  // In each step. The remaining ports only get their knocks.
+
+struct KnockPath {
+    std::uint32_t number;
+    Knock Port::* result;
+    std::string Port::* from;
+    std::string Port::* to;
+};
+using KnockPaths = std::array<KnockPath, 2>;
+constexpr KnockPaths paths_of_standby{{{0, &Port::to_floating, &Port::standby_address, &Port::address},
+                                       {1, &Port::to_owner, &Port::standby_address, &Port::owner_address}}};
+constexpr KnockPaths paths_of_owner{{{2, &Port::to_standby, &Port::owner_address, &Port::standby_address},
+                                     {3, &Port::as_stranger, &Port::address, &Port::standby_address}}};
+
+std::uint32_t knock_id(Survey const& survey, Port const& port, KnockPath const& path) {
+    static_assert(most_ports <= 256);
+    return std::uint32_t{survey.round} << 10U | static_cast<std::uint32_t>(&port - survey.ports.data()) << 2U | path.number;
+}
+
+// A port without a socket is served through NAT or IPVS, whose rules the standby does not have yet.
+bool is_worth_a_knock(Survey const& survey, Port const& port, KnockPath const& path) {
+    if ((port.*path.to).empty()) return false;
+    if (path.result == &Port::to_floating) return true;
+    return port.listening && !(port.*path.from).empty() && (path.result != &Port::to_owner || survey.with_control);
+}
+
+void knock_along(KnockPaths const& paths, Survey& survey, Knocker& knocker) {
+    std::vector<Knocker::Order> orders;
+    for (Port const& port : survey.ports)
+        for (KnockPath const& path : paths)
+            if (is_worth_a_knock(survey, port, path))
+                orders.push_back({knock_id(survey, port, path), port.*path.from, port.*path.to, port.number, port.udp});
+    knocker.knock(orders);
+    for (Port& port : survey.ports)
+        for (KnockPath const& path : paths) (port.*path.result).response = knocker.response(knock_id(survey, port, path));
+}
+
+void count_arrivals(KnockPaths const& paths, Survey& survey, Knocker& knocker) {
+    knocker.receive();
+    for (Port& port : survey.ports)
+        for (KnockPath const& path : paths) (port.*path.result).arrived = knocker.has_arrived(knock_id(survey, port, path));
+}
+
+void prepare_knocks(Survey& survey, OwnAddresses const& own, std::string Port::* own_address, Knocker& knocker) {
+    for (Port& port : survey.ports) {
+        if (port.address.empty()) continue;
+        knocker.watch(port.address.find(':') != std::string::npos, port.udp);
+        if (auto const found = own.beside(port.address)) port.*own_address = format_address(found->address);
+    }
+}
+
+void look_as_owner(Survey& survey, Knocker& knocker) {
+    OwnAddresses const own(survey.network.floating);
+    examine_network(survey.network, own);
+    complete_ports(survey);
+    std::erase_if(survey.ports, [&own](Port const& port) { return !port.address.empty() && !own.find(port.address); });
+    Instant const end = boot_now() + time_for_requests;
+    for (Port& port : survey.ports) {
+        if (boot_now() < end) request_as_owner(port);
+        if (boot_now() < end && survey.with_certificates) read_certificate(port);
+    }
+    prepare_knocks(survey, own, &Port::owner_address, knocker);
+}
+
+void visit_as_standby(Survey& survey, Knocker& knocker) {
+    prepare_knocks(survey, OwnAddresses(survey.network.floating), &Port::standby_address, knocker);
+    knock_along(paths_of_standby, survey, knocker);
+    Instant const end = boot_now() + time_for_requests;
+    for (Port& port : survey.ports) {
+        bool const may_answer = port.to_floating.response == (port.udp ? Response::none : Response::open);
+        if (may_answer && boot_now() < end) request_as_standby(port);
+    }
+}
+
+// A damaged file is replaced, because the peer has the notes too, and most can be learned again.
+void store_notes(Survey& survey) {
+    auto const text = os::read_file(survey.notes_file, 8U << 20U);
+    auto const stored = parse_survey(text ? *text : "");
+    std::vector<Note> const before = stored ? stored->notes : std::vector<Note>();
+    survey.notes = merged_notes(before, survey.notes);
+    if (survey.notes != before && !os::replace_file(survey.notes_file, survey_json({.notes = survey.notes})))
+        survey.notes_file.clear();
+}
+
+}  // namespace
+
+void run_clients_job(JobChannel& channel) {
+    for (Knocker knocker;;) {
+        auto survey = parse_survey(channel.receive());
+        if (!survey) throw std::runtime_error(survey.error());
+        switch (survey->step) {
+            case Step::look:
+                look_as_owner(*survey, knocker);
+                break;
+            case Step::visit:
+                visit_as_standby(*survey, knocker);
+                break;
+            case Step::knock:
+                knock_along(paths_of_owner, *survey, knocker);
+                count_arrivals(paths_of_standby, *survey, knocker);
+                break;
+            case Step::count:
+                count_arrivals(paths_of_owner, *survey, knocker);
+                break;
+            case Step::store:
+                store_notes(*survey);
+                break;
+        }
+        channel.send(survey_json(*survey));
+    }
+}
+
+}  // namespace clusterd::clients

@@ -1,0 +1,11 @@
+// Finds out on which ports the owner's servers listen.
+#pragma once
+
+#include "clusterd/wire/client_survey.hpp"
+
+namespace clusterd::clients {
+
+// Adds the servers' ports that the configuration does not name, and notes for each port where the owner listens.
+void complete_ports(Survey& survey);
+
+}  // namespace clusterd::clients

@@ -1,0 +1,278 @@
+// See clients_duty.hpp.
+#include "clusterd/programs/worker/clients/clients_duty.hpp"
+
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/programs/worker/clients/survey_job.hpp"
+#include "clusterd/programs/worker/clients/verdicts.hpp"
+
+#include <algorithm>
+
+namespace clusterd::clients {
+namespace {
+
+using std::chrono::seconds;
+constexpr Duration usual_pause = seconds(20);
+constexpr Duration short_pause = seconds(3);  // After a change, and while a problem is new.
+constexpr Duration problem_is_new_for = seconds(300), change_is_new_for = seconds(30);
+constexpr Duration certificate_pause = seconds(30);  // TLS costs more than all the rest of a round.
+constexpr Duration step_patience = seconds(25);
+
+std::set<std::string> groups_to_serve(DecisionPtr const& decision, NodeIndex self) {
+    std::set<std::string> names;
+    if (!decision) return names;
+    for (auto const& [name, group] : decision->groups)
+        if (group.owner == self && group.wanted_online && !group.draining_to && group.maintenance_until == 0) names.insert(name);
+    return names;
+}
+
+// A service that fails on the owner has a finding of its own.
+bool is_healthy_here(Status const& status, Port const& port) {
+    auto const group = std::ranges::find(status.groups, port.group, &GroupStatus::name);
+    if (group == status.groups.end() || (group->state != GroupState::online && group->state != GroupState::partial_online))
+        return false;
+    if (port.resource.empty())
+        return std::ranges::all_of(group->checks, [&status](GroupCheckStatus const& check) {
+            auto const& report = check.nodes[at(status.self)];
+            return report && report->state == CheckState::passing;
+        });
+    auto const resource = std::ranges::find(group->resources, port.resource, &ResourceStatus::name);
+    return resource != group->resources.end() && resource->report.state == ResourceState::online && !resource->report.blocked &&
+           resource->report.health != Health::failed && resource->report.health != Health::unknown;
+}
+
+bool is_about_certificate(DutyFinding const& finding) {
+    return finding.cause == Cause::certificate_expired || finding.cause == Cause::certificate_expiring;
+}
+
+class ClientsDuty final : public Duty {
+public:
+    ClientsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post), job_(context_.jobs) {}
+
+    void follow() override {
+        auto owned = groups_to_serve(context_.node.decision(), context_.self);
+        bool const peer_changed = std::exchange(had_peer_, post_.has_peer()) != post_.has_peer();
+        if (!peer_changed && owned == owned_ && config_ == context_.node.config()) return;
+        if (std::exchange(config_, context_.node.config()) != context_.node.config()) interfaces_.clear();
+        owned_ = std::move(owned);
+        plan_.reset();
+        changed_at_ = now();
+        certificates_due_ = long_ago;
+        std::erase_if(summary_.ports, [this](PortSummary const& row) { return !had_peer_ || !owned_.contains(row.group); });
+        suspicions_.drop_if([this](DutyFinding const& finding) {
+            bool const needs_peer = finding.cause == Cause::service_unreachable || finding.cause == Cause::standby_firewall;
+            return (needs_peer && !had_peer_) || (!finding.group.empty() && !owned_.contains(finding.group));
+        });
+        post_.report(suspicions_.findings());
+        if (!in_round_) begin_within(seconds(1));
+    }
+
+    void peer_connected() override { share(); }
+
+    void from_peer(std::string_view payload) override {
+        auto const shared = parse_survey(payload);
+        if (!shared) return;
+        notes_.merge(shared->notes);
+        if (!shared->network.macs.empty()) peer_macs_ = shared->network.macs;
+        if (stored_) store_and_share();
+    }
+
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        if (verb == "show") return api::Access::look;
+        if (verb == "accept") return api::Access::operate;
+        return std::nullopt;
+    }
+
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb == "show") return reply(summary_json(summary_));
+        if (request.verb == "accept") return reply(accept(request.body));
+        if (request.verb == "own-step") return job_.perform(request.body, reply);
+        if (request.verb == "visit") return begin_visit(request.body, reply);
+        if (request.verb == "count") return end_visit(request.body, reply);
+        Duty::answer(request, reply);
+    }
+
+private:
+    Instant now() const { return context_.loop.now().mono; }
+
+    void begin_within(Duration pause) {
+        due_ = std::min(due_, now() + pause);
+        timer_ = context_.loop.at(due_, [this] { begin_round(); });
+    }
+
+    void begin_round() {
+        timer_.reset();
+        due_ = forever;
+        if (!stored_ && !storing_) store();
+        if (!plan_) plan_ = plan_survey(config_->spec, context_.self, owned_);
+        in_round_ = true;
+        Survey survey = plan_->survey;
+        survey.round = static_cast<std::uint8_t>(2 * ++rounds_ + at(context_.self));
+        survey.with_control = with_control_;
+        survey.with_certificates = now() >= certificates_due_ || std::ranges::any_of(suspicions_.findings(), is_about_certificate);
+        survey.network.drops = interfaces_;
+        survey.network.peer_macs = peer_macs_;
+        survey.network.peer_connected = post_.has_peer();
+        perform(Step::look, std::move(survey));
+    }
+
+    void perform(Step step, Survey survey) {
+        survey.step = step;
+        bool const here = step == Step::look || step == Step::knock;
+        std::string const verb = here ? "own-step" : step == Step::visit ? "visit" : "count";
+        post_.ask(here ? context_.self : other(context_.self), {"clients", verb, survey_json(survey)}, step_patience,
+                  [this](Result<std::string> const& line) { performed(line ? parse_survey(*line) : line.failure()); });
+    }
+
+    void performed(Result<Survey> survey) {
+        if (!survey) return round_failed(survey.error());
+        bool const has_addresses = std::ranges::any_of(survey->ports, [](Port const& port) { return !port.address.empty(); });
+        if (survey->step == Step::look && has_addresses && post_.has_peer()) return perform(Step::visit, std::move(*survey));
+        if (survey->step == Step::visit) return perform(Step::knock, std::move(*survey));
+        if (survey->step == Step::knock) return perform(Step::count, std::move(*survey));
+        failures_ = 0;
+        // Without a plan, something has changed during the round. Without the stored notes, a fault could pass for the usual state.
+        if (!plan_ || !stored_) return end_round(seconds(1));
+        bool const is_starting = !judge(*survey) && now() - changed_at_ < change_is_new_for;
+        if (is_starting || suspicions_.any_since(now() - problem_is_new_for)) return end_round(short_pause);
+        end_round(has_addresses ? usual_pause : usual_pause + short_pause);  // The peer's visit then comes first.
+    }
+
+    void round_failed(std::string const& why) {
+        if (plan_) ++failures_;
+        if (failures_ < 5) return end_round(short_pause);
+        auto findings = suspicions_.findings();
+        findings.push_back({Cause::other,
+                            config_->spec.nodes[at(context_.self)].name + " cannot test whether clients are served: " + why + ".",
+                            "See 'journalctl -u clusterd' on both nodes."});
+        post_.report(std::move(findings));
+        end_round(usual_pause);
+    }
+
+    void end_round(Duration pause) {
+        in_round_ = false;
+        end_idle_job();
+        begin_within(pause);
+    }
+
+    // Returns whether all of this node's groups could be judged.
+    bool judge(Survey& survey) {
+        Status const status = context_.node.status(context_.loop.now());
+        NodeStatus const& peer = status.nodes[at(other(context_.self))];
+        bool const complete = std::erase_if(survey.ports, [&](Port const& port) { return !is_healthy_here(status, port); }) == 0 &&
+                              std::ranges::count(status.groups, GroupState::online_pending, &GroupStatus::state) == 0;
+        if (survey.with_certificates) {
+            certified_ = survey.ports;
+            if (complete) certificates_due_ = now() + certificate_pause;
+        }
+        with_control_ = std::ranges::any_of(survey.ports, needs_control);
+        Verdicts verdicts{*plan_,        notes_,
+                          context_.self, status.nodes[at(context_.self)].name,
+                          peer.name,     peer.state == NodeState::up && !peer.paused && !peer.leaving};
+        summary_.ports = judge_ports(verdicts, survey.ports);
+        judge_certificates(verdicts, certified_, context_.loop.now().wall_ms / 1000);
+        judge_network(verdicts, survey.network);
+        bool const is_heard = peer.state != NodeState::down && peer.state != NodeState::unknown;
+        interfaces_ = survey.network.drops;
+        flaps_.judge(verdicts, interfaces_, is_heard ? peer.incarnation : 0, now());
+        suspicions_.replace(verdicts.found, now());
+        post_.report(suspicions_.findings());
+        if (std::exchange(macs_, survey.network.macs) != survey.network.macs) share();
+        store_and_share();
+        return complete;
+    }
+
+    void begin_visit(std::string const& survey, DutyReply const& reply) {
+        visit_ = context_.loop.at(now() + 2 * step_patience, [this] { forget_visit(); });
+        job_.perform(survey, reply);
+    }
+
+    // A round of this node that is due soon uses the process that is running anyway.
+    void end_visit(std::string const& survey, DutyReply const& reply) {
+        if (!visit_ || !job_.is_running()) return reply(Error{"the standby's test was interrupted"});
+        job_.perform(survey, [this, reply](Result<std::string> result) {
+            reply(std::move(result));
+            if (!in_round_ && due_ < now() + usual_pause / 2) begin_round();
+            forget_visit();
+        });
+    }
+
+    void forget_visit() {
+        visit_.reset();
+        end_idle_job();
+    }
+
+    void end_idle_job() {
+        if (!in_round_ && !visit_) job_.end("the test did not finish in time");
+    }
+
+    Result<std::string> accept(std::string const& request) {
+        auto const group = parse_acceptance(request);
+        if (!group) return group.failure();
+        Summary const done{.accepted = suspicions_.accept(*group, notes_)};
+        post_.report(suspicions_.findings());
+        store_and_share();
+        return summary_json(done);
+    }
+
+    void share() {
+        shared_ = notes_.all();
+        post_.tell_peer(survey_json({.network = {.macs = macs_}, .notes = shared_}));
+    }
+
+    void store_and_share() {
+        if (shared_ != notes_.all()) share();
+        if (stored_ != notes_.all() && !storing_) store();
+    }
+
+    // It also loads the notes, and has its own process because the disk may hang. After a failure, the next round tries again.
+    void store() {
+        Survey const request{
+            .step = Step::store, .notes_file = context_.options.state_dir + "/clients.json", .notes = notes_.all()};
+        storing_ = context_.jobs.run("clients", survey_json(request), step_patience, [this](Result<std::string> const& line) {
+            storing_.reset();
+            auto const result = parse_survey(line ? *line : "");
+            if (!stored_) stored_.emplace();
+            if (!result) return;
+            notes_.merge(result->notes);
+            if (result->notes_file.empty()) return;
+            stored_ = result->notes;
+            store_and_share();
+        });
+    }
+
+    DutyContext context_;
+    DutyPost& post_;
+
+    ConfigPtr config_;
+    std::set<std::string> owned_;
+    bool had_peer_ = false;
+    std::optional<SurveyPlan> plan_;  // It is absent from a change of the three above until the next round.
+    Instant changed_at_ = long_ago;
+
+    SurveyJob job_;
+    Loop::HandlePtr timer_, visit_;  // The latter exists during the peer's round.
+    Instant due_ = forever, certificates_due_ = long_ago;
+    bool in_round_ = false, with_control_ = false;
+    std::size_t rounds_ = 0, failures_ = 0;
+
+    Suspicions suspicions_;
+    FlapCounter flaps_;
+    std::vector<InterfaceDrops> interfaces_;
+    Summary summary_;
+    std::vector<Port> certified_;  // Of the last round with certificates.
+    std::vector<std::string> macs_, peer_macs_;
+
+    Notes notes_;
+    std::vector<Note> shared_;
+    std::optional<std::vector<Note>> stored_;  // It is absent until the file has been read.
+    std::unique_ptr<Job> storing_;
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_clients_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<ClientsDuty>(context, post);
+}
+
+}  // namespace clusterd::clients

@@ -1,0 +1,195 @@
+// The verdicts on the services' ports. See verdicts.hpp.
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/programs/worker/clients/verdicts.hpp"
+#include "clusterd/wire/config_hash.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::clients {
+namespace {
+
+std::string port_name(Port const& port) {
+    return fmt::format("{} port {}", port.udp ? "UDP" : "TCP", port.number);
+}
+
+std::string place_of(Port const& port) {
+    return port.address.empty() ? port_name(port) : port_name(port) + " of " + port.address;
+}
+
+std::string server_of(Port const& port) {
+    return port.resource.empty() ? "Group " + port.group : port.resource;
+}
+
+std::string key_of(std::string_view what, Port const& port) {
+    return fmt::format("{}: {} {}", what, port.group, place_of(port));
+}
+
+Suspicion& suspect(Verdicts& verdicts, std::string const& key, Cause cause, Port const& port, std::string const& message,
+                   std::string const& next) {
+    std::string const advice = fmt::format("{} If this is intended: clusterctl clients accept {}", next, port.group);
+    return verdicts.found.emplace_back(Suspicion{key, {cause, message, advice, port.group, port.resource}});
+}
+
+bool is_reached(Port const& port) {
+    if (!port.failure.empty()) return false;
+    if (!port.udp) return port.to_floating.response == Response::open;
+    return port.to_floating.response != Response::not_sent && (port.to_floating.arrived || !port.check.empty());
+}
+
+// Whether a port that the standby has never reached is meant for clients, and is not a back end or a port for administrators.
+bool is_for_clients(Port const& port, std::vector<Port> const& all) {
+    if (port.claim == Claim::check) return true;
+    bool group_is_reached = false;
+    for (Port const& sibling : all) {
+        if (sibling.group != port.group) continue;
+        if (is_reached(sibling) && sibling.number == port.number && sibling.udp == port.udp) return false;
+        if (is_reached(sibling) || sibling.claim > Claim::local_check) group_is_reached = true;
+    }
+    if (port.claim == Claim::resource_type) return port.listening || !port.listens_on.empty();
+    bool const is_public = port.number == 53 || port.number == 80 || port.number == 443;
+    return port.listening ? is_public || !group_is_reached : is_public && !group_is_reached;
+}
+
+// The reason and the next step.
+std::pair<std::string, std::string> why_unreached(Verdicts const& verdicts, Port const& port) {
+    std::string const& owner = verdicts.node;
+    if (!port.listening && !port.listens_on.empty())
+        return {"the server listens only on " + port.listens_on, "Make the server listen on " + port.address + " too."};
+    if (!port.to_floating.arrived && port.to_floating.response != Response::open)
+        return {fmt::format("the packets do not get through the firewall of {}, or do not reach that node", owner),
+                fmt::format(
+                    "Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld), and check the routes of both nodes.",
+                    port_name(port), owner)};
+    if (!port.failure.empty())
+        return {port.failure,
+                fmt::format("Check the server's access rules, the firewall of {}, and the MTU of both nodes.", owner)};
+    return {fmt::format("the packets pass the firewall of {}, but no connection is made", owner),
+            fmt::format("Check the routes and the outgoing firewall rules of {}, and whether the firewall of {} admits replies.",
+                        owner, verdicts.peer)};
+}
+
+// Returns whether the port is meant for clients. A standby outside the address's subnet may have no way to it by design.
+bool judge_reach(Verdicts& verdicts, Port const& port, std::vector<Port> const& all) {
+    bool const is_near = !port.standby_address.empty();
+    bool const was_reached =
+        verdicts.notes.ever(key_of(is_near ? "reached" : "reached by " + verdicts.peer, port), is_reached(port));
+    if (!was_reached && !(is_near && is_for_clients(port, all))) return false;
+    std::string const key = key_of("unreachable", port);
+    if (!verdicts.notes.is_open(key, !is_reached(port))) return is_reached(port);
+    auto const [reason, next] = why_unreached(verdicts, port);
+    suspect(verdicts, key, Cause::service_unreachable, port,
+            fmt::format("{} is healthy on {}, but {} can't be reached from {}: {}. Clients are probably locked out too.",
+                        server_of(port), verdicts.node, place_of(port), verdicts.peer, reason),
+            next);
+    return true;
+}
+
+bool is_admitted(Knock const& knock, Port const& port) {
+    return knock.response == Response::open || (knock.arrived && (port.udp || knock.response == Response::reset));
+}
+
+bool is_blocked(Knock const& knock, Port const& port) {
+    return knock.response != Response::not_sent && !is_admitted(knock, port);
+}
+
+// Returns the word for the summary.
+std::string judge_standby_firewall(Verdicts& verdicts, Port const& port) {
+    if (port.to_standby.response == Response::not_sent || verdicts.plan.owner_only.contains(port.group)) return "untested";
+    if (verdicts.plan.replicated.contains(port.resource) && port.to_standby.response == Response::reset) return "untested";
+    // If the owner admits the port only on the floating address, the standby's own address proves nothing.
+    if (needs_control(port) && is_reached(port) && is_blocked(port.to_owner, port)) return "untested";
+    bool const admitted_strangers =
+        verdicts.notes.ever(key_of("open to all on " + verdicts.peer, port), is_admitted(port.as_stranger, port));
+    bool const blocks_peer = is_blocked(port.to_standby, port);
+    bool const blocked = blocks_peer || (admitted_strangers && is_blocked(port.as_stranger, port));
+    std::string const key = fmt::format("closed on {}: {} {}", verdicts.peer, port.standby_address, port_name(port));
+    if (verdicts.notes.is_open(key, blocked)) {
+        suspect(
+            verdicts, key, Cause::standby_firewall, port,
+            fmt::format("The firewall of {0} blocks {1}{2}, so the clients of {3} would be locked out after a takeover (tested "
+                        "from {4} to {5}).",
+                        verdicts.peer, port.to_standby.arrived && blocks_peer ? "the replies from " : "", port_name(port),
+                        port.group, blocks_peer ? port.owner_address : port.address, port.standby_address),
+            fmt::format("Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld).", port_name(port), verdicts.peer))
+            .finding.hinders = other(verdicts.self);
+    }
+    return blocked ? "blocked" : "open";
+}
+
+// A URL may contain a secret, so neither a note nor a message contains it.
+std::string request_digest(Port const& port) {
+    std::string request;
+    for (CheckAttribute const& attribute : port.attributes)
+        if (attribute.name == "url" || attribute.name == "method" || attribute.name == "request-header")
+            request += attribute.value + "\n";
+    Hash const hash = hash_config(request);
+    return fmt::format("{:02x}{:02x}{:02x}", hash[0], hash[1], hash[2]);
+}
+
+// The best class that was seen is the usual one, so a repair raises no warning. Returns whether the status is worse.
+bool judge_status(Verdicts& verdicts, Port const& port, bool from_standby) {
+    int const status = from_standby ? port.standby_status : port.owner_status;
+    if (status < 200) return false;
+    // The standby is compared with its own past only while the owner's class stays the same.
+    std::string const key = fmt::format("status: {} {} {}", port.group, request_digest(port),
+                                        from_standby ? fmt::format("{} {}xx", port.address, port.owner_status / 100) : "owner");
+    std::string const usual = verdicts.notes.get(key);
+    std::string const seen = std::to_string(status);
+    if (usual.empty() || seen[0] < usual[0]) verdicts.notes.set(key, seen);
+    if (usual.empty() || seen[0] <= usual[0]) return false;
+    char const* const hint = status >= 500   ? "the servers or programs behind it"
+                             : status >= 400 ? "the site's files, their permissions and the access rules"
+                                             : "its redirects";
+    suspect(verdicts, key, Cause::http_status_changed, port,
+            fmt::format("{} on {} responds{} with HTTP status {} instead of the usual {} ({}).", server_of(port), verdicts.node,
+                        from_standby ? " to " + verdicts.peer : "", status, usual, port_name(port)),
+            fmt::format("Read the server's error log on {}, and check {}.", verdicts.node, hint))
+        .accepted = seen;
+    return true;
+}
+
+}  // namespace
+
+bool needs_control(Port const& port) {
+    return is_blocked(port.to_standby, port) || is_blocked(port.as_stranger, port);
+}
+
+std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const& ports) {
+    std::vector<PortSummary> rows;
+    for (Port const& port : ports) {
+        if (!judge_status(verdicts, port, false)) judge_status(verdicts, port, true);
+        if (port.address.empty()) continue;
+        PortSummary& row =
+            rows.emplace_back(PortSummary{port.group, port.resource, port.address, port.number, port.udp ? "udp" : "tcp",
+                                          verdicts.node, "untested", "untested", port.owner_status});
+        if (!verdicts.peer_is_standby || port.to_floating.response == Response::not_sent) continue;
+        row.from_standby = "private";
+        if (!judge_reach(verdicts, port, ports)) continue;
+        row.from_standby = is_reached(port) ? "reached" : "unreachable";
+        row.standby_firewall = judge_standby_firewall(verdicts, port);
+    }
+    return rows;
+}
+
+void judge_certificates(Verdicts& verdicts, std::vector<Port> const& ports, std::int64_t unix_time) {
+    constexpr std::int64_t two_weeks = std::int64_t{14} * 86400;
+    for (Port const& port : ports) {
+        // A short-lived certificate is usually renewed when a third of its life is left.
+        std::int64_t const notice = std::min(two_weeks, (port.valid_until - port.valid_from) / 5);
+        bool const expired = port.valid_until <= unix_time;
+        std::string const key =
+            fmt::format("certificate: {} {} {}", port.group, port.valid_until, expired ? "expired" : "expiring");
+        if (port.valid_until == 0 || !verdicts.notes.is_open(key, expired || port.valid_until - unix_time < notice)) continue;
+        suspect(
+            verdicts, key, expired ? Cause::certificate_expired : Cause::certificate_expiring, port,
+            fmt::format("{} on {} presents a certificate that {} on {:%Y-%m-%d at %H:%M} UTC ({}).", server_of(port), verdicts.node,
+                        expired ? "expired" : "expires", fmt::gmtime(static_cast<std::time_t>(port.valid_until)), place_of(port)),
+            "Renew the certificate, and reload the server.")
+            .patience = Duration{0};
+    }
+}
+
+}  // namespace clusterd::clients

@@ -1,0 +1,71 @@
+// See client_survey.hpp.
+#include "clusterd/wire/client_survey.hpp"
+
+#include "clusterd/wire/json_struct.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+namespace clusterd::clients {
+
+BOOST_DESCRIBE_ENUM(Step, look, visit, knock, count, store)
+BOOST_DESCRIBE_ENUM(Claim, listener, local_check, resource_type, check)
+BOOST_DESCRIBE_ENUM(Response, not_sent, none, reset, open)
+BOOST_DESCRIBE_STRUCT(Knock, (), (response, arrived))
+BOOST_DESCRIBE_STRUCT(CheckAttribute, (), (name, value))
+BOOST_DESCRIBE_STRUCT(Port, (),
+                      (group, resource, address, number, udp, claim, check, attributes, owner_address, standby_address, listening,
+                       listens_on, owner_status, standby_status, valid_from, valid_until, failure, to_floating, to_owner,
+                       to_standby, as_stranger))
+BOOST_DESCRIBE_STRUCT(Server, (), (group, resource, unit, addresses))
+BOOST_DESCRIBE_STRUCT(InterfaceDrops, (), (name, count))
+BOOST_DESCRIBE_STRUCT(Stranger, (), (address, mac, interface, of_peer))
+BOOST_DESCRIBE_STRUCT(Gateway, (), (address, answers_probe, unresolved))
+BOOST_DESCRIBE_STRUCT(Routing, (), (v6, has_default, default_leads_to_clients, forwards, unrouted, discarded, gateways))
+BOOST_DESCRIBE_STRUCT(Network, (),
+                      (floating, links, peer_links, peer_macs, peer_connected, macs, own_addresses, missing_links, drops, strangers,
+                       routing))
+BOOST_DESCRIBE_STRUCT(Note, (), (key, value, version))
+BOOST_DESCRIBE_STRUCT(Survey, (), (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes))
+BOOST_DESCRIBE_STRUCT(PortSummary, (),
+                      (group, resource, address, port, protocol, owner, from_standby, standby_firewall, http_status))
+BOOST_DESCRIBE_STRUCT(Summary, (), (ports, accepted))
+
+std::string survey_json(Survey const& survey) {
+    return json_fields::write(json_fields::object_of(survey));
+}
+
+Result<Survey> parse_survey(std::string_view json) {
+    auto survey = json_fields::read<Survey>(json, "the clients' view", json_fields::read_struct<Survey>);
+    if (survey && survey->ports.size() > most_ports) return Error{"the clients' view: there are too many ports"};
+    return survey;
+}
+
+std::vector<Note> merged_notes(std::vector<Note> ours, std::vector<Note> const& theirs) {
+    ours.insert(ours.end(), theirs.begin(), theirs.end());
+    std::ranges::sort(ours, [](Note const& a, Note const& b) {
+        return std::tie(a.key, b.version, a.value) < std::tie(b.key, a.version, b.value);
+    });
+    ours.erase(std::unique(ours.begin(), ours.end(), [](Note const& a, Note const& b) { return a.key == b.key; }), ours.end());
+    while (ours.size() > most_notes) ours.erase(std::ranges::min_element(ours, {}, &Note::version));
+    return ours;
+}
+
+std::string summary_json(Summary const& summary) {
+    return json_fields::write(json_fields::object_of(summary));
+}
+
+Result<Summary> parse_summary(std::string_view json) {
+    return json_fields::read<Summary>(json, "the clients' view", json_fields::read_struct<Summary>);
+}
+
+std::string acceptance_json(std::string const& group) {
+    return json_fields::write(boost::json::object{{"group", group}});
+}
+
+Result<std::string> parse_acceptance(std::string_view json) {
+    return json_fields::read<std::string>(json, "the request",
+                                          [](json_fields::Fields const& in) { return in.text_or_null("group"); });
+}
+
+}  // namespace clusterd::clients
