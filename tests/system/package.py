@@ -81,8 +81,11 @@ class PackageWorld(World):
             node = self.nodes[name] = Machine(self.base, self.run_name, name, number, loops[QUORUM].device)
             node.devices = {path: loop.device for path, loop in loops.items()}
             node.address = address
-            node.make_disk()
+            self.make_disk(node)
             self.furnish(node)
+
+    def make_disk(self, node):
+        node.make_disk()
 
     def furnish(self, node):
         """What the page's table says that you need: eth0, ssh from alpha to beta, the package."""

@@ -6,7 +6,10 @@ import pathlib
 import config
 from clients_view import firewall, reported, shell, shown, stays_quiet
 from config import ADDRESS, ADDRESS6
+from replication.mariadb_adapter import MariadbAdapter
+from replication.pair import Pair
 from runner import scenario
+from scenarios.long_mariadb import start_without_writer
 
 patient_scenario = functools.partial(scenario, fresh=True, **config.PATIENT)
 WEB = f"{ADDRESS} 80/tcp"
@@ -19,10 +22,6 @@ LONGER_THAN_DETECTION = 40
 def edit_nginx(node, old, new):
     path = pathlib.Path(node.directory, "nginx/nginx.conf")
     path.write_text(path.read_text().replace(old, new))
-
-
-def add_resources(run, xml):
-    run.lab.write_config(run.lab.xml.replace("  </group>", xml + "  </group>"))
 
 
 @patient_scenario(ipv6=True)
@@ -69,9 +68,9 @@ def firewall_of_the_standby(run):
 def checks_on_localhost(run):
     """A server whose check names the loopback address is tested on the floating address, as is a name server without a check.
     A back end on the loopback address, a closed port for administrators and a page for local callers raise no warning."""
-    run.lab.write_config(run.lab.xml.replace(
+    xml = run.lab.xml.replace("  </group>", config.server("web-names", ADDRESS, 53, "web-ip") + "  </group>")
+    run.lab.write_config(xml.replace(
         f'url="http://{ADDRESS}/healthz"', 'url="http://127.0.0.1:9000/"/><health type="http" url="http://localhost/healthz"'))
-    add_resources(run, config.server("web-names", ADDRESS, 53, "web-ip"))
     for node in (run.alpha, run.beta):
         edit_nginx(node, "listen 80 ", "listen 127.0.0.1:9000; listen 9001; listen 80 ")
         edit_nginx(node, "if (-f", 'if ($remote_addr ~ "^10") { return 403; } if (-f')
@@ -174,10 +173,10 @@ def clients_view_on_ordinary_days(run):
         run.alpha.ctl("move", "web", "--to", target, check=True)
         shell(run.node(target), RELOAD)
         stays_quiet(run, 4)
-    run.alpha.ctl("maintenance", "web", "on", check=True)
+    run.alpha.ctl("maintenance", "on", "web", check=True)
     with firewall(run.alpha, "tcp dport 80 drop"):
         stays_quiet(run, 20)
-    run.alpha.ctl("maintenance", "web", "off", check=True)
+    run.alpha.ctl("maintenance", "off", "web", check=True)
     run.alpha.ctl("offline", "web-server", check=True)
     stays_quiet(run, LONGER_THAN_DETECTION)
     run.alpha.ctl("online", "web-server", check=True)
@@ -186,3 +185,18 @@ def clients_view_on_ordinary_days(run):
     run.beta.start()
     stays_quiet(run, 15)
     shown(run, {WEB: WELL})
+
+
+@scenario(daemons=False, fresh=True)
+def mariadb_behind_a_firewall(run):
+    """A database without a check is tested too. Neither server sees an abandoned handshake, for which it would block the peer."""
+    with Pair(run, MariadbAdapter(), start=False) as pair:
+        def aborted():
+            return [pair.adapter.sql(node, "SHOW GLOBAL STATUS LIKE 'Aborted_connects'") for node in pair.nodes]
+        primary, _ = start_without_writer(pair)
+        shown(run, {f"{ADDRESS} 3306/tcp": WELL})
+        before = aborted()
+        with firewall(primary, f"ip daddr {ADDRESS} tcp dport 3306 reject"):
+            reported(run, ("service-unreachable", "TCP port 3306"))
+        reported(run, limit=20)
+        run.expect(aborted() == before, f"the servers counted {before}, and then {aborted()}")

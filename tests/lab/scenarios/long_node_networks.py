@@ -10,24 +10,25 @@ from scenarios.diagnosis import diagnosed
 
 
 def start_without_link(run, network):
-    run.lab.write_config(re.sub(f'<link address="{network}.."/>', "", run.lab.xml))
+    xml = re.sub(f'<link address="{network}.."/>', "", run.lab.xml)
+    run.lab.write_config(xml)
     run.start_both()
     shown(run, {f"{config.ADDRESS} 80/tcp": "reached open"})
+    return xml
 
 
 @scenario(fresh=True)
 def flapping_link(run):
-    """The standby's carrier drops five times. Both nodes say that the link is flapping, and neither ever blames the MTU."""
+    """The owner's carrier drops five times. Both nodes say that the link is flapping, and neither ever blames the MTU."""
     start_without_link(run, HEARTBEAT_NET)
-    time.sleep(3)
     for _ in range(5):
-        run.beta.plug(0, up=False)
-        time.sleep(0.9)
-        run.beta.plug(0)
-        time.sleep(1.5)
+        run.alpha.plug(0, up=False)
+        time.sleep(0.7)
+        run.alpha.plug(0)
+        time.sleep(1)
         for node in (run.alpha, run.beta):
             run.expect(all(each["code"] != "mtu-mismatch" for each in findings(run, node)), f"{node.name} blames the MTU")
-    reported(run, ("link-flapping", "eth0 of beta"))
+    reported(run, ("link-flapping", "eth0 of alpha"))
     diagnosed(run, run.alpha, "link-flapping")
     reported(run, limit=90)
 
@@ -36,7 +37,7 @@ def flapping_link(run):
 def stranger_with_the_address_of_the_standby(run):
     """Another host takes the standby's own address. Both nodes name its MAC address, also when it has cut them off."""
     start_without_link(run, HEARTBEAT_NET)
-    mac = config.mac(config.CLIENT_HOST)
+    mac = shell(run.client, "ip -brief link show eth0").split()[2]
     shell(run.client, f"ip address add {SERVICE_NET}.2/24 dev eth0")
     reported(run, ("node-address-conflict", f"{mac} also uses {SERVICE_NET}.2"))
     shell(run.alpha, f"ip neighbour replace {SERVICE_NET}.2 lladdr {mac} dev eth0")
@@ -51,9 +52,9 @@ def stranger_with_the_address_of_the_standby(run):
 @scenario(fresh=True, **config.PATIENT)
 def both_nodes_got_new_addresses(run):
     """Status and `apply` name `clusterctl renumber` on both nodes, and that advice joins them again."""
-    start_without_link(run, SERVICE_NET)
+    xml = start_without_link(run, SERVICE_NET)
     nodes = (run.alpha, run.beta)
-    moved = run.lab.xml.replace(f"{HEARTBEAT_NET}.", f"{HEARTBEAT_NET}.3")
+    moved = xml.replace(f"{HEARTBEAT_NET}.", f"{HEARTBEAT_NET}.3")
     for node in nodes:
         shell(node, f"ip -4 address flush dev eth1; ip address add {HEARTBEAT_NET}.3{node.host}/24 dev eth1")
     for node in nodes:
