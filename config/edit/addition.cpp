@@ -73,7 +73,10 @@ public:
         if (Located const same = find_same(); same.resource != nullptr) return already_there(same);
         if (auto const done = check_names(); !done) return done.failure();
         if (auto const done = choose_group(); !done) return done.failure();
-        write_resources();
+        if (wanted_.kind == Kind::mirror)
+            write_mirror();
+        else
+            write_resources();
         return insert();
     }
 
@@ -118,6 +121,8 @@ private:
         } else if (wanted_.kind == Kind::share) {
             std::string const path(subject.size() > 1 ? trim_end(subject, "/") : subject);
             new_ = {"file-share", "files", {{"path", path}}};
+        } else if (wanted_.kind == Kind::mirror) {
+            new_ = {"filesystem", wanted_.drbd.substr(0, 50), {{"mount", subject}}};
         } else if (subject == "postgres" || subject == "postgresql" || subject == "mariadb" || subject == "redis") {
             std::string const type = subject == "postgresql" ? "postgres" : subject;
             new_ = {type, type, {}};
@@ -147,7 +152,7 @@ private:
                 std::string const value = value_in(new_.attributes, name);
                 return value.empty() || value == attribute_of(*each.resource, name);
             };
-            constexpr char const* identifying[] = {"unit", "path", "protocol", "share", "cluster", "data", "port"};
+            constexpr char const* identifying[] = {"unit", "path", "protocol", "share", "cluster", "data", "port", "mount"};
             bool const second_share = wanted_.kind == Kind::share && !wanted_.name.empty() && wanted_.name != each.resource->name;
             return each.resource->type == new_.type && !second_share && std::ranges::all_of(identifying, agrees);
         };
@@ -199,8 +204,19 @@ private:
         return best;
     }
 
+    // A mirror is made for a service, so the next service joins the one group that has nothing but mirrored filesystems.
+    std::string asked_or_waiting_group() const {
+        if (!wanted_.group.empty() || wanted_.kind != Kind::service || known_address_.group != nullptr) return wanted_.group;
+        auto const is_mirror = [](ResourceSpec const& each) { return each.traits.mirrored; };
+        auto const is_storage = [](ResourceSpec const& each) { return each.traits.mirrored || each.type == "filesystem"; };
+        auto const waits = [&](GroupSpec const& group) {
+            return std::ranges::any_of(group.resources, is_mirror) && std::ranges::all_of(group.resources, is_storage);
+        };
+        return std::ranges::count_if(spec_.groups, waits) == 1 ? std::ranges::find_if(spec_.groups, waits)->name : std::string();
+    }
+
     Result<Done> choose_group() {
-        std::string name = wanted_.group;
+        std::string name = asked_or_waiting_group();
         for (Located const& needed : {filesystem_of_share(), known_address_}) {
             if (needed.group == nullptr) continue;
             if (!name.empty() && name != needed.group->name)
@@ -277,6 +293,12 @@ private:
         lines_.push_back("</" + type + ">");
     }
 
+    void write_mirror() {
+        std::string const mirror = unused_name(new_.stem + "-disk");
+        write_element("mirror", mirror, {{"drbd", wanted_.drbd}}, "");
+        write_element(new_.type, unused_name(new_.stem + "-data"), new_.attributes, mirror);
+    }
+
     void write_resources() {
         auto const joined = [](std::vector<std::string> const& names) { return fmt::format("{}", fmt::join(names, " ")); };
         std::string const name = resource_name();
@@ -306,9 +328,15 @@ private:
                                  "clients see other files after a failover.");
         if (wanted_.kind == Kind::database && address_.empty() && group_ == nullptr)
             edit.notes.push_back("The new group has no address that follows the primary. To give it one, use --address.");
+        if (wanted_.kind == Kind::mirror && group_ != nullptr)
+            edit.notes.push_back(
+                "The mirror joins the group " + group_name_ +
+                ". If a resource of that group will use it, extend that resource's 'depends' with 'clusterctl edit'.");
         if (group_ == nullptr) {
+            Attributes attributes{{"name", group_name_}};
+            if (!wanted_.preferred.empty()) attributes.emplace_back("preferred", wanted_.preferred);
             for (std::string& line : lines_) line.insert(0, "\t");
-            lines_.insert(lines_.begin(), start_tag("group", {{"name", group_name_}}, false));
+            lines_.insert(lines_.begin(), start_tag("group", attributes, false));
             lines_.emplace_back("</group>");
         }
         ElementText const root = outline_of(xml_);
@@ -333,6 +361,10 @@ private:
 };
 
 }  // namespace
+
+std::string name_for_directory(std::string const& path) {
+    return name_from(path.substr(path.rfind('/') + 1), "data");
+}
 
 Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition) {
     return Adder(xml, spec, addition).run();

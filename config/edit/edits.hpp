@@ -21,9 +21,9 @@ struct Edit {
 
 // An empty member means that the user gave no value, so a value is chosen.
 struct Addition {
-    enum class Kind : std::uint8_t { service, address, share, database };
+    enum class Kind : std::uint8_t { service, address, share, database, mirror };
     Kind kind = Kind::service;
-    std::string subject;  // The unit, the address, the directory, or the type of the database.
+    std::string subject;  // The unit, the address, the directory, the type of the database, or the mount point.
     std::string name;
     std::string group;
     std::optional<std::string> depends;
@@ -32,10 +32,15 @@ struct Addition {
     std::string interface;
     std::string health_url;
     std::vector<IpPrefix> local_subnets;  // They supply the prefix length if an address has none.
+    std::string drbd = {};                // The DRBD resource of a mirror. The attributes are those of its filesystem.
+    std::string preferred = {};           // The node on which a new group starts.
 };
 
 // `spec` is the parsed `xml`.
 Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition);
+
+// A valid name, made from the last part of the path.
+std::string name_for_directory(std::string const& path);
 
 enum class Dependents : std::uint8_t { refuse, keep, remove };
 

@@ -18,6 +18,13 @@ std::string field(std::string const& line, std::string_view name) {
     return {};
 }
 
+std::uint64_t kib_field(std::string const& line, std::string_view name) {
+    std::string const text = field(line, name);
+    std::uint64_t kib = 0;
+    std::from_chars(text.data(), text.data() + text.size(), kib);
+    return kib;
+}
+
 // Of "fencing   resource-and-stonith;", wherever it stands; a word without value is "yes". DRBD 9 may have a value for each connection: then
 // the first one counts that is not among `good`.
 std::string option(std::string_view dump, std::string_view name, std::initializer_list<std::string_view> good = {}) {
@@ -70,12 +77,10 @@ MirrorState read_mirror_state(std::string_view events) {
             s.peer_primary = field(line, "role") == "Primary";
         } else if (line.starts_with("exists device ")) {
             worst(s.disk, field(line, "disk"));
+            s.size_kib += kib_field(line, "size");
         } else if (line.starts_with("exists peer-device ")) {
             worst(s.peer_disk, field(line, "peer-disk"));
-            std::string const behind = field(line, "out-of-sync");
-            std::uint64_t kib = 0;
-            std::from_chars(behind.data(), behind.data() + behind.size(), kib);
-            s.behind_kib += kib;
+            s.behind_kib += kib_field(line, "out-of-sync");
         }
     }
     return s;
@@ -94,7 +99,7 @@ std::vector<Lack> what_mirror_lacks(std::string_view dump) {
 }
 
 std::string mirror_obstacle(MirrorState const& s, std::string const& name) {
-    if (!s.there) return fmt::format("DRBD resource {0} is not up on this node; run: systemctl enable --now drbd, or drbdadm up {0}", name);
+    if (!s.there) return fmt::format("DRBD resource {0} is not up on this node; if you configured DRBD by hand, run: systemctl enable --now drbd, or drbdadm up {0}", name);
     if (s.primary || s.disk == "UpToDate" || s.disk == "Consistent") return {};
     return fmt::format("this node's copy of {0} is {1}, and DRBD has to attach or synchronize the copy first; see drbdadm status {0}", name, s.disk.empty() ? "not attached" : s.disk);
 }
@@ -107,9 +112,10 @@ std::string mirror_trouble(MirrorState const& s, std::string const& name, double
     if (s.connection != "Connected") return fmt::format("not mirrored: DRBD cannot reach the other node ({})", s.connection.empty() ? "disconnected" : s.connection);
     if (s.disk != "UpToDate") return fmt::format("this node's own disk is {}, so DRBD is using the other node's disk. See dmesg, or move the group", s.disk.empty() ? "not attached" : s.disk);
     if (s.peer_disk == "UpToDate") return {};
-    if (s.behind_kib == 0) return fmt::format("not mirrored: the other node's disk is {}", s.peer_disk);
+    if (s.behind_kib == 0 || s.peer_disk == "Diskless") return fmt::format("not mirrored: the other node's disk is {}", s.peer_disk);
     std::string const left = kib_per_second > 0 ? ", about " + in_words(static_cast<double>(s.behind_kib) / kib_per_second) : std::string();
-    return fmt::format("the other node's disk is being resynchronized: {:.1f} MiB left{}", static_cast<double>(s.behind_kib) / 1024, left);
+    std::uint64_t const size = std::max(s.size_kib, s.behind_kib);
+    return fmt::format("the other node's disk is being synchronised: {}% done, {:.1f} MiB left{}", (size - s.behind_kib) * 100 / size, static_cast<double>(s.behind_kib) / 1024, left);
 }
 
 }  // namespace clusterd

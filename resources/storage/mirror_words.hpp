@@ -17,6 +17,7 @@ struct MirrorState {
     std::string connection;     // Connected, Connecting, StandAlone, ...
     std::string disk, peer_disk;  // UpToDate, Inconsistent, Outdated, ...; of several volumes one that isn't UpToDate
     std::uint64_t behind_kib = 0;  // what the two copies differ in
+    std::uint64_t size_kib = 0;
     bool mirrored() const { return connection == "Connected" && disk == "UpToDate" && peer_disk == "UpToDate"; }
 };
 

@@ -70,11 +70,15 @@ void check_mirror_is_synchronized(std::string const& name, ReadinessCheck& check
     MirrorState const state = read_mirror_state(run_for_inspection({"drbdsetup", "events2", "--now", "--statistics", name}).output);
     if (!state.there) {
         if (!check.request.provided)
-            check.fail(fmt::format("DRBD resource {} is not up on this node", name),
-                       "systemctl enable --now drbd, or drbdadm up " + name);
+            check.fail(
+                fmt::format("DRBD resource {} is not up on this node", name),
+                "clusterctl mirror restore. If you configured DRBD by hand: systemctl enable --now drbd, or drbdadm up " + name);
         return;
     }
     if (state.connection == "Connected" && state.disk == "UpToDate") return;
+    if (state.disk == "Diskless")
+        return check.fail(fmt::format("the mirror {} has no disk on this node", name),
+                          "see dmesg. After replacing the disk: clusterctl mirror restore");
     check.fail(fmt::format("the copy of {} on this node is {}, and the DRBD connection is {}", name, state.disk, state.connection),
                state.connection == "StandAlone"
                    ? fmt::format("the cause may be a DRBD split brain. This node's changes may exist nowhere else, so back up its "
@@ -114,6 +118,7 @@ void check_mirror_readiness(ReadinessCheck& check) {
     if (dump.exit_code != 0) {
         std::string const first_line = dump.output.substr(0, std::min<std::size_t>(dump.output.find('\n'), 300));
         return check.fail(fmt::format("DRBD cannot load resource {} here: {}", name, first_line),
+                          "clusterctl mirror restore. If you configured DRBD by hand, "
                           "copy the DRBD resource's file in /etc/drbd.d from the other node. The option 'fencing' belongs "
                           "in the section 'disk' with DRBD 8.4, and in the section 'net' with DRBD 9");
     }

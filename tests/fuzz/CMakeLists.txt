@@ -21,6 +21,7 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/redis/info resources/replication/redis/records resources/replication/redis/file_formats
       resources/replication/redis/reply_reader clusterd/platform/databases/redis_configuration
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
+      clusterd/programs/agent/mirrors/drbd_file
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words
       resources/shares/samba_words resources/storage/scsi_answer resources/common/server_settings resources/common/tool_records resources/storage/mirror_words)
   list(TRANSFORM sources REPLACE "(.+)" "${PROJECT_SOURCE_DIR}/\\1.cpp")
@@ -32,7 +33,7 @@ if(CLUSTERD_CORE_ONLY)
   target_link_libraries(parsers PUBLIC config diagnosis PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
-  target_link_libraries(parsers INTERFACE connections files)
+  target_link_libraries(parsers INTERFACE connections agenthost files)
   target_link_libraries(parsers INTERFACE agents api console link net quorum resources sentinel store)
 endif()
 

@@ -1,4 +1,5 @@
 // Any bytes as the configuration of Samba, nfs-ganesha or CUPS, or as the output of DRBD's programs: read, and never a crash.
+#include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "resources/common/server_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 
@@ -12,5 +13,9 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::nfsd_states_use_device(text, 8, 1);
     clusterd::mirror_obstacle(clusterd::read_mirror_state(text), "r0");
     clusterd::what_mirror_lacks(text);
+    clusterd::MirrorReply used;
+    clusterd::mirrors::note_used_by_drbd(text, used);
+    if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)
+        std::abort();
     return 0;
 }

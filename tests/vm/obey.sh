@@ -1,4 +1,5 @@
 # Sourced in a guest of several (machines.sh): does for ever what /vm/do says; /vm/done has the output, /vm/status the exit status.
+mkfifo /dev/shm/never   # an emulated processor would be kept busy by starting `sleep`
 while :; do
   if [[ -e /vm/do ]]; then
     mv /vm/do /vm/doing
@@ -6,5 +7,5 @@ while :; do
     echo $? >/vm/status
     mv /vm/output /vm/done
   fi
-  sleep 0.1
+  read -r -t 0.2 <>/dev/shm/never || true
 done

@@ -85,6 +85,18 @@ TEST(Add, AShareDependsOnTheFilesystemThatHoldsIt) {
                 HasSubstr("is on no filesystem of the cluster"));
 }
 
+TEST(Add, TheNextServiceBuildsOnAMirror) {
+    std::string xml = added(cluster(web_group()), {.kind = Kind::mirror,
+                                                   .subject = "/var/git",
+                                                   .group = "git",
+                                                   .attributes = {{"device", "/dev/drbd0"}, {"type", "ext4"}},
+                                                   .drbd = "git"});
+    EXPECT_THAT(xml, HasSubstr(R"(name="git-data" mount="/var/git" device="/dev/drbd0" type="ext4" depends="git-disk")"));
+    xml = added(xml, {.subject = "gitea", .address = "10.0.0.102"});
+    EXPECT_THAT(xml, HasSubstr(R"(unit="gitea.service" depends="git-data git-ip")"));
+    EXPECT_THAT(added(xml, {.subject = "cups", .address = "10.0.0.103"}), HasSubstr(R"(<group name="cups">)"));
+}
+
 TEST(Add, TheAddressOfADatabaseFollowsThePrimary) {
     for (std::string const server : {"postgres", "mariadb", "redis"}) {
         Addition database{

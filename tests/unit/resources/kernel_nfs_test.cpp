@@ -73,7 +73,7 @@ TEST_F(KernelNfs, DISABLED_TrailingSlashOrSymbolicLinkIsExportedAndRemoved) {
 TEST_F(KernelNfs, DISABLED_StartRepairsAnExportThatWasRemoved) {
     Driver& driver = start_export(data + "/media", "7");
     output_of("exportfs -ua");
-    EXPECT_THAT(world.wait_told().message, testing::HasSubstr("vanished"));
+    EXPECT_THAT(world.wait_told().message, testing::HasSubstr("has disappeared"));
     EXPECT_EQ(driver.start(in(60s)).state, ResourceState::online);
     mount_on_client("3,nolock", data + "/media");
     EXPECT_EQ(world.read("client/hello"), "hello");

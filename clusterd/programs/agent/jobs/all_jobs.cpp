@@ -2,6 +2,7 @@
 #include "clusterd/programs/agent/files/files_job.hpp"
 #include "clusterd/programs/agent/clients/clients_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
+#include "clusterd/programs/agent/mirrors/mirror_job.hpp"
 
 namespace clusterd {
 
@@ -9,6 +10,7 @@ std::vector<JobEntry> all_jobs() {
     std::vector<JobEntry> all;
     all.push_back({"files", run_files_job});
     all.push_back({"clients", clients::run_clients_job});
+    all.push_back({"mirror", run_mirror_job});
     return all;
 }
 

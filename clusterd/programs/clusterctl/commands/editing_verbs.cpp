@@ -3,6 +3,7 @@
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
@@ -200,7 +201,8 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
 
 void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const request = std::make_shared<EditRequest>();
-    Syntax const add = app.add_subcommand("add", "Add a service, an address, a file share or a database to the running cluster");
+    Syntax const add =
+        app.add_subcommand("add", "Add a service, an address, a file share, a database or a mirror to the running cluster");
     add.require_subcommand();
     auto const command = [&](char const* name, Addition::Kind kind, char const* help) {
         Syntax const verb = add.add_subcommand(name, help);
@@ -242,6 +244,7 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
         .type_name("NAME");
     database.add_option("--port", request->options["port"], "The server's port").type_name("PORT");
 
+    add_mirror_creation(add, options, chosen);
     add_removal(app, options, chosen);
 }
 

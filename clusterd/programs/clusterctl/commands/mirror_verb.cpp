@@ -2,6 +2,7 @@
 // a copy lacks.
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -82,7 +83,7 @@ int accept_loss(Options const& options, std::string const& mirror) {
 }  // namespace
 
 void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
-    auto const verb = app.add_subcommand("mirror", "Manage outdated replicas of disks that DRBD mirrors");
+    auto const verb = app.add_subcommand("mirror", "Manage the disks that DRBD mirrors");
     verb.require_subcommand();
     auto const name = std::make_shared<std::string>(), which = std::make_shared<std::string>();
     auto const add = [&](char const* word, char const* help, int (*run)(Options const&, std::string const&)) {
@@ -90,6 +91,8 @@ void add_mirror(Syntax const& app, Options const& options, Chosen& chosen) {
         sub.add_option("NAME", *name, "The name of the DRBD resource, such as r0").required();
         sub.callback([&options, &chosen, name, run] { chosen = [&options, name, run] { return run(options, *name); }; });
     };
+    add_mirror_restore(verb, options, chosen);
+    add_mirror_release(verb, options, chosen);
     add("accept-loss", "Accept data loss: use an outdated replica because the newer replica is permanently lost. You must type a confirmation", &accept_loss);
     verb.add_subcommand("fence-peer", "Internal command that DRBD runs as the fence-peer handler: mark the other node's replica as outdated").callback([&options, &chosen] { chosen = [&options] { return fence_peer(options); }; });
     add("mark", "Internal command that clusterd runs: print the ID of the record that marks the other node's replica as outdated", &mark);

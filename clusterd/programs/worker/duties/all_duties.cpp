@@ -3,6 +3,7 @@
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
+#include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
 
 namespace clusterd {
 
@@ -11,6 +12,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"alerts", make_alerts_duty});
     all.push_back({"files", make_files_duty});
     all.push_back({"clients", clients::make_clients_duty});
+    all.push_back({"mirror", make_mirror_duty});
     return all;
 }
 

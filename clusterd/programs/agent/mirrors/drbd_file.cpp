@@ -1,0 +1,70 @@
+// See drbd_file.hpp.
+#include "clusterd/programs/agent/mirrors/drbd_file.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::mirrors {
+
+std::string disk_link(std::string const& name) {
+    return "/dev/clusterd/" + name;
+}
+
+MirrorLink link_in_use(MirrorRecord const& record, MirrorSurroundings const& surroundings) {
+    auto const& links = surroundings.links;
+    return links.empty() || std::ranges::count(links, record.link) > 0 ? record.link : links.front();
+}
+
+std::string drbd_file_text(MirrorRecord const& record, MirrorSurroundings const& surroundings, DrbdMachine const& machine) {
+    auto const endpoint = [&](std::string const& address) {
+        return fmt::format("{}:{}", address.find(':') == std::string::npos ? address : "ipv6 [" + address + "]", record.port);
+    };
+    MirrorLink const link = link_in_use(record, surroundings);
+    // A takeover waits until DRBD has noticed the loss too. Its default for that is over ten seconds.
+    std::int64_t const ping_tenths = std::clamp<std::int64_t>(surroundings.permit_ms / 100, 10, 200);
+    char const* const fencing = " fencing resource-and-stonith;";
+    return fmt::format(
+        R"(# clusterd rewrites this file from {name}.json. Put your own settings in the section "common" of global_common.conf.
+resource "{name}" {{
+  device /dev/drbd{number};
+  disk "{disk}";
+  meta-disk internal;
+  disk {{ c-fill-target 1M;{disk_fencing} }}
+  net {{
+    protocol C;{net_fencing}
+    ping-int 1;
+    ping-timeout {ping};
+    cram-hmac-alg sha256;
+    shared-secret "{secret}";
+  }}{options}
+  startup {{ wfc-timeout 1; degr-wfc-timeout 1; }}
+  handlers {{ fence-peer "{clusterctl} mirror fence-peer"; }}
+  on "{host}" {{ address {own}; }}
+  on "the-other-node" {{ address {peer}; }}
+}}
+)",
+        fmt::arg("name", record.name), fmt::arg("number", record.number), fmt::arg("disk", disk_link(record.name)),
+        fmt::arg("disk_fencing", machine.version_9 ? "" : fencing), fmt::arg("net_fencing", machine.version_9 ? fencing : ""),
+        fmt::arg("ping", ping_tenths), fmt::arg("secret", record.secret),
+        fmt::arg("options", machine.version_9 ? "\n  options { auto-promote no; }" : ""),
+        fmt::arg("clusterctl", machine.clusterctl), fmt::arg("host", machine.host_name), fmt::arg("own", endpoint(link.own)),
+        fmt::arg("peer", endpoint(link.peer)));
+}
+
+void note_used_by_drbd(std::string_view dump, MirrorReply& reply) {
+    for (std::string_view const line : split_lines(dump)) {
+        std::vector<std::string> const words = split_blanks(trim_end(line, " ;{"));
+        if (words.size() < 2) continue;
+        if (words[0] == "resource") reply.used_names.emplace_back(trim(words[1], "\""));
+        auto const number = parse_integer(words.back().substr(words.back().find_last_not_of("0123456789") + 1));
+        if (!number) continue;
+        if (words[0] == "device") reply.used_numbers.push_back(*number);
+        if (words[0] == "address" || words[0] == "floating" || words[0] == "host") reply.used_ports.push_back(*number);
+    }
+}
+
+}  // namespace clusterd::mirrors

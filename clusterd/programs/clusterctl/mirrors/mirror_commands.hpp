@@ -1,0 +1,12 @@
+// The commands that manage the disks of a mirror on both nodes (docs/types/mirror.md).
+#pragma once
+
+#include "clusterd/programs/clusterctl/cli/tool.hpp"
+
+namespace clusterd::tool {
+
+void add_mirror_creation(Syntax const& add, Options const& options, Chosen& chosen);    // add mirror
+void add_mirror_restore(Syntax const& mirror, Options const& options, Chosen& chosen);  // mirror restore
+void add_mirror_release(Syntax const& mirror, Options const& options, Chosen& chosen);  // mirror release
+
+}  // namespace clusterd::tool

@@ -1,0 +1,90 @@
+// See mirror_step.hpp.
+#include "clusterd/wire/mirror_step.hpp"
+
+#include "clusterd/wire/json_struct.hpp"
+
+#include <algorithm>
+
+namespace clusterd {
+
+BOOST_DESCRIBE_ENUM(MirrorStep, look, inspect, prepare, make_source, start, remove)
+BOOST_DESCRIBE_ENUM(MirrorOverwrite, nothing, metadata, everything)
+BOOST_DESCRIBE_STRUCT(MirrorLink, (), (own, peer))
+BOOST_DESCRIBE_STRUCT(MirrorRecord, (), (name, id, secret, number, port, link, disk, peer_disk, mount))
+BOOST_DESCRIBE_STRUCT(MirrorSurroundings, (), (links, reserved_devices, permit_ms))
+BOOST_DESCRIBE_STRUCT(MirrorRequest, (),
+                      (step, record, overwrite, fingerprint, filesystem, filesystem_bytes, reconnect, surroundings))
+BOOST_DESCRIBE_STRUCT(MirrorDisk, (), (bytes, sector_bytes, contents, filesystem_bytes, mirror_id, fingerprint))
+BOOST_DESCRIBE_STRUCT(MirrorReply, (), (error, disk, record, disk_state, connected, used_names, used_numbers, used_ports))
+
+namespace {
+
+template <class Message>
+Result<Message> parse_mirror_message(std::string_view text, std::string_view what) {
+    if (text.size() > longest_mirror_message) return Error{std::string(what) + " is longer than 1 MiB"};
+    return json_fields::read<Message>(text, what, json_fields::read_struct<Message>);
+}
+
+bool is_plain_mirror_word(std::string const& word) {
+    constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:";
+    return !word.empty() && word.size() < 64 && word[0] != '-' && word[0] != '.' &&
+           word.find_first_not_of(allowed) == std::string::npos;
+}
+
+bool is_complete_mirror_record(MirrorRecord const& record) {
+    auto const words = {record.name, record.id, record.secret, record.link.own, record.link.peer};
+    // To drbdadm, "all" means every mirror.
+    return std::ranges::all_of(words, is_plain_mirror_word) && record.name != "all" && record.id.size() == 16 &&
+           record.disk.starts_with('/') && (record.mount.empty() || record.mount.starts_with('/'));
+}
+
+}  // namespace
+
+MirrorRecord MirrorRecord::for_peer() const {
+    MirrorRecord swapped = *this;
+    std::swap(swapped.link.own, swapped.link.peer);
+    std::swap(swapped.disk, swapped.peer_disk);
+    return swapped;
+}
+
+std::int64_t mirror_capacity(std::int64_t disk_bytes) {
+    // The bitmap has one bit for each block. The activity log and the superblock take nine blocks.
+    constexpr std::int64_t block = 4096;
+    constexpr std::int64_t covered_by_block = block * block * 8;
+    return (disk_bytes / block - (disk_bytes + covered_by_block - 1) / covered_by_block - 9) * block;
+}
+
+std::string mirror_json(MirrorRecord const& record) {
+    return json_fields::write(json_fields::object_of(record));
+}
+
+std::string mirror_json(MirrorRequest const& request) {
+    return json_fields::write(json_fields::object_of(request));
+}
+
+std::string mirror_json(MirrorReply const& reply) {
+    return json_fields::write(json_fields::object_of(reply));
+}
+
+Result<MirrorRecord> parse_mirror_record(std::string_view text) {
+    auto record = parse_mirror_message<MirrorRecord>(text, "the mirror's record");
+    if (record && !is_complete_mirror_record(*record)) return Error{"the mirror's record has an invalid name, address or path"};
+    return record;
+}
+
+Result<MirrorRequest> parse_mirror_request(std::string_view text) {
+    auto request = parse_mirror_message<MirrorRequest>(text, "the request");
+    if (!request) return request;
+    bool const name_suffices = request->step == MirrorStep::look || request->step == MirrorStep::start;
+    if (name_suffices ? !is_plain_mirror_word(request->record.name) : !is_complete_mirror_record(request->record))
+        return Error{"the mirror has an invalid name, address or path"};
+    if (!request->filesystem.empty() && request->filesystem != "ext4" && request->filesystem != "xfs")
+        return Error{"a new filesystem must be ext4 or xfs"};
+    return request;
+}
+
+Result<MirrorReply> parse_mirror_reply(std::string_view text) {
+    return parse_mirror_message<MirrorReply>(text, "the answer about the mirror");
+}
+
+}  // namespace clusterd

@@ -1,0 +1,108 @@
+// The disk below a mirror, with loop devices and the real drbdmeta and drbdadm. tests/vm/file_server has DRBD's kernel module.
+#include "clusterd/programs/agent/mirrors/backing_disk.hpp"
+#include "clusterd/programs/agent/mirrors/drbd_file.hpp"
+#include "clusterd/programs/agent/mirrors/preconditions.hpp"
+#include "resources/common/inspection_tools.hpp"
+#include "resources/storage/mirror_words.hpp"
+#include "tests/loop_device.hpp"
+
+#include <gmock/gmock.h>
+
+#include <sys/utsname.h>
+#include <filesystem>
+#include <fstream>
+
+namespace clusterd::mirrors {
+namespace {
+
+using testing::ElementsAre;
+
+MirrorRecord sample_record() {
+    return {"files", "00a1b2c3d4e5f607", "secret", 3, 7790, {"127.0.0.1", "127.0.0.2"}, "/dev/vdb", "/dev/vdc", "/srv/files"};
+}
+
+class MirrorDisks : public testing::Test {
+protected:
+    void SetUp() override {
+        ASSERT_NE(mkdtemp(directory.data()), nullptr);
+        if (geteuid() != 0 || find_program("drbdadm").empty()) GTEST_SKIP() << "root and the package drbd-utils are needed";
+    }
+    void TearDown() override { std::filesystem::remove_all(directory); }
+
+    std::string directory = "/tmp/mirror-test-XXXXXX";
+};
+
+TEST_F(MirrorDisks, DataWithoutASignatureIsNotBlank) {
+    LoopDevice const disk(directory + "/image", "");
+    if (disk.path.empty()) GTEST_SKIP() << "no loop device";
+    MirrorDisk const blank = examine_disk(disk.path);
+    EXPECT_THAT(blank.contents, ElementsAre());
+    std::ofstream(disk.path).seekp(3 << 20) << "ciphertext";
+    EXPECT_THAT(examine_disk(disk.path).contents, ElementsAre("unknown data"));
+    EXPECT_NE(examine_disk(disk.path).fingerprint, blank.fingerprint);
+    overwrite_disk(disk.path, MirrorOverwrite::everything);
+    EXPECT_EQ(examine_disk(disk.path).fingerprint, blank.fingerprint);
+    EXPECT_THROW(check_disk_is_spare(disk.path, {.reserved_devices = {disk.path}}), std::runtime_error);
+    EXPECT_THROW(examine_disk(directory + "/image"), std::runtime_error);
+    EXPECT_THROW(check_mount_point(directory), std::runtime_error);
+}
+
+TEST_F(MirrorDisks, RemovingMetadataThatIsNotThereLeavesTheFilesystemAlone) {
+    LoopDevice const disk(directory + "/image", "ext4");
+    if (disk.path.empty()) GTEST_SKIP() << "no loop device";
+    std::ofstream(disk.path).seekp((32 << 20) - 100) << "the last file";
+    MirrorDisk const before = examine_disk(disk.path);
+    EXPECT_THAT(before.contents, ElementsAre("ext4"));
+    EXPECT_EQ(before.filesystem_bytes, before.bytes);
+    overwrite_disk(disk.path, MirrorOverwrite::metadata);
+    EXPECT_EQ(examine_disk(disk.path).fingerprint, before.fingerprint);
+}
+
+TEST_F(MirrorDisks, TheIdAndTheCapacityAgreeWithDrbdmeta) {
+    for (std::string const format : {"v08", "v09"}) {
+        LoopDevice const disk(directory + "/" + format, "");
+        if (disk.path.empty()) GTEST_SKIP() << "no loop device";
+        auto const drbdmeta = [&](std::vector<std::string> argv) {
+            argv.insert(argv.begin(), {"drbdmeta", "--force", "-", format, disk.path, "internal"});
+            return run_for_inspection(argv).output;
+        };
+        format == "v09" ? drbdmeta({"create-md", "1"}) : drbdmeta({"create-md"});
+        drbdmeta({"write-dev-uuid", sample_record().id});
+        EXPECT_EQ(examine_disk(disk.path).mirror_id, sample_record().id) << format;
+        EXPECT_THAT(drbdmeta({"dump-md"}), testing::HasSubstr("bm_offset " + std::to_string(mirror_capacity(32 << 20))));
+    }
+}
+
+TEST_F(MirrorDisks, BothVersionsOfDrbdadmAcceptTheFile) {
+    utsname machine{};
+    uname(&machine);
+    for (std::string const version : {"8.4.11", "9.1.0"}) {
+        std::ofstream(directory + "/drbd.conf") << "global { usage-count no; }\n"
+                                                << drbd_file_text(sample_record(), {.links = {{"fd00::1", "fd00::2"}}},
+                                                                  {machine.nodename, "/usr/bin/clusterctl", version[0] == '9'});
+        auto const dump = run_for_inspection({"drbdadm", "-c", directory + "/drbd.conf", "-d", "dump", "files"},
+                                             {"DRBD_DRIVER_VERSION_OVERRIDE=" + version});
+        ASSERT_EQ(dump.exit_code, 0) << dump.output;
+        EXPECT_TRUE(what_mirror_lacks(dump.output).empty()) << dump.output;
+        EXPECT_THAT(dump.output, testing::HasSubstr("[fd00::2]:7790"));
+        MirrorReply used;
+        note_used_by_drbd(dump.output, used);
+        EXPECT_THAT(used.used_names, ElementsAre("files"));
+        EXPECT_THAT(used.used_numbers, testing::Contains(3));
+        EXPECT_THAT(used.used_ports, testing::Contains(7790));
+    }
+}
+
+TEST(MirrorRequests, TextCannotBecomeAPathOrASetting) {
+    MirrorRequest const good{.step = MirrorStep::prepare, .record = sample_record()};
+    EXPECT_TRUE(parse_mirror_request(mirror_json(good)));
+    for (char const* const word : {"../x", "a\"; }", "--force", "a\nb", ""})
+        for (auto const member : {&MirrorRecord::name, &MirrorRecord::secret, &MirrorRecord::disk}) {
+            MirrorRequest bad = good;
+            bad.record.*member = word;
+            EXPECT_FALSE(parse_mirror_request(mirror_json(bad))) << word;
+        }
+}
+
+}  // namespace
+}  // namespace clusterd::mirrors
