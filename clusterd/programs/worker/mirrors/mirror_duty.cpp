@@ -1,6 +1,7 @@
 // See mirror_duty.hpp.
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/platform/os/clock.hpp"
