@@ -49,13 +49,14 @@ class OpenDisk {
 public:
     OpenDisk(std::string const& path, int access) : path_(path) {
         if (sysfs_of(path).empty()) throw std::runtime_error(path + " does not exist, or is not a disk. 'lsblk' lists the disks");
-        fd_ = UniqueFd(::open(path.c_str(), access | O_EXCL | O_CLOEXEC));
+        fd_ = UniqueFd(::open(path.c_str(), access | O_CLOEXEC));
         if (!fd_ && errno == EBUSY)
             throw std::runtime_error(
                 fmt::format("{0} is in use: it is mounted, or belongs to a mirror, RAID, LVM or swap. See 'lsblk {0}'", path));
         if (!fd_) fail("open");
         size_ = ::lseek(fd_.get(), 0, SEEK_END);
         if (size_ < smallest_disk) throw std::runtime_error(path + " is smaller than 16 MiB. Choose another disk");
+        if ((access & O_EXCL) == 0) return;
         if (::ioctl(fd_.get(), BLKFLSBUF, 0) != 0) fail("drop the cache of");  // DRBD and other machines write past the cache.
     }
 
@@ -109,7 +110,8 @@ std::uint64_t filesystem_size(std::string const& type, std::string_view head) {
 
 bool has_mirror_id(std::string const& path, std::string const& id) {
     try {
-        return OpenDisk(path, O_RDONLY).mirror_id() == id;
+        // The exclusive open excludes the members of a RAID or multipath map. On another disk, it could make a mount fail.
+        return OpenDisk(path, O_RDONLY).mirror_id() == id && OpenDisk(path, O_RDONLY | O_EXCL).mirror_id() == id;
     } catch (std::runtime_error const&) {
         return false;
     }
@@ -118,7 +120,7 @@ bool has_mirror_id(std::string const& path, std::string const& id) {
 }  // namespace
 
 MirrorDisk examine_disk(std::string const& path) {
-    OpenDisk const disk(path, O_RDONLY);
+    OpenDisk const disk(path, O_RDONLY | O_EXCL);
     if (disk.property(BLKROGET) != 0) throw std::runtime_error(path + " is read-only. Choose another disk");
     std::string const head = disk.read(0, head_bytes);
     std::string const tail = disk.read(disk.size() - tail_bytes, tail_bytes);
@@ -162,7 +164,7 @@ std::string find_disk(MirrorRecord const& record) {
 
 void overwrite_disk(std::string const& path, MirrorOverwrite extent) {
     if (extent == MirrorOverwrite::nothing) return;
-    OpenDisk const disk(path, O_RDWR);
+    OpenDisk const disk(path, O_RDWR | O_EXCL);
     if (extent == MirrorOverwrite::everything) {
         disk.zero(disk.size() - tail_bytes, tail_bytes);
         disk.zero(0, head_bytes);
