@@ -155,8 +155,9 @@ private:
             std::string const until =
                 resource.restarts_until.size() == restarts ? counting_until(found_, resource.restarts_until) : "";
             add(Cause::resource_restarted, fmt::format("{} was restarted {} recently", resource.name, counted(restarts, "time")),
-                until + ".",
-                fmt::format("See the service's own log. To clear the restart count: clusterctl reset {}", resource.name),
+                (resource.last_failure.empty() ? "" : " (last failure: " + resource.last_failure + ")") + until + ".",
+                fmt::format("'clusterctl why {0}' lists the failures. To clear the restart count: clusterctl reset {0}",
+                            resource.name),
                 &resource);
         }
         if (resource.stale_ms > 0) {

@@ -24,7 +24,8 @@ bool force_is_an_option(Findings const& found) {
     if (found.peer_heard() || facts.peer_rejected || facts.peer_writes_slot || facts.peer_outlived_links) return false;
     if (!facts.has_state || facts.starting || std::ranges::any_of(found.peer.links, &LinkStatus::up)) return false;
     // The other faults of a disk mean a wrong key or a wrong disk, or they pass after a wait.
-    bool const disk_is_lost = facts.disk_fault == DiskFault::unreachable || facts.disk_fault == DiskFault::no_vote;
+    bool const disk_is_lost = facts.disk_fault == DiskFault::unreachable || facts.disk_fault == DiskFault::no_vote ||
+                              facts.disk_fault == DiskFault::refused;
     return facts.vote_returned || found.status.quorum.state != QuorumState::failed || disk_is_lost;
 }
 

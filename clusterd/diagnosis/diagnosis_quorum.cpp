@@ -26,22 +26,24 @@ void report_empty_disk(Findings& found) {
     std::string const what = fmt::format("The {} {} is not initialised", found.third_vote(), found.status.quorum.disk);
     if (found.facts.peer_reads_disk) {
         found.add(Cause::quorum_blank, fmt::format("{} on this node, but {} can read valid data at that path.", what, peer),
-                  "On this node, the path probably leads to the wrong place. Correct the path, and do not initialise the disk or "
-                  "witness.");
+                  "On this node, the path probably leads to the wrong place. Correct the path, and do not initialise the " +
+                      found.third_vote() + ".");
+    } else if ((found.facts.has_state || found.facts.peer_has_state) && is_witness(found.status.quorum.disk)) {
+        found.add(Cause::quorum_blank,
+                  what + ", although this cluster has used it before. It was reinstalled, or its data was erased.",
+                  "If the URL is right, run this command while both nodes are up: clusterctl quorum replace");
     } else if (found.facts.has_state || found.facts.peer_has_state) {
-        found.add(
-            Cause::quorum_blank,
-            what + ", although this cluster has used a quorum disk or witness before. The path is wrong, or the data was erased.",
-            "Check the path on both nodes. If the disk is lost, run this command while both nodes are up: clusterctl quorum "
-            "replace");
+        found.add(Cause::quorum_blank,
+                  what + ", although this cluster has used a third vote before. The path is wrong, or the data was erased.",
+                  "Check the path on both nodes. If the disk is lost, run this command while both nodes are up: clusterctl quorum "
+                  "replace");
     } else if (both_nodes_are_new(found)) {
         found.add(Cause::quorum_new, what + ", and both nodes are new.",
                   "Check that this path leads to the same storage on both nodes. Then run on one node: " +
                       init_command(found.status, false));
     } else {
         found.add(
-            Cause::quorum_new,
-            fmt::format("{}. The disk or witness may be new, or {} may be using a different disk or witness.", what, peer),
+            Cause::quorum_new, fmt::format("{}. It may be new, or {} may be using a different one.", what, peer),
             fmt::format("Start clusterd on {0} and check the links. When {0} responds, 'clusterctl status' shows the next step.",
                         peer));
     }
@@ -54,7 +56,7 @@ void report_earlier_cluster(Findings& found) {
              fmt::format("Both nodes have empty state directories, but the {} holds the data of an earlier cluster of this name. "
                          "The usual cause is that both nodes were reinstalled or restored.",
                          found.third_vote()),
-             "Check that the state directories are mounted, and restore them if you can. Otherwise, copy the disk or witness, "
+             "Check that the state directories are mounted, and restore them if you can. Otherwise, copy that data, "
              "which may hold the last copy of the configuration. If no other cluster uses it, stop clusterd on both nodes. Then "
              "run this command on one node, and "
              "start clusterd on both nodes again: " +
@@ -69,21 +71,23 @@ std::string advice_for_failed_disk(Findings const& found) {
             if (is_etcd_witness(path))
                 return "Check that a majority of etcd's members is running, and that this node can reach the URLs in <quorum>.";
             if (is_witness(path))
-                return "Check that the witness's web server is running, and that this node can reach the URL in <quorum>.";
+                return "Check that the witness's web server is running, and that no firewall blocks the port of the URL in "
+                       "<quorum>.";
             if (found.facts.has_state) return "Check that the disk is attached to this node, and see the kernel's log.";
             return "Check the path in <quorum>, and that the disk is attached. If you change the configuration, restart clusterd.";
         case DiskFault::bad_slot:
             if (!found.peer_heard()) return "Compare the key files of the two nodes, for example with sha256sum.";
-            return "The nodes have the same key, so the disk is damaged. While both nodes are up, run: clusterctl quorum replace "
+            return "The nodes have the same key, so the data is damaged. While both nodes are up, run: clusterctl quorum replace "
                    "NEW-PATH";
         case DiskFault::no_vote:
-            if (!found.facts.disk_has_history) return "Check that both nodes are up and can read the quorum disk or witness.";
-            return "Check the path. If the disk is lost, run this command while both nodes are up: clusterctl quorum replace";
+            if (!found.facts.disk_has_history) return "Check that both nodes are up and can read the " + found.third_vote() + ".";
+            return "Check <quorum>. If the " + found.third_vote() +
+                   " was lost or initialised again, run this command while both nodes are up: clusterctl quorum replace";
         case DiskFault::refused:
         case DiskFault::other:
             break;
     }
-    return "If the problem lasts, inspect the quorum disk or witness: clusterctl quorum show " + path;
+    return "If the problem lasts, inspect the " + found.third_vote() + ": clusterctl quorum show " + path;
 }
 
 void report_failed_disk(Findings& found) {
@@ -120,6 +124,7 @@ std::string why_tiebreaker_gives_no_permit(Findings const& found) {
     if (found.status.quorum.tiebreaker.kind == TiebreakerSpec::Kind::fence)
         return "A node that starts without the other node fences nobody, because this node may have missed changes.";
     if (!found.status.quorum.gateway_responds) return "The gateway does not respond either.";
+    if (!found.status.quorum.message.empty()) return "The gateway responds, but " + found.status.quorum.message + ".";
     return "The gateway responds, but another machine answers for an address of this node's groups, or this node has restarted "
            "with a group that does not fail over on the gateway vote, or a configuration change was interrupted.";
 }

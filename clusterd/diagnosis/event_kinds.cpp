@@ -87,7 +87,7 @@ constexpr auto kinds = std::to_array<EventKindInfo>({
      "The group's preferred node is back, or two groups that should run on different nodes can be separated again. The group's failback policy allows the move now.",
      "No action is needed."},
     {EventKind::moves_away, "moves-away", "A group is being moved away from the current node",
-     "The group's node is being stopped or drained, is about to release its permit to run resources, or is no longer allowed to run the group.",
+     "The group's node is being stopped or drained, is about to release its permit to run resources, or is no longer allowed to run the group. A group also moves with `resume --failback`, and with a group that it stays with.",
      "No action is needed. The message names the cause."},
     {EventKind::handed_over, "handed-over", "A group has a new owner",
      "All of the group's resources have stopped on the previous owner, so the new owner may start the resources.",

@@ -9,11 +9,15 @@
 namespace clusterd {
 namespace {
 
-// MariaDB's log positions count transactions. Those of the other servers count bytes.
-bool counts_transactions(Status const& status, std::string const& resource) {
-    auto const is_meant = [&](ResourceStatus const& each) { return each.name == resource && each.type == "mariadb"; };
+bool resource_has_type(Status const& status, std::string const& resource, std::string_view type) {
+    auto const is_meant = [&](ResourceStatus const& each) { return each.name == resource && each.type == type; };
     return std::ranges::any_of(status.groups,
                                [&](GroupStatus const& group) { return std::ranges::any_of(group.resources, is_meant); });
+}
+
+// MariaDB's log positions count transactions. Those of the other servers count bytes.
+bool counts_transactions(Status const& status, std::string const& resource) {
+    return resource_has_type(status, resource, "mariadb");
 }
 
 std::string lag_text(std::int64_t lag, bool transactions) {
@@ -22,6 +26,11 @@ std::string lag_text(std::int64_t lag, bool transactions) {
     if (lag < 10 * kib) return fmt::format("{} B", lag);
     if (lag < 10 * kib * kib) return fmt::format("{} KiB", lag / kib);
     return fmt::format("{} MiB", lag / kib / kib);
+}
+
+// Redis acknowledges a write before the replica has it, whatever the configured mode is.
+ReplicationMode mode_for_clients(Status const& status, std::string const& resource) {
+    return resource_has_type(status, resource, "redis") ? ReplicationMode::async : status.replicated.at(resource).spec.mode;
 }
 
 }  // namespace
@@ -77,7 +86,7 @@ std::string ReplicationText::condition_of(NodeIndex node) const {
     else if (shown.kept)
         standing = "preserved";
     else if (shown.current)
-        standing = primary_of(replication_) ? fmt::format("current, {}", spell(replication_.spec.mode)) : "current";
+        standing = primary_of(replication_) ? fmt::format("current, {}", spell(mode_for_clients(status_, resource_))) : "current";
     else if (shown.outdated_since_ms != 0)
         standing = "outdated since " + time_(shown.outdated_since_ms);
     else if (!replication_.last_primary && reports(node))

@@ -344,7 +344,7 @@ struct Perform {
         if (c.logging) c.note(std::string(name_of(m.self)) + " says: " + e.message + (e.resource.empty() ? "" : " [" + e.resource + "]"));
     }
     void operator()(effect::RecordFailover const& e) const {
-        c.probe("failover recorded");
+        if (e.record.may_have_succeeded()) c.probe("failover recorded");
         if (c.logging) c.note(std::string(name_of(m.self)) + " records a failover of " + e.record.group + ": " + e.record.cause);
     }
     void operator()(effect::Fence const& e) const { c.fence(m, e); }

@@ -269,7 +269,7 @@ std::string describe(Trouble const& t, Spec const& spec) {
     case Kind::power_back: return node + " has power again";
     case Kind::stopped: return "clusterd is stopped on " + node;
     case Kind::links_cut: return "all links between the nodes are cut";
-    case Kind::disk_lost: return node + (t.node ? " loses" : " lose") + (spec.quorum_disk ? " the quorum disk" : " the gateway");
+    case Kind::disk_lost: return node + (t.node ? " loses" : " lose") + (spec.quorum_disk ? " the " + disk_or_witness(*spec.quorum_disk) : " the gateway");
     case Kind::network_down: return "network " + t.what + " is down on " + node;
     case Kind::cannot_run: return t.what + " fails on " + node + " and cannot be restarted there";
     case Kind::dies: return t.what + " crashes";

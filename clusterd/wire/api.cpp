@@ -22,6 +22,7 @@ using namespace json_fields;
 constexpr std::array<std::string_view, 16> verbs{"online", "offline", "move", "fail", "reset", "pause", "resume", "apply", "maintenance", "confirm", "outdate", "accept-loss", "discard", "use", "rebuild", "verify"};
 constexpr std::array<std::string_view, 4> outcomes{"running", "done", "failed", "refused"};
 constexpr std::array<std::string_view, 4> severities{"info", "warning", "error", "critical"};
+constexpr std::array<std::string_view, 6> move_outcomes{"unknown", "completed", "waiting", "failed", "cancelled", "interrupted"};
 constexpr std::size_t longest_name = 256;
 constexpr std::int64_t longest_maintenance_ms = 366LL * 86'400'000;
 constexpr std::int64_t longest_confirm_ms = 86'400'000;
@@ -93,6 +94,32 @@ json::object with_code(json::object object, std::string_view code) {
     return object;
 }
 
+void add_decision(json::object& record, DecisionId id) {
+    if (id.exists()) record["decision"] = json::object{{"term", id.term}, {"index", id.index}};
+}
+
+DecisionId decision_in(Fields const& in) {
+    if (!in.has("decision")) return {};
+    Fields const id = in.object("decision");
+    return {id.count("term"), id.count("index")};
+}
+
+// Versions before 0.3.0 ignore these members.
+void add_links(json::object& event, EventLinks const& links) {
+    add_decision(event, links.decision);
+    if (!links.cause.empty()) event["cause"] = links.cause;
+    if (!links.placed_on.empty()) event["placed_on"] = links.placed_on;
+    if (!links.affects.empty()) event["affects"] = value_of(links.affects);
+    if (!links.led_by.empty()) event["led_by"] = value_of(links.led_by);
+}
+
+EventLinks links_in(Fields const& in) {
+    EventLinks links{decision_in(in), in.text_or_null("cause"), in.text_or_null("placed_on")};
+    if (in.has("affects")) read_value(in.at("affects"), in.path("affects"), links.affects);
+    if (in.has("led_by")) read_value(in.at("led_by"), in.path("led_by"), links.led_by);
+    return links;
+}
+
 json::object event_object(EventRecord const& e) {
     json::object event{{"id", e.id},
             {"time", rfc3339(e.time_ms)},
@@ -103,6 +130,7 @@ json::object event_object(EventRecord const& e) {
             {"message", e.message},
             {"kind", e.kind},
             {"evidence", text_or_null(e.evidence)}};
+    add_links(event, e.links);
     return with_code(std::move(event), e.code);
 }
 
@@ -113,7 +141,7 @@ std::int64_t read_time(Fields const& in, std::string_view name) {
 }
 
 json::object failover_object(FailoverRecord const& f) {
-    return {{"id", f.id},
+    json::object record{{"id", f.id},
             {"group", f.group},
             {"from", text_or_null(f.from)},
             {"to", text_or_null(f.to)},
@@ -121,6 +149,10 @@ json::object failover_object(FailoverRecord const& f) {
             {"start", rfc3339(f.start_wall_ms)},
             {"phases", value_of(f.phases)},
             {"client_ms", f.client_ms < 0 ? json::value(nullptr) : json::value(f.client_ms)}};
+    if (f.outcome != MoveOutcome::unknown) record["outcome"] = spell(f.outcome);
+    if (!f.problem.empty()) record["problem"] = f.problem;
+    add_decision(record, f.decision);
+    return record;
 }
 
 FailoverRecord read_failover(Fields const& in) {
@@ -133,6 +165,9 @@ FailoverRecord read_failover(Fields const& in) {
     f.start_wall_ms = read_time(in, "start");
     read_value(in.at("phases"), in.path("phases"), f.phases);
     if (in.has("client_ms")) f.client_ms = in.integer("client_ms");
+    f.outcome = parse_word<MoveOutcome>(move_outcomes, in.text_or_null("outcome")).value_or(MoveOutcome::unknown);
+    f.problem = in.text_or_null("problem");
+    f.decision = decision_in(in);
     return f;
 }
 
@@ -159,6 +194,9 @@ std::string_view spell(Verb v) {
 }
 std::string_view spell(Outcome v) {
     return outcomes[static_cast<std::size_t>(v)];
+}
+std::string_view spell(MoveOutcome v) {
+    return move_outcomes[static_cast<std::size_t>(v)];
 }
 std::string_view spell(Severity v) {
     return severities[static_cast<std::size_t>(v)];
@@ -240,6 +278,7 @@ Result<std::vector<EventRecord>> parse_events(std::string_view text) {
             if (e.has("kind")) r.kind = e.text("kind");  // older lines have none
             if (e.has("evidence")) r.evidence = e.text_or_null("evidence");
             r.code = e.text_or_null("code");
+            r.links = links_in(e);
             events.push_back(std::move(r));
         });
         return events;

@@ -16,7 +16,7 @@ constexpr char newer_elsewhere[] = "; install the same clusterd on both nodes";
 constexpr std::size_t checksum_at = slot_bytes - 64;
 constexpr std::size_t mac_at = slot_bytes - 32;
 
-std::string slot_of(NodeIndex node) { return std::string("the quorum disk record of node ") + (node == NodeIndex::a ? "1" : "2"); }
+std::string slot_of(NodeIndex node) { return std::string("the record of node ") + (node == NodeIndex::a ? "1" : "2"); }
 
 }  // namespace
 

@@ -368,13 +368,25 @@ private:
         context_.changed({ResourceState::online, failure.message, true});
         context_.changed(failure);
     }
+    // A unit of Type=simple has started before its program can complain. The log of a unit that was killed explains nothing.
+    static std::string last_words(UnitState const& state) {
+        if (state.result != "exit-code" && state.result != "core-dump") return {};
+        auto const since = std::chrono::system_clock::now() - std::chrono::seconds(5);
+        std::string logged = os::last_messages_of_unit(state.id, since);
+        if (logged.empty()) {  // The journal may be a moment behind systemd.
+            std::this_thread::sleep_for(std::chrono::milliseconds(20));
+            logged = os::last_messages_of_unit(state.id, since);
+        }
+        return logged.empty() ? logged : " (the unit logged: " + logged + ")";
+    }
     void ended_outside(UnitState const& state, unsigned which) {
+        std::string const logged = last_words(state);
         std::lock_guard const lock(watch_mutex_);
         if (watched_ != which) return;
         watched_ = 0;
         // During maintenance the next start is reported at once. Otherwise the cluster would restart the unit if the maintenance ended before its next probe.
         if (condition_.in_maintenance()) watched_offline_ = ++watches_;
-        context_.changed(failed(how_it_ended(state)));
+        context_.changed(failed(how_it_ended(state) + logged));
     }
     void run_watch() {
         std::unique_ptr<SystemdManager> bus;

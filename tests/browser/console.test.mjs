@@ -7,6 +7,7 @@ import { browser, finish, lab, statusOf, until } from "./lab.mjs";
 import { complaints, follow, inspect, open, openConsole, press, region, see } from "./pages.mjs";
 
 const MARKUP = `<img src=x onerror="document.title='broken'"><b>bold</b> & more`;
+const ZONE = "Asia/Kathmandu";
 let page;
 let failed = false;
 
@@ -79,7 +80,7 @@ async function applyEdit(reason) {
 
 await step("a token logs in once, and leaves the address bar", async () => {
   const url = await lab("console_url");
-  page = await open(url);
+  page = await open(url, { timezoneId: ZONE });
   await seeOnline(page, "web", "alpha");
   await seeOnline(page, "mail", "beta");
   await see(page.getByRole("group", { name: "Node beta" }), "Ready to take over");
@@ -141,6 +142,8 @@ await step("the group screen shows dependencies, checks and the reason for its p
   assert.ok(address.x < server.x, "web-ip starts first");
   await see(region(page, "Resources"), "http check: ok");
   await see(region(page, "Why it is in this state"), "moved by root");
+  const since = new Date((await groupOf("web")).resources[1].since).toLocaleTimeString("en-GB", { timeZone: ZONE });
+  await see(region(page, "Why it is in this state"), new RegExp(`online on beta since .*${since}`));
   await inspect(page, "group");
 });
 
@@ -152,11 +155,12 @@ await step("the group screen shows the role and the lag of each copy", async () 
     { ...copy, node: "alpha", role: "replica", current: false, outdated_since: "2026-01-02T03:04:05.000Z", lag_bytes: 3 << 20 },
     { ...copy, node: "beta", role: "primary" },
   ];
+  status.groups[0].resources[1].type = "redis";
   status.groups[0].resources[1].replication = { mode: "sync", primary: "beta", summary: MARKUP, copies };
   await page.route("**/console/stream", (route) => route.fulfill({ body: `event: status\ndata: ${JSON.stringify(status)}\n\n` }));
   await page.reload();
   const text = await region(page, "Replication of web-server").innerText();
-  assert.match(text, /synchronous.*<b>bold.*alpha\s+replica\s+outdated.*Lag: 3.0 MiB.*beta\s+primary\s+up to date/s);
+  assert.match(text, /asynchronous.*<b>bold.*alpha\s+replica\s+outdated.*Lag: 3.0 MiB.*beta\s+primary\s+up to date/s);
   await page.unrouteAll({ behavior: "wait" });
   await see(page, "Live from alpha");
 });
@@ -301,6 +305,7 @@ await step("a valid file that breaks a group is shown as a problem, and is rolle
   await openFile(page, active.replace("</cluster>", broken));
   await see(await applyEdit("a mistake"), /^(Done|Failed)$/);
   await press(page, "Close");
+  await see(page, "This is the active configuration");
   await follow(page, "Overview");
   await region(page, "Summary").getByRole("link", { name: "Open jobs" }).first().click();
   await see(page.getByRole("group", { name: "Dependency graph" }), "failed");
@@ -309,6 +314,31 @@ await step("a valid file that breaks a group is shown as a problem, and is rolle
   await see(page, "There is no group named jobs");
   assert.equal(await lab("ctl", "alpha", "show", "config"), active);
 });
+
+await step(
+  "a move to a node that lacks the program is forecast to fail, and a failed move is no success in the history",
+  async () => {
+    // The test adds a warning and an outcome to the real answers. The lab's scenarios test how the daemon finds them.
+    const amend = (url, change) =>
+      page.route(url, async (route) => {
+        const json = await (await route.fetch()).json();
+        change(json);
+        await route.fulfill({ json });
+      });
+    const problem = "web-server did not start on beta: the process exited with status 1";
+    await amend("**/console/forecast", (json) => json.warnings.push("alpha is not ready to start web-server: nginx is missing."));
+    await amend("**/v1/failovers", (json) => Object.assign(json.failovers.at(-1), { outcome: "failed", problem }));
+    await follow(page, "Overview");
+    await press(page, "Move to alpha (web)");
+    await see(page.getByRole("dialog"), "This is expected to fail");
+    assert.equal(await page.getByText("of downtime").count(), 0);
+    await press(page, "Cancel");
+    await follow(page, "History");
+    await see(page, problem);
+    assert.equal(await page.getByText("Clients waited").count(), 0);
+    await page.unrouteAll({ behavior: "wait" });
+  },
+);
 
 await step("a failed link and a failed quorum disk are shown, and so is their repair", async () => {
   await follow(page, "Overview");

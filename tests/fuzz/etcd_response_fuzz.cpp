@@ -25,5 +25,6 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
         std::abort();
     std::string const message = clusterd::etcd::explain_error_response(503, body);
     if (message.size() > 300 || std::ranges::any_of(message, [](char each) { return each < ' ' || each > '~'; })) std::abort();
+    if (clusterd::etcd::refusal_in_response("http://etcd", 503, body)) std::abort();
     return 0;
 }

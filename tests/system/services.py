@@ -3,6 +3,7 @@ containers.py --services; the world, the client and the helpers are its."""
 import os
 import signal
 
+import failure_reasons
 import stray_units
 from containers import ADDRESS, NET, World, moved, say, served_all_along, settled, wait_active
 from machine import Loop
@@ -242,6 +243,7 @@ def stop(world):
 
 STEPS = [
     ("systemctl start in both: the unit runs on one", start),
+    *failure_reasons.STEPS,
     ("a move there and back", move),
     ("kill -9 of the unit's processes", killed),
     ("systemctl stop of the unit by hand", stopped_by_hand),

@@ -88,6 +88,11 @@ def failed_witness(world):
               "All changes were undone")
 
 
+def closed_witness_port(world):
+    with world.unchanged(), world.switch_drops("tcp dport 7781"):
+        fails(world, [*QUICK, "--witness", THIRD], 1, "reach the witness", "Allow TCP port 7781", "All changes were undone")
+
+
 def interruptions(world):
     with world.unchanged():
         terminal = Terminal(world["alpha"], WITH_DISK)
@@ -112,4 +117,4 @@ def lost_connection(world):
             expect("beta cannot be reached" in terminal.finish(1), "a note about beta", "none")
 
 
-SCENARIOS = [refusals, failed_test, failed_witness, interruptions, lost_connection]
+SCENARIOS = [refusals, failed_test, failed_witness, closed_witness_port, interruptions, lost_connection]

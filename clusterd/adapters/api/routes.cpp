@@ -139,7 +139,7 @@ std::string Routes::configuration_for(Caller const& caller, std::string xml) {
 
 std::optional<Answer> Routes::config(Call const& call) {
     std::string xml = backend_.config_xml();
-    if (xml.empty()) return wrong(404, "this node has no configuration yet. This node is waiting to get the configuration from the other node or the quorum disk");
+    if (xml.empty()) return wrong(404, "this node has no configuration yet. This node is waiting to get the configuration from the other node or the third vote");
     return Answer{200, configuration_for(call.caller, std::move(xml)), false};
 }
 

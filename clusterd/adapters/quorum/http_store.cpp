@@ -3,6 +3,7 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/net/curl_library.hpp"
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/adapters/quorum/s3_error.hpp"
 #include "clusterd/adapters/quorum/witness_answer.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
@@ -29,6 +30,15 @@ std::string first_line(std::string const& text) {
     std::string line = text.substr(0, std::min<std::size_t>(text.find_first_of("\r\n"), 200));
     std::replace_if(line.begin(), line.end(), [](char c) { return static_cast<unsigned char>(c) < ' ' || c == 0x7f; }, '?');
     return line;
+}
+
+Error transport_error(std::string const& server, std::string const& url, CURLcode code, char const* details) {
+    std::string const cause = first_line(*details != '\0' ? details : curl().easy_strerror(code));
+    if (code == CURLE_PEER_FAILED_VERIFICATION) return witness_refusal(reasons::witness_certificate_untrusted(server, cause));
+    // libcurl has no code for the TLS alerts with which a server rejects a client's certificate.
+    for (char const* const alert : {"alert bad certificate", "alert certificate", "alert unknown ca", "alert unsupported certificate"})
+        if (cause.find(alert) != std::string::npos) return witness_refusal(reasons::witness_access_denied(server, cause));
+    return Error{url + ": " + cause};
 }
 
 // Ceph takes the ETag of an If-Match only so; Amazon's documentation has it either way.
@@ -218,7 +228,7 @@ Result<Done> HttpStore::run(Requests& all, Instant until, bool side_by_side) {
         if (!r->ended) return Error{gave_up_ = r->url + ": no response within " + std::to_string(to_ms(patience_)) + " ms"};
         if (r->code == CURLE_WRITE_ERROR && r->status >= 300) continue;  // a long error page: its status says enough
         if (r->code == CURLE_WRITE_ERROR) return Error{r->url + ": the response is too large to be clusterd's data. Check the URL in <quorum>"};
-        if (r->code != CURLE_OK) return Error{r->url + ": " + first_line(*r->error ? r->error : curl().easy_strerror(r->code))};
+        if (r->code != CURLE_OK) return transport_error(url_, r->url, r->code, r->error);
     }
     return Done{};
 }
@@ -230,8 +240,8 @@ bool is_passing(long status) { return status == 409 || status == 429 || status =
 
 Error refused(std::string const& url, long status, std::string const& body, bool reading) {
     std::string const what = url + ": the server responded with status " + std::to_string(status);
-    if (std::string const reason = explain_s3_error(read_s3_error(body), reading); !reason.empty()) return Error{what + ": " + reason};
-    if (status == 401 || status == 403) return Error{what + ": access is denied. Check the attributes 'header-file', 'certificate-file' and 's3-key-file' in <quorum>, and see the server's log. Signed requests also need a correct clock on this node"};
+    if (std::string const reason = explain_s3_error(read_s3_error(body), reading); !reason.empty()) return Error{what + ": " + reason, status == 403 ? ReasonCode::witness_access_denied : ReasonCode{}};
+    if (status == 401 || status == 403) return witness_refusal(reasons::witness_access_denied(url.substr(0, url.rfind('/')), "status " + std::to_string(status)));
     if (status == 404 || status == 409) return Error{what + ". Check that the directory exists and that the server can write to the directory"};
     if (status == 405 || status == 501) return Error{what + ": the server does not accept writes (WebDAV PUT) at this URL"};
     if (status == 507) return Error{what + ": the server's disk is full, read-only or failing"};

@@ -63,13 +63,13 @@ Result<Done> grow(std::string const& path) {
 }
 
 // What the device carries, in words; empty: nothing.
-Result<std::string> carried(DiskFile& disk) {
+Result<std::string> carried(DiskFile& disk, std::string const& kind) {
     if (disk.facts().bytes >= disk_block) {
         BlockBuffer block(disk_block);
         if (auto const got = disk.read(0, block); !got) return got.failure();
         if (looks_like_disk_header(block.view())) {
             auto const header = decode_disk_header(block.view());
-            return header ? "the quorum disk of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "a quorum disk whose header can't be read";
+            return header ? "the " + kind + " of the cluster '" + header->cluster + "' (" + uuid_text(header->uuid) + ")" : "a " + kind + " whose header can't be read";
         }
     }
     auto const contents = look_at(disk);
@@ -133,7 +133,7 @@ Result<Done> check_request(InitRequest const& request) {
 Error refusal_to_overwrite(InitRequest const& request, std::string const& content, Result<DiskHeader> const& header) {
     std::string const& path = request.path;
     if (!header && header.failure().code == ReasonCode::newer_format)
-        return {path + " is a quorum disk of a newer clusterd, so nothing was written: " + header.error(), ReasonCode::newer_format};
+        return {path + " was initialised by a newer clusterd, so nothing was written: " + header.error(), ReasonCode::newer_format};
     if (header && header->cluster == request.cluster && !request.uuid) return error_of(reasons::quorum_init_repeated(path, content));
     std::string const word = is_etcd_witness(path) ? '"' + path + '"' : path;
     std::string const command = request.uuid ? "replace " + word : "init " + word + " --cluster " + request.cluster;
@@ -201,7 +201,7 @@ Result<InitReport> quorum_init(InitRequest const& request) {
     {
         auto disk = open_disk(path, DiskAccess::read);
         if (!disk) return fail(disk.error());
-        auto const there = carried(**disk);
+        auto const there = carried(**disk, is_witness(path) ? "witness data" : "quorum disk");
         if (!there) return fail(there.error());
         if (!there->empty() && request.force.empty()) return refusal_to_overwrite(request, *there, header_on(**disk));
         report.overwritten = *there;

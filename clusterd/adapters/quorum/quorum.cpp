@@ -21,7 +21,7 @@ namespace {
 
 constexpr Duration reopen_every = std::chrono::milliseconds(250);
 constexpr Duration lock_patience = std::chrono::milliseconds(250);  // a request waits so long for an older worker's end
-char const replaced[] = "the quorum disk was replaced by another disk";
+char const replaced[] = "the third vote was replaced by another disk or witness";
 
 }  // namespace
 
@@ -45,7 +45,7 @@ public:
             if (give_up() || boot_now() >= until) break;
             std::this_thread::sleep_for(std::chrono::milliseconds(5));
         }
-        return Error{"the quorum disk cannot be used yet: an older clusterd-worker on this node still holds " + path_ + " and may have pending I/O"};
+        return Error{"the third vote cannot be used yet: an older clusterd-worker on this node still holds " + path_ + " and may have pending I/O"};
     }
 
     int descriptor() {
@@ -108,6 +108,7 @@ struct QuorumDisk::State {
     QuorumState result = QuorumState::none;
     std::string message, warning;
     DiskFault fault = DiskFault::other;
+    ReasonCode refusal = {};
     bool last_slow = false;
     bool only_writes_fail = false;
 
@@ -121,7 +122,7 @@ struct QuorumDisk::State {
     // The lock, then the disk; after a failure not again before reopen_every is over.
     Result<Done> ready() {
         auto opened = open();
-        if (opened && !session.only_looks() && !lock->enter(session.disk(), this)) return Error{"the quorum disk " + options.path + " cannot be used yet: a request to the same disk under another path is still pending"};
+        if (opened && !session.only_looks() && !lock->enter(session.disk(), this)) return Error{options.path + " cannot be used yet: a request to the same storage under another path is still pending"};
         if (back->closed()) return Error{replaced};  // it hung, and what it was to write is old
         return opened;
     }
@@ -175,6 +176,7 @@ struct QuorumDisk::State {
         message = error;
         last_slow = ok && taken > options.slow;
         if (!ok) fault = session.fault();
+        refusal = ok ? ReasonCode{} : session.refusal();
         only_writes_fail = !ok && session.only_writes_fail();
         if (!ok) result = session.uninitialised() ? QuorumState::uninitialised : QuorumState::failed;
         else result = last_slow ? QuorumState::slow : QuorumState::ok;
@@ -301,6 +303,7 @@ QuorumHealth QuorumDisk::health() const {
     health.message = state_->message;
     health.warning = state_->warning;
     health.fault = state_->fault;
+    health.code = state_->refusal;
     health.only_writes_fail = state_->only_writes_fail;
     if (!health.in_flight || *health.in_flight <= state_->options.slow) return health;
     bool const hung = *health.in_flight > state_->options.hung;

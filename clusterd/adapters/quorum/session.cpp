@@ -1,5 +1,6 @@
 #include "clusterd/adapters/quorum/session.hpp"
 
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 #include "clusterd/wire/config_hash.hpp"
@@ -34,7 +35,7 @@ Result<Done> DiskSession::open() {
     uninitialised_ = went_back_ = write_failed_last_ = false;
     fault_ = DiskFault::unreachable;
     auto file = settings_.opener(settings_.path, DiskAccess::read_write);
-    if (!file && settings_.only_look && !is_local_fault(file.failure().code)) return Error{file.error() + ". Check that the disk is attached to both nodes and has the same path on both nodes"};
+    if (!file && settings_.only_look && !is_witness(settings_.path) && !is_local_fault(file.failure().code)) return Error{file.error() + ". Check that the disk is attached to both nodes and has the same path on both nodes"};
     if (!file) return note_failure(file.failure());
     auto const bytes = (*file)->facts().bytes;
     BlockBuffer block(disk_block);
@@ -42,7 +43,7 @@ Result<Done> DiskSession::open() {
         if (auto const got = (*file)->read(0, block); !got) return got.failure();
     if (auto const good = check_header(block.view()); !good) return good;
     std::uint64_t const needed = std::max<std::uint64_t>(min_disk_bytes, header_.geometry.total());
-    if (bytes < needed) return about("the disk has only " + std::to_string(bytes) + " bytes but needs " + std::to_string(needed) + ". The disk was shrunk, or the path leads to the wrong device");
+    if (bytes < needed) return about("it has only " + std::to_string(bytes) + " bytes but needs " + std::to_string(needed) + ". The disk was shrunk, or the path leads to the wrong device");
     if (!settings_.lock_dir.empty() && !settings_.only_look)
         if (auto const alone = (*file)->lock(settings_.lock_dir + "/quorum-" + std::to_string(header_.disk) + ".lock"); !alone) return about(alone.error());
     file_ = std::move(*file);
@@ -52,15 +53,15 @@ Result<Done> DiskSession::open() {
 Result<Done> DiskSession::check_header(std::string_view block) {
     fault_ = DiskFault::other;
     uninitialised_ = !looks_like_disk_header(block);
-    if (uninitialised_ && settings_.only_look) return about("this disk is not the disk that was just initialised. Check that the path leads to the same disk on both nodes");  // never: initialise that one, too
+    if (uninitialised_ && settings_.only_look) return about("it is not the one that was just initialised. Check that the path leads to the same storage on both nodes");  // never: initialise that one, too
     if (uninitialised_) return about("it isn't initialised");  // Only the diagnosis knows whether initialising it is safe.
     auto header = decode_disk_header(block);
     if (!header && header.failure().code == ReasonCode::newer_format) return about(header.failure());
     if (!header) return about(header.error() + ". Inspect it with: clusterctl quorum show " + settings_.path);
     if (header->cluster != settings_.cluster)
-        return about("the disk belongs to the cluster '" + header->cluster + "', not to '" + settings_.cluster + "'. Check the path in <quorum>");
+        return about("it belongs to the cluster '" + header->cluster + "', not to '" + settings_.cluster + "'. Check the path in <quorum>");
     if (expected_ != Uuid{} && header->uuid != expected_)
-        return about("the disk belongs to another cluster of the same name (" + uuid_text(header->uuid) + ", expected " + uuid_text(expected_) + "). Check the path in <quorum>");
+        return about("it belongs to another cluster of the same name (" + uuid_text(header->uuid) + ", expected " + uuid_text(expected_) + "). Check the path in <quorum>");
     header_ = std::move(*header);
     return Done{};
 }
@@ -114,9 +115,9 @@ Result<Done> DiskSession::check_not_back(NodeIndex node, Slot const& slot) {
     bool const foreign = node == settings_.self && attempted_.of == header_.disk && slot.incarnation != attempted_.incarnation && slot.incarnation != seen.incarnation;
     // A second clusterd would have continued the write counter.
     went_back_ = wiped || slot.alone_term < seen.alone_term || slot.newest < seen.newest || ((foreign || slot.incarnation == seen.incarnation) && slot.beat < seen.beat);
-    if (foreign) return about(whose + " (this node) does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
-    if (wiped) return about(whose + " was wiped. The disk lost a write or was erased");
-    if (went_back_) return about(whose + " has gone back to an older state (write counter " + std::to_string(slot.beat) + " after " + std::to_string(seen.beat) + ")");
+    if (foreign && !went_back_) return about(whose + " (this node) does not contain the data that this node wrote. The storage lost the write, or a second clusterd is running as this node");
+    if (wiped) return about(whose + " was wiped. A write was lost, or the data was erased or restored from a copy");
+    if (went_back_) return about(whose + " has gone back to an older state (write counter " + std::to_string(slot.beat) + " after " + std::to_string(seen.beat) + "). The storage lost the write, or was restored from a copy");
     return Done{};
 }
 
@@ -125,6 +126,8 @@ void DiskSession::remember(NodeIndex node, Slot const& slot) { seen_[at(node)] =
 Error DiskSession::note_failure(Error error) {
     write_failed_last_ = is_write_failure(error);
     if (write_failed_last_) failed_writes_ = 2;
+    if (is_witness_refusal(error.code)) fault_ = DiskFault::refused;
+    refusal_ = error.code;
     return error;
 }
 
@@ -157,16 +160,16 @@ Result<DiskSession::Slots> DiskSession::read_slots() {
     auto slots = read_front();
     // A node that lost its store must not found the cluster anew, whatever the other one has decided.
     if (slots && replaces_another(header_.disk) && expected_ == Uuid{} && !slots->own.newest.exists() && !slots->peer.newest.exists())
-        return about("the disk is a replacement disk for an existing cluster, and this node has no stored state of that cluster. This node is waiting to join the other node");
+        return about("it is a replacement for an existing cluster, and this node has no stored state of that cluster. This node is waiting to join the other node");
     if (slots) accepted_ = slots->disk;
     return slots;
 }
 
 // To whoever asks: the disk that read_slots() told of.
 Result<Done> DiskSession::is_known() const {
-    if (settings_.only_look) return about("the disk is open read-only, because the disk is not this cluster's quorum disk yet");
-    if (settings_.read_first && accepted_ == 0) return about("the disk replaces another disk, and cannot be used until both nodes' records on the disk have been read");
-    if (accepted_ != 0 && header_.disk != accepted_) return about("the disk was initialised again, and cannot be used until both nodes' records on the disk have been read");
+    if (settings_.only_look) return about("it is open read-only, because it is not this cluster's third vote yet");
+    if (settings_.read_first && accepted_ == 0) return about("it replaces another third vote, and cannot be used until both nodes' records have been read");
+    if (accepted_ != 0 && header_.disk != accepted_) return about("it was initialised again, and cannot be used until both nodes' records have been read");
     return Done{};
 }
 
@@ -188,10 +191,10 @@ Result<Done> DiskSession::may_write(Slot const& mine) const {
     Seen const& seen = seen_[at(settings_.self)];
     Term const ever = std::max(seen.alone_term, attempted_.of == header_.disk ? attempted_.alone_term : 0);
     if (mine.alone_term < ever)
-        return about("this node's record on the quorum disk shows that this node ran alone in leadership term " + std::to_string(ever) + ", so the record is not overwritten with the older term " + std::to_string(mine.alone_term));
+        return about("this node's record shows that this node ran alone in leadership term " + std::to_string(ever) + ", so the record is not overwritten with the older term " + std::to_string(mine.alone_term));
     bool const stuck = (mine.incarnation == seen.incarnation && mine.beat <= seen.beat) ||
                        (attempted_.of == header_.disk && mine.incarnation == attempted_.incarnation && mine.beat <= attempted_.beat);
-    if (stuck) return about("write number " + std::to_string(mine.beat) + " is already in this node's record on the quorum disk, so the write is not repeated");
+    if (stuck) return about("write number " + std::to_string(mine.beat) + " is already in this node's record, so the write is not repeated");
     return Done{};
 }
 
@@ -215,7 +218,7 @@ Result<Slot> DiskSession::cycle(Slot const& mine, Instant& started) {
     remember(settings_.self, mine);  // from now on an older one there is a lost write
     auto const front = read_front();
     if (!front) return front.failure();
-    if (front->own != mine) return about("this node's record on the quorum disk does not contain the data that this node wrote. The disk lost the write, or a second clusterd is running as this node");
+    if (front->own != mine) return about("this node's record does not contain the data that this node wrote. The storage lost the write, or a second clusterd is running as this node");
     return front->peer;
 }
 
@@ -232,7 +235,7 @@ Result<std::optional<AreaHeader>> DiskSession::area_header(NodeIndex node, AreaK
     std::string_view const head = block.view().substr(0, area_header_bytes);
     if (all_zero(head)) return std::optional<AreaHeader>{};
     auto header = opened_area(head, kind, node);
-    if (header && (header->kind != kind || header->area != area)) header = Error{"the disk area contains the header of a different area"};
+    if (header && (header->kind != kind || header->area != area)) header = Error{"the area contains the header of a different area"};
     if (!header) return about("area " + std::to_string(area) + " of " + node_text(node) + ": " + header.error());
     return std::optional<AreaHeader>{*header};
 }
@@ -287,7 +290,7 @@ Result<Done> DiskSession::store_config(Config const& config, Slot const& own) {
     if (worth[1] < worth[0]) free = 1;
     std::uint64_t const room = size_of(AreaKind::config) - area_header_bytes;
     if (config.xml.size() > room)
-        return about("the configuration has " + std::to_string(config.xml.size()) + " bytes, but the disk has space for only " + std::to_string(room) +
+        return about("the configuration has " + std::to_string(config.xml.size()) + " bytes, but there is space for only " + std::to_string(room) +
                      ". Use a quorum disk of 64 MiB or more");
     auto const area = static_cast<std::uint8_t>(free);
     config_there_[area].reset();
@@ -307,11 +310,11 @@ Result<Done> DiskSession::store_decision(Decision const& decision, std::uint8_t 
     if (!front) return front.failure();
     if (auto const allowed = may_write_at_all(); !allowed) return allowed;
     if (front->own.newest.exists() && front->own.area == area && front->own.newest != decision.id)
-        return about("decision " + id_text(decision.id) + " must not overwrite decision " + id_text(front->own.newest) + ", which this node's record on the quorum disk refers to");
+        return about("decision " + id_text(decision.id) + " must not overwrite decision " + id_text(front->own.newest) + ", which this node's record refers to");
     std::string const content = encode_decision(decision);
     std::uint64_t const room = size_of(AreaKind::decision) - area_header_bytes;
     if (content.size() > room)
-        return about("decision " + id_text(decision.id) + " has " + std::to_string(content.size()) + " bytes, but the disk has space for only " + std::to_string(room) +
+        return about("decision " + id_text(decision.id) + " has " + std::to_string(content.size()) + " bytes, but there is space for only " + std::to_string(room) +
                      ". Use a quorum disk of 64 MiB or more");
     if (decision.config)
         if (auto const stored = store_config(*decision.config, front->own); !stored) return stored;
@@ -332,7 +335,7 @@ Result<DecodedDecision> DiskSession::named_decision(NodeIndex node, Slot const& 
     if (!content) return content.failure();
     auto decoded = decode_decision(*content);
     if (!decoded) return about(what + "can't be read: " + decoded.error());
-    if (decoded->decision.id != slot.newest || decoded->config != (*header)->config) return about(what + "does not match the header of the disk area");
+    if (decoded->decision.id != slot.newest || decoded->config != (*header)->config) return about(what + "does not match the header of its area");
     return decoded;
 }
 

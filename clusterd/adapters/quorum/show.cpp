@@ -113,7 +113,7 @@ Result<DiskView> quorum_show(std::string const& path, KeyRing const* keys, Witne
     if (view.bytes < min_disk_bytes) return Error{path + " has " + std::to_string(view.bytes) + " bytes, but a quorum disk has at least " + std::to_string(min_disk_bytes)};
     BlockBuffer front(disk_front_bytes);
     if (auto const got = (*disk)->read(0, front); !got) return Error{got.error()};
-    if (!looks_like_disk_header(front.view())) return Error{path + " isn't initialised as a quorum disk. Check the path; 'clusterctl status' shows the next step"};
+    if (!looks_like_disk_header(front.view())) return Error{path + " isn't initialised as a " + (is_witness(path) ? "witness" : "quorum disk") + ". Check the path; 'clusterctl status' shows the next step"};
     auto header = decode_disk_header(front.view());
     if (!header) return Error{path + ": " + header.error()};
     view.header = *header;
@@ -140,7 +140,7 @@ std::string to_text(DiskView const& view) {
     std::string const kind = view.block_device ? "block device" : "file";
     std::string text = view.path + (is_witness(view.path) ? std::string(is_etcd_witness(view.path) ? ": " : ": HTTP ") + "witness of the cluster '" + view.header.cluster + "'\n"
                                                           : ": quorum disk of the cluster '" + view.header.cluster + "', " + std::to_string(view.bytes >> 20) + " MiB, " + kind + "\n");
-    text += "  cluster uuid " + uuid_text(view.header.uuid) + ", disk id " + hex_text(view.header.disk) + ", created " + time_text(view.header.created_wall_ms) + "\n";
+    text += "  cluster uuid " + uuid_text(view.header.uuid) + ", id " + hex_text(view.header.disk) + ", created " + time_text(view.header.created_wall_ms) + "\n";
     for (auto const node : both_nodes) {
         text += std::string("  node ") + (node == NodeIndex::a ? "1" : "2") + ": " + slot_text(view.slots[at(node)]);
         auto const state = view.slots[at(node)].state;

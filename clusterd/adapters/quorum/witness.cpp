@@ -93,7 +93,7 @@ public:
         // Refused; but curl sends a request again where the connection broke before the answer: then it was taken the first time.
         if (auto const looked = look(*place); !looked) return looked;
         if (seen_[place->name].bytes == image) return Done{};
-        return Error{place->name + " was changed by another writer. A second clusterd is running as this node, or a write of an earlier clusterd arrived late"};
+        return Error{place->name + " was changed by another writer. The witness was restored from a copy, a second clusterd is running as this node, or a write of an earlier clusterd arrived late"};
     }
 
     // A write of this node's that was sent before this was opened may still be on its way, from an earlier clusterd or from one that had no

@@ -18,6 +18,7 @@ import { useLoaded } from "./state/loading";
 import { route } from "./state/route";
 import { useStore } from "./state/store";
 import { WhenLoaded } from "./ui/parts";
+import { withLocalTimes } from "./ui/format";
 
 /** The editor is larger than the rest of the page, so it is loaded on demand. */
 function LazyConfiguration(props: { status: Status; path: string[] }) {
@@ -72,7 +73,7 @@ function Console({ session }: { session: Session }) {
       main.current?.focus({ preventScroll: true });
     }
   }, [screen]);
-  const summary = stale ? "stale data" : current?.diagnosis?.headline;
+  const summary = stale ? "stale data" : current?.diagnosis && withLocalTimes(current.diagnosis.headline);
   const title = current ? `${current.cluster}: ${summary ?? "clusterd"}` : "clusterd";
   useEffect(() => {
     document.title = title;

@@ -4,11 +4,13 @@
 #include "clusterd/core/model/companions.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/node/operator_events.hpp"
+#include "clusterd/core/node/placement_links.hpp"
 #include "clusterd/core/node/tiebreak_watch.hpp"
 #include "clusterd/core/node/vote_list.hpp"
 #include "clusterd/core/placement/copy_commands.hpp"
 #include "clusterd/core/placement/copy_rules.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace clusterd {
@@ -97,7 +99,8 @@ void Leader::announce_commit(Effects& out) {
     DecisionId const committed = replication_.committed_now();
     if (!committed.exists() || committed != proposal_) return;
     for (PlannedEvent const& event : events_)
-        out.push_back(effect::RecordEvent{event.severity, event.group, "", event.text, event.kind, event.evidence, event.code});
+        out.push_back(effect::RecordEvent{event.severity, event.group, "", event.text, event.kind, event.evidence, event.code,
+                                          event.links, event.grounds});
     for (Answer& answer : answers_) {
         answer.message.under = committed;
         send(answer, out);
@@ -198,6 +201,7 @@ void Leader::propose(Plan result, DecisionId id) {
     if (!flapped_before && flaps(result.next, node_.peer(), node_.now.wall_ms))
         plan_event(Severity::warning, EventKind::node_flaps, reasons::node_is_flapping(node_.peer_name(), flaps_at));
     result.next.id = proposal_ = id;
+    link_placements(plan_view(node_.now), replication_.base().get(), result.next, events_);
     if (!result.next.config) result.next.config = node_.config;
     replication_.propose(std::make_shared<Decision const>(std::move(result.next)));
 }
@@ -234,6 +238,11 @@ void Leader::decide_apply(PlanView const& view, QueuedCommand const& request, Dr
     // finish_change() answers the command.
     if (progress == Progress::announced) return;
     plan_event(Severity::info, EventKind::command, apply_began_event(request.command, draft.decision.making_way));
+    auto const stops = [&draft](ResourceSpec const& resource) { return draft.decision.making_way.contains(resource.name); };
+    PlannedEvent& event = events_.back();
+    for (GroupSpec const& group : view.spec.groups)
+        if (std::ranges::any_of(group.resources, stops)) event.links.affects.push_back(group.name);
+    if (!event.links.affects.empty()) event.links.cause = event.text;
 }
 
 void Leader::accept(PlanView const& view, Command const& command, Answer answer) {
@@ -245,6 +254,7 @@ void Leader::accept(PlanView const& view, Command const& command, Answer answer)
     bool const loses_data = command.verb == Verb::accept_loss;
     plan_event(loses_data ? Severity::critical : Severity::info, loses_data ? EventKind::loss_accepted : EventKind::command,
                command_event(command), group ? group->name : "");
+    if (command.verb == Verb::online || command.verb == Verb::offline) events_.back().links.cause = events_.back().text;
 }
 
 void Leader::answer_without_change(Answer answer, Draft const& draft, Effects& out) {

@@ -3,6 +3,7 @@
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/disk_id.hpp"
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/caused_event.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 #include "clusterd/core/node/operator_events.hpp"
@@ -108,7 +109,7 @@ void Node::Impl::enforce_permit(Now now, Effects& out, std::size_t from) {
     if (emergency.in_progress() || !due) return;
     emergency.order_for(end, reasons::permit_is_expiring(), out);
     Reason const cause = membership.role() == Role::alone && !membership.by_itself() ? reasons::quorum_disk_did_not_renew() : membership.why_permit_ends();
-    out.push_back(record_of(Severity::critical, EventKind::permit_ended, reasons::stopping_for_permit(cause), {.evidence = view.evidence()}));
+    out.push_back(caused_by({}, record_of(Severity::critical, EventKind::permit_ended, reasons::stopping_for_permit(cause), {.evidence = view.evidence()})));
 }
 
 // ---- resources ------------------------------------------------------------------------------------------------------------------
@@ -187,6 +188,7 @@ void Node::Impl::tell_role(Now now, Effects& out) {
     // A start, and the steps that follow a planned stop of the peer, are no reason for a warning.
     bool const after_stop = view.peer_left() && (told_role == Role::joined || role == Role::alone);
     bool const routine = !told_role || role == Role::joined || after_stop;
+    bool const starts_anew = !told_role && !start.resume && start.stored;
     told_role = role;
     role_since_wall_ms = now.wall_ms;
     if (leave.has_released_permit()) return operations.leader_lost(out);  // it leaves: that was told
@@ -196,6 +198,7 @@ void Node::Impl::tell_role(Now now, Effects& out) {
     Reason const cause = after_stop && role == Role::seeking ? reasons::peer_was_stopped() : membership.last_change();
     auto record = record_of(routine ? Severity::info : Severity::warning, kind, line(view.self_name(), cause), {.evidence = view.evidence()});
     record.code = cause.code;  // The kind already names the role.
+    if (starts_anew) record.links.cause = "clusterd was started on " + view.self_name();
     out.push_back(std::move(record));
     if (role == Role::seeking) operations.leader_lost(out);
 }
@@ -253,7 +256,7 @@ bool Node::Impl::run_round(Now now, Effects& out) {
     leader.route_commands(out);
     DecisionPtr const proposed = replication.proposed();
     leader.advance(out);
-    if (!membership.leads()) timelines.keep_arrivals(self());
+    if (!membership.leads()) timelines.keep_arrivals(now, self());
     bool const proposes = replication.proposed() != proposed;  // to be stored at once, not at the next heartbeat
     enforce_permit(now, out, before_round);
     bool const copies_changed = !emergency.in_progress() && reconcile(now, out);
@@ -415,6 +418,9 @@ Effects Node::step(Now now, Event const& event) {
     std::visit([&](auto const& e) { impl_->on(now, e, out); }, event);
     impl_->enforce_permit(now, out, 0);
     impl_->settle(now, out);
+    for (Effect& each : out)
+        if (auto* const record = std::get_if<effect::RecordEvent>(&each); record && !record->links.decision.exists())
+            record->links.decision = id_of(impl_->replication.acting());
     return out;
 }
 

@@ -112,7 +112,8 @@ void Node::Impl::look_at_timelines(Now now, Effects& out) {
     DecisionPtr const& acting = replication.acting();
     auto const reports_now = view.known_reports();
     Incarnation const heard = reports_now[at(peer())] ? reports_now[at(peer())]->incarnation : 0;
-    if (acting && timelines.any()) {
+    timelines.record_abandoned(out);
+    if (acting && timelines.watches_any()) {
         bool const all = told.all || told.under != acting || told.peer != heard;
         if (all || !told.groups.empty()) timelines.observe(now, spec(), *acting, reports_now, all ? nullptr : &told.groups, out);
     }

@@ -25,7 +25,8 @@ Reason command_event(Command const& command) {
     if (command.verb == Verb::move) return reasons::operator_moved_group(user, arguments, comment);
     std::string verb(word(command.verb));
     if (command.verb == Verb::maintenance) verb += command.on ? " on" : " off";
-    return reasons::operator_gave_command(user, verb + (arguments.empty() ? "" : " " + arguments), comment);
+    std::string const option = command.drain ? " --drain" : command.failback ? " --failback" : "";
+    return reasons::operator_gave_command(user, verb + (arguments.empty() ? "" : " " + arguments) + option, comment);
 }
 
 Reason apply_began_event(Command const& command, std::set<std::string> const& stopping) {

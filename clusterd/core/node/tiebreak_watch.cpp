@@ -207,11 +207,30 @@ void TiebreakWatch::warn_of_fencing(Now now, Fencing const& fencing, Status& sta
                     " is off, run: clusterctl fence confirm " + peer);
 }
 
+// These are the conditions of Membership::wins_tie().
+std::string TiebreakWatch::why_gateway_is_not_enough(Now now) const {
+    Membership const& membership = node_.membership;
+    Tiebreaker::Facts const& facts = membership.surroundings().tiebreak;
+    if (facts.changes_config) return "a configuration change was interrupted";
+    if (facts.owns_fixed_group && !membership.is_current())
+        return "this node has restarted with a group that does not fail over on the gateway vote";
+    auto const is_answered = [&](Movable const& group) {
+        return group.own && !membership.gateway().falls_silent(group.spec->name, now, membership.surroundings().timing);
+    };
+    auto const answered = std::ranges::find_if(shares_.movable, is_answered);
+    if (answered != shares_.movable.end()) return "another machine answers for an address of group " + answered->spec->name;
+    return "this node is still making sure that the other node does not run its groups";
+}
+
 void TiebreakWatch::warn_of_gateway(Now now, Status& status) const {
     Membership const& membership = node_.membership;
     Timing const& timing = membership.surroundings().timing;
     Duration const patience = node_.joined() ? std::max(gateway_missing_after, timing.permit) : timing.permit - timing.kill;
     status.quorum.gateway_responds = membership.gateway().answered() > now.mono - patience;
+    if (!node_.joined() && !membership.permitted(now)) {
+        status.quorum.gateway_responds = membership.gateway().answers(now, timing);
+        if (status.quorum.gateway_responds) status.quorum.message = why_gateway_is_not_enough(now);
+    }
     if (status.quorum.gateway_responds && membership.gateway().unsteady(timing))
         status.warn(
             Cause::gateway_unsteady,

@@ -50,6 +50,7 @@ private:
     bool has_skipped_turn() const { return skipped_turn_after_ == node_.membership.out_of_contact_since(); }
     Instant fencing_due() const;
     void warn_of_fencing(Now now, Fencing const& fencing, Status& status) const;
+    std::string why_gateway_is_not_enough(Now now) const;
     void warn_of_gateway(Now now, Status& status) const;
 
     NodeView const& node_;

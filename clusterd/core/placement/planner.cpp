@@ -98,6 +98,7 @@ private:
     bool able(GroupSpec const& g, NodeIndex n) const { return view_.member(n) && possible_now(g, decision(), n) && !paused(n) && !leaving(n) && !giving_up(n); }
     void because(Severity s, GroupSpec const& g, Reason const& reason, EventKind kind, std::string evidence = {}) {
         plan_.reasons.push_back({s, g.name, text_of(reason), kind, std::move(evidence), false, reason.code});
+        if (kind != EventKind::maintenance_ended) plan_.reasons.back().links.cause = describe_cause(decided(g)->cause);
     }
 
     void drop_unknown_groups() {

@@ -1,5 +1,6 @@
 #include "clusterd/core/placement/timeline.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -29,6 +30,10 @@ std::vector<Phase> takeover_phases(TakeoverTimes const& t) {
 }
 
 void Timelines::begin(Now now, std::string const& group, NodeIndex from, NodeIndex to, std::string const& cause, Instant origin, std::vector<Phase> known) {
+    if (auto const earlier = open_.find(group); earlier != open_.end()) {
+        end(now, MoveOutcome::interrupted, text_of(reasons::move_overtaken(describe_cause(cause))), earlier->second);
+        abandoned_.push_back(std::move(earlier->second.record));
+    }
     Open o;
     o.from = from;
     o.to = to;
@@ -41,8 +46,25 @@ void Timelines::begin(Now now, std::string const& group, NodeIndex from, NodeInd
     open_[group] = std::move(o);
 }
 
-void Timelines::keep_arrivals(NodeIndex self) {
+void Timelines::keep_arrivals(Now now, NodeIndex self) {
+    for (auto& [group, o] : open_) {
+        if (o.to == self) continue;
+        end(now, MoveOutcome::interrupted, text_of(reasons::move_not_observed(o.record.to)), o);
+        abandoned_.push_back(std::move(o.record));
+    }
     std::erase_if(open_, [self](auto const& entry) { return entry.second.to != self; });
+}
+
+void Timelines::record_abandoned(Effects& out) {
+    for (FailoverRecord& record : std::exchange(abandoned_, {})) out.push_back(effect::RecordFailover{std::move(record), true});
+}
+
+// Always returns true.
+bool Timelines::end(Now now, MoveOutcome outcome, std::string problem, Open& o) {
+    if (outcome != MoveOutcome::completed) o.record.phases.push_back({"unfinished", to_ms(now.mono - o.mark)});
+    o.record.outcome = outcome;
+    o.record.problem = std::move(problem);
+    return true;
 }
 
 namespace {
@@ -69,7 +91,9 @@ bool leaves_before_choice_of_copy(GroupSpec const& g, Decision const& acting, No
 
 bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision const& acting, std::array<Report const*, 2> const& reports, Open& o) {
     auto const d = acting.groups.find(o.record.group);
-    if (!g || d == acting.groups.end()) return true;
+    if (!g || d == acting.groups.end()) return end(now, MoveOutcome::interrupted, text_of(reasons::move_not_wanted()), o);
+    o.wanted = o.wanted || d->second.wanted_online;
+    bool const goes_elsewhere = d->second.owner != o.to && d->second.draining_to != o.to;
     auto const phase = [&](std::string name, Instant since) {
         o.record.phases.push_back({std::move(name), to_ms(now.mono - since)});
         o.mark = now.mono;
@@ -87,37 +111,60 @@ bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision
             o.stopped = true;
             phase("offline on " + name_of(spec, o.from), o.mark);
         }
-        o.called_off = d->second.owner != o.to && d->second.draining_to != o.to;
-        if (d->second.owner != o.to && !begun_there) return o.called_off;
+        if (goes_elsewhere) return end(now, MoveOutcome::cancelled, describe_cause(d->second.cause), o);
+        if (d->second.owner != o.to && !begun_there) return false;
         o.handed_over = true;
         phase("decide", o.mark);
     }
-    if (d->second.owner != o.to && d->second.draining_to != o.to) return true;  // already on its way elsewhere
-    if (leaves_before_choice_of_copy(*g, acting, o.from, reports[at(o.from)])) return o.called_off = true;
-    if (!r) return false;
+    if (goes_elsewhere) return end(now, MoveOutcome::interrupted, text_of(reasons::move_overtaken(describe_cause(d->second.cause))), o);
+    if (leaves_before_choice_of_copy(*g, acting, o.from, reports[at(o.from)])) return end(now, MoveOutcome::interrupted, text_of(reasons::move_awaits_copy()), o);
+    return r && follow_start(now, *g, acting, *r, o);
+}
+
+bool Timelines::follow_start(Now now, GroupSpec const& g, Decision const& acting, Report const& target, Open& o) {
+    GroupDecision const& decided = acting.groups.at(g.name);
     bool all = true;
-    auto const down = with_dependents(*g, d->second.held_offline);
-    for (auto const& resource : g->resources) {
-        if (o.online.contains(resource.name)) continue;
-        auto const it = r->resources.find(resource.name);
-        if (it == r->resources.end() || down.contains(resource.name)) continue;
-        if (it->second.state != ResourceState::offline) {
-            Instant const since = o.starting.try_emplace(resource.name, now.mono).first->second;
-            if (it->second.state == ResourceState::online && o.online.insert(resource.name).second) phase("online " + resource.name, since);
+    Reason obstacle;
+    auto const down = with_dependents(g, decided.held_offline);
+    for (auto const& resource : g.resources) {
+        if (o.online.contains(resource.name) || !resource.possible[at(o.to)]) continue;
+        auto const it = target.resources.find(resource.name);
+        if (it == target.resources.end() || down.contains(resource.name)) continue;
+        if (it->second.state != ResourceState::offline) o.starting.try_emplace(resource.name, now.mono);
+        if (it->second.state == ResourceState::online) {
+            o.online.insert(resource.name);
+            o.record.phases.push_back({"online " + resource.name, to_ms(now.mono - o.starting.at(resource.name))});
+            o.mark = now.mono;
+        } else if (it->second.blocked) {
+            o.starting.try_emplace(resource.name, now.mono);
+            obstacle = reasons::cause_resource_blocked(resource.name, o.record.to, it->second.message);
         }
-        all = all && (o.online.contains(resource.name) || done_without(*g, resource, *r));
+        all = all && (o.online.contains(resource.name) || done_without(g, resource, target));
     }
-    return all || !d->second.wanted_online || (r->failed_groups.contains(g->name) && r->under == acting.id);
+    if (all || !o.wanted) return end(now, MoveOutcome::completed, {}, o);
+    if (!decided.wanted_online) return end(now, MoveOutcome::interrupted, text_of(reasons::move_not_wanted()), o);
+    if (target.under != acting.id) return false;
+    if (target.failed_groups.contains(g.name)) return end(now, MoveOutcome::failed, failed_start_text(o.record, target), o);
+    if (obstacle) {
+        o.record.outcome = MoveOutcome::waiting;
+        o.record.problem = text_of(obstacle);
+    }
+    return false;
 }
 
 void Timelines::observe(Now now, Spec const& spec, Decision const& acting, std::array<Report const*, 2> const& reports, std::set<std::string> const* changed, Effects& out) {
+    arrivals_.observe(now, acting, reports, changed, out);
     auto const look = [&](std::map<std::string, Open>::iterator it, GroupSpec const* g) {
         Open& o = it->second;
         if (g) o.place = static_cast<std::size_t>(g - spec.groups.data());
-        if (!finished(now, spec, g, acting, reports, o)) return std::next(it);
         o.record.from = name_of(spec, o.from);
         o.record.to = name_of(spec, o.to);
-        if (!o.called_off) out.push_back(effect::RecordFailover{o.record, true});
+        if (!o.record.decision.exists()) o.record.decision = acting.id;
+        MoveOutcome const before = o.record.outcome;
+        bool const over = finished(now, spec, g, acting, reports, o);
+        if (o.record.outcome != before) out.push_back(effect::RecordFailover{o.record, true});
+        if (!over) return std::next(it);
+        if (g && o.record.outcome == MoveOutcome::completed) arrivals_.add(now, *g, o.to, *reports[at(o.to)], std::move(o.record));
         return open_.erase(it);
     };
     if (changed) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/events.hpp"
+#include "clusterd/core/placement/arrivals.hpp"
 
 #include <map>
 #include <set>
@@ -29,8 +30,11 @@ public:
     void observe(Now now, Spec const& spec, Decision const& acting, std::array<Report const*, 2> const& reports, std::set<std::string> const* changed, Effects& out);
     void clear() { open_.clear(); }
     // For a node that no longer leads. It can still time the groups that come to it, and no other node will.
-    void keep_arrivals(NodeIndex self);
+    void keep_arrivals(Now now, NodeIndex self);
+    // Records the moves that begin() and keep_arrivals() have ended.
+    void record_abandoned(Effects& out);
     bool any() const { return !open_.empty(); }
+    bool watches_any() const { return any() || !arrivals_.empty(); }
 
 private:
     struct Open {
@@ -41,13 +45,17 @@ private:
         bool prepares = false;  // what is warm starts on `to`, and `from` waits for it
         bool stopped = false;   // seen offline on `from`
         bool handed_over = false;
-        bool called_off = false;
+        bool wanted = false;    // The group was to be online at some time during the move.
         std::map<std::string, Instant> starting;  // resource -> since
         std::set<std::string> online;
     };
     bool finished(Now now, Spec const& spec, GroupSpec const* g, Decision const& acting, std::array<Report const*, 2> const& reports, Open& o);
+    static bool follow_start(Now now, GroupSpec const& g, Decision const& acting, Report const& target, Open& o);
+    static bool end(Now now, MoveOutcome outcome, std::string problem, Open& o);
 
     std::map<std::string, Open> open_;
+    std::vector<FailoverRecord> abandoned_;
+    Arrivals arrivals_;
 };
 
 }  // namespace clusterd

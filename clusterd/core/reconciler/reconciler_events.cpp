@@ -2,6 +2,7 @@
 #include "clusterd/core/reconciler/reconciler.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/caused_event.hpp"
 #include "clusterd/core/reconciler/failure_evidence.hpp"
 
 #include <algorithm>
@@ -129,7 +130,7 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
     set_state(now, l, ResourceState::failed, why, out);
     l.attempts.forget_failed_stops();
     l.attempts.hold_until(l.hands_off ? now.mono + look_pace : long_ago);
-    if (l.hands_off && news) out.push_back(record_of(Severity::warning, EventKind::left_alone, reasons::resource_failed_in_maintenance(why), subject(l, seen)));
+    if (l.hands_off && news) out.push_back(caused_by(why, record_of(Severity::warning, EventKind::left_alone, reasons::resource_failed_in_maintenance(why), subject(l, seen))));
     bool const ahead = l.warm.take_failure();
     if (!l.wanted || l.hands_off || l.warm.staying() || !l.founded) return;  // not founded: what it rests on has failed, and that counts
     if (ahead) {
@@ -141,7 +142,7 @@ void Reconciler::failed(Now now, Local& l, std::string const& why, bool restart_
     if (restart_here && l.restarts.has_restart_left(r)) {
         l.restarts.restart(now.mono, r);
         Reason const reason = reasons::resource_restarted(why, l.restarts.used(), r.limit);
-        out.push_back(record_of(Severity::warning, EventKind::restarted, reason, subject(l, seen)));
+        out.push_back(caused_by(why, record_of(Severity::warning, EventKind::restarted, reason, subject(l, seen))));
         return;
     }
     give_up(now, l, why, restart_here, seen, out);
@@ -151,7 +152,7 @@ void Reconciler::give_up(Now now, Local& l, std::string const& why, bool restart
     if (!l.restarts.give_up(now, *l.spec)) return;
     auto const reason = restart_here ? reasons::resource_restart_limit_reached : reasons::resource_not_restartable;
     std::int64_t const seconds = to_ms(l.restarts.retry_delay()) / 1000;
-    out.push_back(record_of(Severity::error, EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence)));
+    out.push_back(caused_by(why, record_of(Severity::error, EventKind::restarts_used_up, reason(why, seconds), subject(l, evidence))));
 }
 
 void Reconciler::forget_states(Now now, bool proven, std::string const& why, Effects& out) {

@@ -4,6 +4,7 @@
 // an address without carrier is, it stays online. Neither costs a restart. The owner asks the planner for a move once the peer has
 // been the better node for the whole of the group's ride-out time.
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/caused_event.hpp"
 #include "clusterd/core/model/obstacles.hpp"
 #include "clusterd/core/reconciler/reconciler.hpp"
 
@@ -90,7 +91,7 @@ void Reconciler::log_waiting(Local& l, Effects& out) {
     w.logged = waits;
     if (!waits && !w.obstacle.empty()) return;  // It is no longer wanted here.
     Reason const reason = waits ? reasons::resource_waits_for_precondition(w.obstacle) : reasons::resource_wait_ended();
-    out.push_back(record_of(waits ? Severity::warning : Severity::info, EventKind::waiting, reason, subject(l)));
+    out.push_back(caused_by({}, record_of(waits ? Severity::warning : Severity::info, EventKind::waiting, reason, subject(l))));
 }
 
 // Returns the peer's report, or null if that report is known to list no blocked resource. If most groups are due, one pass over

@@ -223,6 +223,7 @@ Worker::Worker(AsioLoop& loop, WorkerStart start)
       recorder_(loop, node_.spec().nodes[at(self_)].name, options_, *store_, counts_, peer_,
                 {.recorded = [this](EventRecord const& event) { wake_api(event); },
                  .send_failover = [this](FailoverRecord const& failover) { replica_->send(sync::History{failover}); },
+.failover_received = [this](FailoverRecord const& failover) { queue_.dispatch(event::SyncReceived{sync::History{failover}}); },
                  .send_alert = [this](host::Alert const& alert) { hosts_->alert(alert); },
                  .alert_hangs = [this](std::uint64_t ticket) { hosts_->alert_hangs(ticket); }}),
       plans_(loop, node_, recorder_.history(), [this] { wake_api(); }),

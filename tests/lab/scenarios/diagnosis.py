@@ -51,7 +51,7 @@ def diagnosed(run, node, code, *phrases, offers=()):
 
 
 def answer_of_why(node):
-    return node.ctl("why", "web", check=True).stdout.split("EVENTS THAT LED")[0]
+    return node.ctl("why", "web", check=True).stdout.split("\n\n")[0]
 
 
 def both(run):

@@ -38,7 +38,7 @@ def hands_over_at_once(run):
     with run.watching() as probe:
         said = kill_clusterd(owner)
         run.step(said)
-        run.expect("has recorded that on the quorum disk" in said, f"the clean-up said: {said}")
+        run.expect("has recorded that on the third vote" in said, f"the clean-up said: {said}")
         run.expect(owner.runs_nothing(), f"the clean-up has left {owner.process_listing()} and {owner.addresses()}")
         allowed = owner.run(["nft", "list", "set", "inet", f"clusterd_{config.NODES.index(owner.name)}", "allowed4"]).stdout
         run.expect(config.ADDRESS not in allowed, f"the gate is still open: {allowed}")

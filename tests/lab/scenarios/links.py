@@ -219,7 +219,7 @@ def another_quorum_disk(run):
     with run.watching() as probe:
         run.step("a disk that beta doesn't reach")
         refused = run.alpha.ctl("quorum", "replace", "/run/lab/own-disk")
-        run.expect(refused.returncode == 5 and "/run/lab/own-disk cannot become the quorum disk, because beta cannot read that disk" in refused.stderr, f"clusterctl says {refused.stdout}{refused.stderr}")
+        run.expect(refused.returncode == 5 and "/run/lab/own-disk cannot become the third vote, because beta cannot read it" in refused.stderr, f"clusterctl says {refused.stdout}{refused.stderr}")
         run.expect(vote(run, run.alpha) == vote(run, run.beta) == first, "the old one has its vote")
         run.step("the old disk hangs, and another one takes its place")
         run.lab.disk("both", "hang")

@@ -30,13 +30,6 @@ EventRecord coded_event(std::string kind, ReasonCode code, std::string message =
 }
 
 // The strings in the LegacyWording tests are those of 794f5ee. Do not reword them.
-TEST(LegacyWording, AMoveIsRecognised) {
-    EXPECT_TRUE(is_move_command(old_event("command", "root: move web to beta")));
-    EXPECT_TRUE(is_move_command(old_event("command", "an operator: move web")));
-    EXPECT_FALSE(is_move_command(old_event("command", "root: offline web")));
-    EXPECT_FALSE(is_move_command(old_event("note", "root: move web")));
-}
-
 TEST(LegacyWording, FencingFailsOnlyWithItsLastDevice) {
     std::string const failure = "ipmi could not switch beta off: timed out";
     EXPECT_FALSE(all_fence_devices_failed(old_event("fencing-failed", failure + "; the next device is tried")));
@@ -58,8 +51,6 @@ TEST(LegacyWording, AWarningMentionsWholeNamesOnly) {
 }
 
 TEST(EventMeaning, TheCodeDecidesWhateverTheWording) {
-    EXPECT_TRUE(is_move_command(coded_event("command", ReasonCode::operator_moved_group)));
-    EXPECT_FALSE(is_move_command(coded_event("command", ReasonCode::newer_format, "root: offline web (reason: move later)")));
     EXPECT_FALSE(all_fence_devices_failed(coded_event("fencing-failed", ReasonCode::fence_trying_next_device)));
     EXPECT_TRUE(
         all_fence_devices_failed(coded_event("fencing-failed", ReasonCode::fence_all_devices_failed, "the next device is tried")));

@@ -38,6 +38,10 @@ Known power_cut() {
         event(5, 3'700'100, "beta", "command", "mail", "", "root: move mail to beta"),
     };
     k.failovers = {{"F-beta-1", "web", "alpha", "beta", "alpha is gone", t0 + 3'600'000, {{"detect", 400}, {"permit wait", 590}, {"online web-ip", 20}}}};
+    k.events[0].links = {{1, 1}, "first start", "alpha"};
+    k.events[1].links = {{1, 1}, "exited with 2"};
+    k.events[4].links = {{2, 1}, "alpha is gone", "beta", {}, {"beta-1", "beta-2"}};
+    k.failovers[0].decision = {2, 1};
     return k;
 }
 
@@ -79,7 +83,7 @@ TEST(Why, TheAnswerComesBeforeTheHistory) {
     k.status.groups[0].resources[0].report.message = "eth0 has no carrier";
     std::string const text = why_text(*find_why(k, "web", t0 + 3'800'000), {}, t0 + 3'800'000);
     EXPECT_THAT(text.substr(0, text.find("EVENTS THAT LED TO THIS")),
-                AllOf(HasSubstr("web-ip is waiting: eth0 has no carrier"), HasSubstr("It fails back when alpha is up."), HasSubstr("alpha is gone and its permit is over")));
+                AllOf(HasSubstr("web-ip is waiting: eth0 has no carrier"), HasSubstr("It fails back when alpha is up."), HasSubstr(": alpha is gone")));
 }
 
 TEST(Why, ANodeIsToldWithWhatBothNodesSayOfIt) {
@@ -99,15 +103,23 @@ TEST(Why, EventsOfTwoNodesAreSortedByTime) {
     EXPECT_EQ(why->since.size(), 1U);
 }
 
-// Where a failure is what moved it, the failures before are what led to it, and the pair's events aren't.
-TEST(Why, AFailoverIsToldWithTheFailuresBeforeIt) {
+TEST(Why, ARestartInPlaceComesFirstEvenIfTheClockWasSetBack) {
     Known k = power_cut();
-    k.events[4] = event(3, 3'601'000, "beta", "failover", "web", "", "web-server failed on alpha (failover 1 of 2): it moves from alpha to beta", "web-server: exited with 2; beta is up");
-    auto const why = find_why(k, "web", t0 + 3'800'000);
-    ASSERT_TRUE(why && why->decided);
-    ASSERT_EQ(why->chain.size(), 2U);
-    EXPECT_EQ(why->chain[0].id, "alpha-3");
-    EXPECT_EQ(why->chain[1].kind, "failover");
+    k.events[5].links = {{2, 1}, "exited with 1"};
+    k.events[5].time_ms = t0;
+    Why const why = find_why(k, "web", t0).value_or(Why{});
+    EXPECT_THAT(why.answer.at(0), HasSubstr("web-server failed: exited with 1"));
+    EXPECT_THAT(why.answer_in_utc.at(1), HasSubstr("2025-11-24T16:00:00.000Z"));
+    EXPECT_THAT(why_text(why, {}, t0), Not(HasSubstr("It took")));
+}
+
+TEST(Why, ADecisionWithoutItsEventIsNotExplainedByAnOlderOne) {
+    Known k = power_cut();
+    k.status.groups[0].cause = "alpha is paused and drained";
+    Why const why = find_why(k, "web", t0).value_or(Why{});
+    EXPECT_THAT(why.answer, ::testing::ElementsAre("Assigned to beta: alpha is paused and drained"));
+    EXPECT_TRUE(why.chain.empty());
+    EXPECT_FALSE(why.took);
 }
 
 TEST(Why, NobodyOfThatName) { EXPECT_FALSE(find_why(power_cut(), "wbe", t0)); }

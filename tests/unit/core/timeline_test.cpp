@@ -158,7 +158,7 @@ TEST(Timelines, AnOfflineGroupIsCompleteWithItsOwner) {
     EXPECT_TRUE(w.look(1s));
 }
 
-TEST(Timelines, AGroupThatFailsOnItsNewNodeIsCompleteAsWell) {
+TEST(Timelines, AGroupThatFailsOnItsNewNodeIsRecordedAsFailed) {
     Way w;
     w.hand_over();
     w.begin({{"detect", 1}});
@@ -167,6 +167,31 @@ TEST(Timelines, AGroupThatFailsOnItsNewNodeIsCompleteAsWell) {
     EXPECT_FALSE(w.look(1s)) << "that was before";
     w.reports[1].under = {3, 7};
     EXPECT_TRUE(w.look(1s));
+    EXPECT_EQ(w.record.outcome, MoveOutcome::failed);
+}
+
+TEST(Timelines, OnlyAFailureJustAfterTheStartChangesTheOutcome) {
+    for (auto const& [ran, outcome] : {std::pair(100ms, MoveOutcome::failed), std::pair(2000ms, MoveOutcome::completed)}) {
+        Way w;
+        w.hand_over();
+        w.begin({{"detect", 1}});
+        w.say(b, "disk", ResourceState::online), w.say(b, "ip", ResourceState::online);
+        EXPECT_TRUE(w.look(1s));
+        w.say(b, "ip", ResourceState::failed);
+        w.reports[1].failed_groups["web"] = "ip";
+        w.look(1s + ran);
+        EXPECT_EQ(w.record.outcome, outcome);
+    }
+}
+
+TEST(Timelines, AMoveWhoseEndIsNotSeenIsRecordedAsInterrupted) {
+    Way w;
+    w.begin();
+    w.lines.keep_arrivals(w.now, a);
+    Effects out;
+    w.lines.record_abandoned(out);
+    EXPECT_EQ(std::get<effect::RecordFailover>(out.at(0)).record.outcome, MoveOutcome::interrupted);
+    EXPECT_FALSE(w.lines.any());
 }
 
 TEST(Timelines, IsNotCompleteBeforeTheNewOwnerWasHeard) {
@@ -177,12 +202,12 @@ TEST(Timelines, IsNotCompleteBeforeTheNewOwnerWasHeard) {
     EXPECT_FALSE(w.look(10s));
 }
 
-TEST(Timelines, AMoveThatWasCalledOffIsNotRecordedAsAFailover) {
+TEST(Timelines, AMoveThatWasCalledOffIsRecordedAsCancelled) {
     Way w;
     w.begin();
     w.decision.groups["web"].draining_to.reset();
-    bool const recorded = w.look(1s);
-    EXPECT_TRUE(!recorded || w.record.to == "alpha" || testing::Matches(testing::Contains(testing::HasSubstr("called off")))(w.phases()));
+    EXPECT_TRUE(w.look(1s));
+    EXPECT_EQ(w.record.outcome, MoveOutcome::cancelled);
     EXPECT_FALSE(w.look(2s)) << "and it is over";
 }
 

@@ -103,7 +103,7 @@ TEST_F(Decisions, ACrashBetweenStoringAndNamingLeavesTheOneBefore) {
 
 TEST_F(Decisions, TheOneThatMySlotNamesIsNeverOverwritten) {
     auto const first = commit(a, NodeIndex::a, {3, 1}, "<one/>", 0);
-    EXPECT_THAT(store(a, decision_of({3, 2}, config_of("<one/>")), 0), HasSubstr("which this node's record on the quorum disk refers to"));
+    EXPECT_THAT(store(a, decision_of({3, 2}, config_of("<one/>")), 0), HasSubstr("which this node's record refers to"));
     expect_newest(b, first);
 }
 

@@ -50,6 +50,15 @@ TEST(EtcdMessages, AnErrorNamesTheNextStep) {
     EXPECT_THAT(explain_error_response(429, R"({"code":8})"), testing::HasSubstr("compact"));
 }
 
+TEST(EtcdMessages, CertificateMistakesAreToldFromALostMajority) {
+    auto const code = [](long status, char const* body) {
+        return reason_name(refusal_in_response("https://e", status, body).code);
+    };
+    EXPECT_EQ(code(503, R"({"message":"connection closed","code":14})"), "etcd-gateway-certificate");
+    EXPECT_EQ(code(400, "CommonName of client sending a request against gateway will be ignored"), "etcd-users-enabled");
+    EXPECT_EQ(code(503, R"({"message":"etcdserver: no leader","code":14})"), "");
+}
+
 TEST(EtcdStore, BadUrlsAreRefusedWithoutRepeatingAPassword) {
     for (char const* const name : {"etcd:", "etcd:http://127.0.0.1:1/a http://127.0.0.1:2/b", "etcd:127.0.0.1:1",
                                    "etcd:http://127.0.0.1:1/a,http://127.0.0.1:2/a", "etcd:http://me:hush@127.0.0.1:1"}) {

@@ -186,7 +186,7 @@ TEST_F(Disk, AnotherOneTakesThePlaceOfOneThatHangs) {
     EXPECT_TRUE(std::holds_alternative<event::DiskDecisionsLoaded>(events[2]));
 
     b.cycle(4, slot_of(1, 2));
-    EXPECT_THAT(next<event::CycleDone>().error, HasSubstr("records on the disk have been read")) << "who asks believes it is the disk of before";
+    EXPECT_THAT(next<event::CycleDone>().error, HasSubstr("records have been read")) << "who asks believes it is the disk of before";
     b.load_decisions(5);
     EXPECT_FALSE(next<event::DiskDecisionsLoaded>().ok);
     b.read(6);

@@ -58,7 +58,7 @@ TEST_F(TwoNodes, WhatBothReadIsAtHandWhenItCounts) {
         given->cycle(1, test::slot_of(1, 1));
         given->read(2);
         ASSERT_TRUE(loop.run_until([&] { return node->events.size() == 2; }));
-        EXPECT_THAT(std::get<event::CycleDone>(node->events[0]).error, HasSubstr("records on the disk have been read")) << "who asks may mean the disk of before";
+        EXPECT_THAT(std::get<event::CycleDone>(node->events[0]).error, HasSubstr("records have been read")) << "who asks may mean the disk of before";
         EXPECT_EQ(std::get<event::DiskReadDone>(node->events[1]).disk, disk);
     }
 }

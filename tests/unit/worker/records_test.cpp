@@ -88,8 +88,9 @@ TEST(History, TellsWhenAResourceWasRestartedLast) {
         history.add({{}, t, 0}, {Severity::info, "web", "web-server", "something else", EventKind::note});
     }
     history.take({"beta-1", 3000, "beta", "warning", "web", "web-server", "failed", "restarted"});
-    EXPECT_THAT(history.times_of(EventKind::restarted, "alpha"), ElementsAre(Pair("web-ip", ElementsAre(1000, 2000)), Pair("web-server", ElementsAre(1000, 2000))));
-    EXPECT_THAT(history.times_of(EventKind::restarted, "beta"), ElementsAre(Pair("web-server", ElementsAre(3000))));
+    auto const at = [](std::int64_t ms) { return ::testing::Field(&EventRecord::time_ms, ms); };
+    EXPECT_THAT(history.by_resource(EventKind::restarted, "alpha"), ElementsAre(Pair("web-ip", ElementsAre(at(1000), at(2000))), Pair("web-server", ElementsAre(at(1000), at(2000)))));
+    EXPECT_THAT(history.by_resource(EventKind::restarted, "beta"), ElementsAre(Pair("web-server", ElementsAre(at(3000)))));
 }
 
 TEST(History, AnEventHasTheCodeOfItsReason) {

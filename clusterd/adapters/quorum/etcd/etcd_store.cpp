@@ -2,6 +2,7 @@
 
 #include "clusterd/adapters/quorum/etcd/messages.hpp"
 #include "clusterd/adapters/quorum/http_store.hpp"
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/loop/io_thread.hpp"
 #include "config/text/values.hpp"
@@ -48,7 +49,7 @@ private:
     struct Member {
         std::string url;
         std::unique_ptr<HttpStore> connection;
-        std::string failure;
+        Error failure;
     };
 
     std::vector<std::string> keys_of(std::vector<std::string> const& names) const {
@@ -82,6 +83,11 @@ private:
             return reply.failure();
         }
         if (reply->status == 200) return std::move(reply->body);
+        if (Reason const refusal = etcd::refusal_in_response(member.url, reply->status, reply->body)) {
+            // A member that is shutting down closes its gateway's connection too, but only once.
+            transient |= reply->status >= 500 && member.failure.code != refusal.code;
+            return witness_refusal(refusal);
+        }
         transient |= reply->status >= 500;
         return Error{member.url + ": " + etcd::explain_error_response(reply->status, reply->body)};
     }
@@ -91,7 +97,7 @@ private:
     Result<Value> transact(std::string const& request, std::function<Result<Value>(std::string_view)> const& parse) {
         Instant const deadline = boot_now() + timeout_;
         Duration share = std::min<Duration>(timeout_ / 5, 1s);
-        for (Member& member : members_) member.failure.clear();
+        for (Member& member : members_) member.failure = {};
         for (bool transient = true; transient && boot_now() + 5ms < deadline; share = std::min(share * 3 / 2, timeout_)) {
             transient = false;
             for (std::size_t asked = 0; asked < members_.size() && boot_now() + 5ms < deadline; ++asked) {
@@ -99,7 +105,7 @@ private:
                 auto const body = ask(member, request, std::min(deadline, boot_now() + share), transient);
                 auto value = body ? parse(*body) : Result<Value>(body.failure());
                 if (value) return value;
-                member.failure = body ? member.url + ": " + value.error() : value.error();
+                member.failure = body ? Error{member.url + ": " + value.error()} : value.failure();
                 member.connection.reset();
                 current_ = (current_ + 1) % members_.size();
                 next_etcd_member = current_;
@@ -110,10 +116,13 @@ private:
     }
 
     Error failure_of_all() const {
+        auto const refuses = [](Member const& member) { return is_witness_refusal(member.failure.code); };
+        if (2 * std::ranges::count_if(members_, refuses) > std::ssize(members_))
+            return std::ranges::find_if(members_, refuses)->failure;
         std::string causes;
         for (Member const& member : members_)
-            if (!member.failure.empty() && causes.find(member.failure) == std::string::npos)
-                causes += (causes.empty() ? "" : "; ") + member.failure;
+            if (causes.find(member.failure.message) == std::string::npos)
+                causes += (causes.empty() ? "" : "; ") + member.failure.message;
         return Error{"no member of etcd performed the request: " + causes};
     }
 

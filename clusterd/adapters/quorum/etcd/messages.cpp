@@ -1,5 +1,7 @@
 #include "clusterd/adapters/quorum/etcd/messages.hpp"
 
+#include "clusterd/core/model/catalogue.hpp"
+
 #include <boost/json.hpp>
 
 #include <sodium.h>
@@ -147,6 +149,20 @@ std::string explain_error_response(long status, std::string_view body) {
     if (code == permission_denied || code == unauthenticated) return cause + ". Check the credentials in <quorum>";
     if (status == 404) return cause + ". Check that the URL is a client URL of etcd 3.4 or later, and that the gRPC gateway is on";
     return cause;
+}
+
+// etcd has no codes for these cases. The gateway's own connection to etcd fails in several ways, depending on the timing.
+Reason refusal_in_response(std::string const& url, long status, std::string_view body) {
+    auto const says = [body](std::string_view phrase) { return body.find(phrase) != std::string_view::npos; };
+    std::string const cause = "status " + std::to_string(status);
+    if (status == 400 && says("CommonName")) return reasons::etcd_users_enabled(url, cause + ": the certificate has a common name");
+    if (status == 400 && says("user name is empty")) return reasons::etcd_users_enabled(url, cause + ": no user name");
+    if (status == 401 || status == 403) return reasons::witness_access_denied(url, cause);
+    bool const handshake_fails =
+        says("connection closed") || says(" preface") || says("tls: ") || says("connection reset") || says("broken pipe");
+    if (url.starts_with("https:") && handshake_fails && field(parsed(body), "code") == unavailable)
+        return reasons::etcd_gateway_certificate(url, cause + ": etcd closes its JSON gateway's connection");
+    return {};
 }
 
 }  // namespace clusterd::etcd

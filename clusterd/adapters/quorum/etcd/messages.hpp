@@ -26,5 +26,7 @@ Result<ObjectStore::Answer> parse_write_response(std::string_view body);
 
 // The cause and the next step for a response with an error status. The result is one short line of printable ASCII.
 std::string explain_error_response(long status, std::string_view body);
+// The reason if the response shows that certificates or credentials are at fault, and otherwise no reason.
+Reason refusal_in_response(std::string const& url, long status, std::string_view body);
 
 }  // namespace clusterd::etcd

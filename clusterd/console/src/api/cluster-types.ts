@@ -32,6 +32,7 @@ export interface Copy {
 
 export interface Replication {
   mode: string;
+  by_agent?: boolean;
   primary: string | null;
   copies: Copy[];
   summary: string;
@@ -74,7 +75,15 @@ export interface Status {
   confirm_until: string | null;
   leader: string | null;
   nodes: [ClusterNode, ClusterNode];
-  quorum: { disk: string | null; state: string; latency_ms: number; message: string };
+  quorum: {
+    disk: string | null;
+    state: string;
+    latency_ms: number;
+    message: string;
+    third_vote?: string;
+    gateway?: string | null;
+    gateway_responds?: boolean;
+  };
   groups: Group[];
   diagnosis?: { code: string; severity: Severity; headline: string; findings: Finding[] };
   facts?: { peer_reads_disk?: boolean; peer_writes_slot?: boolean };
@@ -102,6 +111,9 @@ export interface Failover {
   start: string;
   phases: { name: string; ms: number }[];
   client_ms: number | null;
+  outcome?: string;
+  /** Present if the move did not complete. */
+  problem?: string;
 }
 
 export interface Plan {

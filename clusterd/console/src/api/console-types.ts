@@ -56,7 +56,8 @@ export interface Operation {
 }
 
 export interface Why {
-  now: string;
+  answer: string[];
+  change: ClusterEvent | null;
   chain: ClusterEvent[];
   decided: string | null;
   failover: Failover | null;

@@ -25,6 +25,13 @@ export function clock(time: string | number): string {
   return today ? ofDay : `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${ofDay}`;
 }
 
+export const TIMESTAMP = /(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z)/;
+
+/** Converts the daemon's UTC times in a plain text. */
+export function withLocalTimes(text: string): string {
+  return text.replace(new RegExp(TIMESTAMP, "g"), (time) => clock(time));
+}
+
 export function count(number: number, noun: string): string {
   return `${number.toLocaleString("en")} ${noun}${number === 1 ? "" : "s"}`;
 }

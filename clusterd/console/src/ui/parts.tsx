@@ -2,7 +2,7 @@
 import type { ComponentChildren } from "preact";
 import { useId, useState } from "preact/hooks";
 import type { Loaded } from "../state/loading";
-import { clock } from "./format";
+import { clock, TIMESTAMP } from "./format";
 import { Icon, type Tone } from "./Icon";
 
 interface Parent {
@@ -50,7 +50,6 @@ export function WhenLoaded<T>({ loaded, children }: { loaded: Loaded<T>; childre
 const QUOTED_COMMAND = /'((?:sudo |clusterctl|systemctl|journalctl)[^']*)'/;
 const FINAL_COMMAND = /(?<=: )((?:clusterctl|systemctl) (?:[^.]|\.\S){1,200})$/;
 const BACKQUOTED = /`([^`]+)`/;
-const TIMESTAMP = /(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z)/;
 const SPECIAL = new RegExp([QUOTED_COMMAND, FINAL_COMMAND, BACKQUOTED, TIMESTAMP].map((each) => each.source).join("|"));
 const PIECES_PER_MATCH = 5;
 

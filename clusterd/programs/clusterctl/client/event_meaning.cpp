@@ -18,12 +18,6 @@ bool has_reason(EventRecord const& event, ReasonCode code) {
 
 }  // namespace
 
-bool is_move_command(EventRecord const& event) {
-    if (!has_kind(event, EventKind::command)) return false;
-    if (event.code.empty()) return legacy::is_move_command(event.message);
-    return has_reason(event, ReasonCode::operator_moved_group);
-}
-
 bool all_fence_devices_failed(EventRecord const& event) {
     if (!has_kind(event, EventKind::fencing_failed)) return false;
     if (event.code.empty()) return !legacy::announces_next_fence_device(event.message);

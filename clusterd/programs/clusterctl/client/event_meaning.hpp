@@ -7,8 +7,6 @@
 
 namespace clusterd::tool {
 
-// An operator's `move` command was accepted.
-bool is_move_command(EventRecord const& event);
 // Fencing failed, and no further device is left to try in this round.
 bool all_fence_devices_failed(EventRecord const& event);
 // A fence device has powered its node on, or has failed to. The severity tells which.

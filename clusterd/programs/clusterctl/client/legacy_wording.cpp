@@ -14,10 +14,6 @@ bool separates_words(char character) {
 
 }  // namespace
 
-bool is_move_command(std::string_view message) {
-    return has_phrase(message, ": move ");
-}
-
 bool announces_next_fence_device(std::string_view message) {
     return has_phrase(message, "the next device is tried");
 }

@@ -8,8 +8,6 @@
 
 namespace clusterd::tool::legacy {
 
-// For an event of kind `command`: the command is a move.
-bool is_move_command(std::string_view message);
 // For an event of kind `fencing-failed`: another fence device is tried next.
 bool announces_next_fence_device(std::string_view message);
 // For an event of kind `fence-device`: a device reports whether it has powered its node on.

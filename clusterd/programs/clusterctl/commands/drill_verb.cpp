@@ -120,7 +120,7 @@ FailoverRecord record_of(Daemon& daemon, std::string const& group, std::string c
         auto const all = parse_failovers(daemon.get("/v1/failovers"));
         if (all)
             for (auto it = all->rbegin(); it != all->rend(); ++it)
-                if (it->group == group && it->to == to && it->start_wall_ms >= since_ms - 5000) return *it;
+                if (it->group == group && it->to == to && it->may_have_succeeded() && it->start_wall_ms >= since_ms - 5000) return *it;
         if (Clock::now() >= deadline) return {};
         std::this_thread::sleep_for(look_pace);
     }

@@ -99,6 +99,12 @@ std::int64_t total_ms(FailoverRecord const& f) {
     return sum;
 }
 
+// One column has both the outcome and the time, so that the cause still fits on a narrow terminal.
+Table::Cell outcome_cell(FailoverRecord const& f) {
+    if (!f.may_have_succeeded()) return {std::string(spell(f.outcome)), Tone::bad};
+    return {(f.outcome == MoveOutcome::completed ? "ok, " : "") + for_people(total_ms(f))};
+}
+
 std::string from_to(FailoverRecord const& f) {
     if (f.from.empty()) return "start on " + f.to;
     return fmt::format("{} -> {}", f.from, f.to);
@@ -115,12 +121,12 @@ int list_failovers(Daemon& daemon, Options const& options, Paint const& paint) {
         std::puts("No failovers or moves are recorded.");
         return exit_done;
     }
-    Table table({0, 14, 16, 22, 9, 9, 0});  // the ID whole: `failovers ID` needs it
+    Table table({0, 14, 16, 22, 11, 9, 0});  // the ID whole: `failovers ID` needs it
     table.add({{"ID", Tone::faint},
                {"WHEN", Tone::faint},
                {"GROUP", Tone::faint},
                {"FROM, TO", Tone::faint},
-               {"TOOK", Tone::faint},
+               {"OUTCOME", Tone::faint},
                {"CLIENTS", Tone::faint},
                {"WHY", Tone::faint}});
     for (auto const& f : *list) {
@@ -128,9 +134,9 @@ int list_failovers(Daemon& daemon, Options const& options, Paint const& paint) {
                    {local_date_time(f.start_wall_ms).substr(5, 14)},
                    {f.group},
                    {from_to(f)},
-                   {for_people(total_ms(f))},
+                   outcome_cell(f),
                    {f.client_ms < 0 ? "-" : for_people(f.client_ms)},
-                   {f.cause}});
+                   {f.problem.empty() ? f.cause : f.cause + "; " + f.problem}});
     }
     Paint wide = paint;
     if (!paint.terminal) wide.width = 1000;
@@ -142,7 +148,7 @@ int list_failovers(Daemon& daemon, Options const& options, Paint const& paint) {
 std::optional<std::int64_t> usual(std::vector<FailoverRecord> const& all, FailoverRecord const& f, std::string const& phase) {
     std::vector<std::int64_t> known;
     for (auto const& other : all) {
-        if (other.id == f.id || other.group != f.group) continue;
+        if (other.id == f.id || other.group != f.group || !other.may_have_succeeded()) continue;
         for (auto const& p : other.phases)
             if (p.name == phase) known.push_back(p.ms);
     }
@@ -190,7 +196,8 @@ int one_failover(Daemon& daemon, Options const& options, Paint const& paint, std
     }
     auto const all = parse_failovers(daemon.get("/v1/failovers"));
     if (!all) throw Stop{exit_failed, all.error()};
-    std::string const head = fmt::format("{}: {}, {} in {}", f->id, f->group, from_to(*f), for_people(total_ms(*f)));
+    std::string const result = f->may_have_succeeded() ? " in " + for_people(total_ms(*f)) : fmt::format(", {}: {}", spell(f->outcome), f->problem);
+    std::string const head = fmt::format("{}: {}, {}{}", f->id, f->group, from_to(*f), result);
     std::printf("%s\n", paint(Tone::strong, printable(head)).c_str());
     std::printf("Started at %s. Cause: %s\n\n", local_date_time(f->start_wall_ms).c_str(),
                 printable(f->cause.empty() ? "(not recorded)" : f->cause).c_str());

@@ -33,7 +33,7 @@ Status status_of(Daemon& daemon) {
 QuorumVote vote_of(Daemon& daemon) {
     auto const vote = parse_quorum_vote(daemon.get("/v1/quorum"));
     if (!vote) throw Stop{exit_failed, vote.error()};
-    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node has not joined a cluster yet. This node is waiting for the other node or the quorum disk; see 'clusterctl status'"};
+    if (vote->cluster == Uuid{}) throw Stop{exit_failed, "this node has not joined a cluster yet. This node is waiting for the other node or the third vote; see 'clusterctl status'"};
     return *vote;
 }
 
@@ -61,7 +61,7 @@ void expect_both_to_read(Daemon& daemon, QuorumPlace const& place, StoreId disk)
     if (!nodes) throw Stop{exit_failed, nodes.error()};
     for (auto const& seen : *nodes) {
         std::string const why = seen.disk == 0 ? seen.error : seen.disk != disk ? "on that node, the path leads to a different disk" : "";
-        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused: {1} cannot become the quorum disk, because {0} cannot read that disk: {2}", seen.node, place.path, why)};
+        if (!why.empty()) throw Stop{exit_refused, fmt::format("refused: {1} cannot become the third vote, because {0} cannot read it: {2}", seen.node, place.path, why)};
     }
 }
 
@@ -93,7 +93,7 @@ NewQuorumDisk::NewQuorumDisk(Options const& options, Spec const& active, Spec co
     // One that was in use before has missed what was decided since. It can get its vote back only while no disk has one (vote_list.cpp).
     bool const used = there && std::any_of(there->decisions.begin(), there->decisions.end(), [](DecisionView const& d) { return d.state != DecisionView::State::none; });
     bool const swapped_directly = active.quorum_disk && !wishes.on_trial;
-    if (used && swapped_directly && there->header.disk != vote.disk) why = path + " is a former quorum disk of this cluster, and the data on that disk is outdated";
+    if (used && swapped_directly && there->header.disk != vote.disk) why = path + " is a former third vote of this cluster, and its data is outdated";
     if (why.empty()) {
         id_ = there->header.disk;
         return;
@@ -104,7 +104,7 @@ NewQuorumDisk::NewQuorumDisk(Options const& options, Spec const& active, Spec co
     // `quorum replace` keeps the present access settings, so it cannot switch to a place that needs other ones.
     bool const needs_other_access = wanted.quorum_disk != active.quorum_disk && wanted.witness != active.witness;
     if (!swapped_directly || needs_other_access) throw Stop{exit_refused, fmt::format("refused: {}. To initialise this third vote for the cluster, add the option --init-quorum", why)};
-    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> the same as in the output of 'clusterctl show config'. To switch to that disk, run: clusterctl quorum replace {}", why, request_.path)};
+    throw Stop{exit_refused, fmt::format("refused: {}. Keep <quorum> the same as in the output of 'clusterctl show config'. To switch to it, run: clusterctl quorum replace {}", why, request_.path)};
 }
 
 void NewQuorumDisk::prepare(std::size_t config_bytes) {
@@ -154,18 +154,18 @@ bool take_back(Options const& options, std::string const& counts, std::string co
 int replace_quorum_disk(Options const& options, InitRequest request) {
     Daemon daemon(options.socket);
     Status const before = status_of(daemon);
-    if (before.permit != PermitSource::joined) throw Stop{exit_refused, "refused: the quorum disk can be replaced only while both nodes are up and joined. See 'clusterctl status'"};
+    if (before.permit != PermitSource::joined) throw Stop{exit_refused, "refused: the third vote can be replaced only while both nodes are up and joined. See 'clusterctl status'"};
     std::string const xml = daemon.get("/v1/config");
     if (request.path.empty()) request.path = before.quorum.disk;
     std::string const next = with_quorum_disk(xml, request.path);
-    auto const named = parse_config(next, "the configuration with the new quorum disk");
-    if (!named.spec) throw Stop{exit_refused, fmt::format("refused: {}", named.problems.empty() ? "the configuration is not valid with the new quorum disk" : clusterd::format(named.problems.front(), "the configuration with the new quorum disk"))};
+    auto const named = parse_config(next, "the configuration with the new third vote");
+    if (!named.spec) throw Stop{exit_refused, fmt::format("refused: {}", named.problems.empty() ? "the configuration is not valid with the new third vote" : clusterd::format(named.problems.front(), "the configuration with the new third vote"))};
     QuorumVote const vote = vote_of(daemon);
     request.cluster = before.cluster;
     request.uuid = vote.cluster;
     request.access = named.spec->witness;
     if (auto const there = quorum_show(request.path, nullptr, request.access); request.path != before.quorum.disk && there && there->header.disk == vote.disk && vote.disk != 0)
-        throw Stop{exit_refused, fmt::format("refused: {} is another path to the current quorum disk {}. To change only the path, use 'clusterctl edit'", request.path, before.quorum.disk)};
+        throw Stop{exit_refused, fmt::format("refused: {} is another path to the current third vote {}. To change only the path, use 'clusterctl edit'", request.path, before.quorum.disk)};
     signal(SIGHUP, SIG_IGN);  // half done, the cluster may have no third vote: a connection that is lost doesn't end it
     auto const made = quorum_init(request);
     if (!made) throw Stop{exit_failed, made.error()};
@@ -191,7 +191,7 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     try {
         if (comes_to_count(daemon, made->header.disk)) {
             if (options.json) std::printf("{\"disk\":%s,\"before\":%s}\n", json_text(request.path).c_str(), json_text(before.quorum.disk).c_str());
-            else std::printf("%s is now the quorum disk%s.\n", request.path.c_str(), elsewhere ? fmt::format("; {} is no longer needed", before.quorum.disk).c_str() : "");
+            else std::printf("%s is now the %s%s.\n", request.path.c_str(), is_witness(request.path) ? "witness" : "quorum disk", elsewhere ? fmt::format("; {} is no longer needed", before.quorum.disk).c_str() : "");
             return exit_done;
         }
         why = status_of(daemon).quorum.message;
@@ -201,8 +201,8 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     interrupted = false;  // it may be why, and what was begun is ended all the same
     // The one before can only go on where the vote is still its own.
     bool const again = elsewhere && vote_of(daemon).disk == vote.disk && take_back(options, next, xml, *made, request.path);
-    throw Stop{exit_failed, fmt::format("the new quorum disk did not become active within {} s: {}. Check that both nodes can reach {}. {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes cannot read the disk" : why, request.path,
-                                        again ? before.quorum.disk + " is the quorum disk again" : "The cluster now has no working quorum disk. Run 'clusterctl status' on both nodes")};
+    throw Stop{exit_failed, fmt::format("the new third vote did not become active within {} s: {}. Check that both nodes can reach {}. {}", patience / std::chrono::seconds(1), why.empty() ? "one of the nodes cannot read it" : why, request.path,
+                                        again ? before.quorum.disk + " is the third vote again" : "The cluster now has no working third vote. Run 'clusterctl status' on both nodes")};
 }
 
 }  // namespace clusterd::tool

@@ -10,6 +10,7 @@
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key.hpp"
+#include "config/text/values.hpp"
 
 #include <fmt/format.h>
 
@@ -28,6 +29,20 @@ void write_on_both(Session& session, PlannedFile const& file) {
         node->call({.action = Action::write_file, .target = file.name, .content = file.content, .flag = file.secret});
 }
 
+void check_witness_port(Session& session) {
+    Url const url = value_or_stop(parse_url(session.plan.vote_target));
+    for (auto const& node : session.nodes) {
+        try {
+            node->call({.action = Action::connect, .target = url.host, .number = url.port});
+        } catch (Stop const& stop) {
+            if (stop.code == exit_interrupted || node->is_lost()) throw;
+            throw Stop{stop.code, fmt::format("the witness is running, but {0} cannot connect to it ({1}). Allow TCP port {2} from "
+                                              "both nodes in the firewall of {3}, and in any firewall on the way",
+                                              node->name, stop.message, url.port, session.witness->name)};
+        }
+    }
+}
+
 void add_pair_to_witness(Session& session) {
     begin_step(session, "start the witness", "Starting the witness on " + session.witness->name);
     Plan& plan = session.plan;
@@ -36,6 +51,8 @@ void add_pair_to_witness(Session& session) {
     plan.vote_target = added.list.at(0);
     plan.files.push_back({"witness-header", added.list.at(1) + "\n"});
     plan.files.push_back({"witness.crt", added.list.at(2), false});
+    session.step = "reach the witness";
+    check_witness_port(session);
 }
 
 void initialise_vote(Session& session) {

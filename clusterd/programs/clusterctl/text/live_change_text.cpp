@@ -61,8 +61,9 @@ bool is_other_vote(Spec const& before, Spec const& after) {
 
 LiveChangeRow vote_row(Spec const& before, Spec const& after) {
     if (before.quorum_disk && after.quorum_disk) {
-        if (before.quorum_disk == after.quorum_disk) return {'~', "quorum disk", "its access settings change"};
-        return {'~', "quorum disk", *before.quorum_disk + " -> " + *after.quorum_disk};
+        char const* const vote = is_witness(*after.quorum_disk) ? "witness" : "quorum disk";
+        if (before.quorum_disk == after.quorum_disk) return {'~', vote, "its access settings change"};
+        return {'~', vote, *before.quorum_disk + " -> " + *after.quorum_disk};
     }
     if (!has_third_vote(before)) return {'+', "third vote", vote_in_words(after)};
     if (!has_third_vote(after)) return {'-', "third vote", vote_in_words(before)};

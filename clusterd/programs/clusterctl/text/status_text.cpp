@@ -42,7 +42,7 @@ std::string nodes_text(Status const& s, Paint const& paint) {
     table.add({{"NODE", Tone::faint}, {"STATE", Tone::faint}, {"LINK", Tone::faint}, {"STATE", Tone::faint}, {"", Tone::faint}});
     for (auto const i : {NodeIndex::a, NodeIndex::b}) {
         NodeStatus const& n = s.nodes[at(i)];
-        std::string_view const state = n.leaving ? "leaving" : i != s.self && s.facts.peer_stopped_wall_ms != 0 ? "stopped" : spell(n.state);
+        std::string_view const state = n.leaving ? "leaving" : i != s.self && s.facts.peer_stopped_wall_ms != 0 ? "stopped" : i != s.self && s.facts.peer_writes_slot ? "cut off" : spell(n.state);
         bool first = true;
         for (auto const& l : n.links) {
             std::string const since = l.up ? "" : l.last_heard_ms < 0 ? "no heartbeat yet" : for_people(l.last_heard_ms) + " ago";
@@ -121,6 +121,7 @@ std::string quorum_text(Status const& s, Paint const& paint, std::int64_t now_ms
 }
 
 std::string where(Status const& s, GroupStatus const& g) {
+    if (s.role == Role::seeking && g.state == GroupState::unknown) return "owner unknown";
     if (g.draining_to) return fmt::format("{} -> {}", name_or(s, g.owner, "-"), name_or(s, g.draining_to, "-"));
     return g.owner ? "on " + name_or(s, g.owner, "-") : "no owner";
 }

@@ -1,6 +1,8 @@
 #include "clusterd/programs/clusterctl/text/why_text.hpp"
 
-#include "clusterd/programs/clusterctl/client/event_meaning.hpp"
+#include "clusterd/diagnosis/replication_status.hpp"
+#include "clusterd/programs/clusterctl/text/why_record.hpp"
+#include "clusterd/wire/rfc3339.hpp"
 #include "clusterd/programs/clusterctl/client/legacy_wording.hpp"
 #include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/wire/check_state.hpp"
@@ -16,29 +18,6 @@ namespace clusterd::tool {
 namespace {
 
 constexpr std::size_t most_since = 8;
-constexpr std::int64_t before_ms = 60'000;            // of the pair's events that led to a decision
-constexpr std::int64_t failures_before_ms = 900'000;  // of its resources' failures that did
-
-template <class... Kind>
-bool is(EventRecord const& e, Kind... kinds) {
-    return ((e.kind == info_of(kinds).name) || ...);
-}
-
-// A decision about who has a group.
-bool settles_owner(EventRecord const& e) {
-    using enum EventKind;
-    return is(e, first_start, takeover, failover, failback, moves_away, healthier_node, stays_together) || is_move_command(e);
-}
-
-bool about_pair(EventRecord const& e) {
-    using enum EventKind;
-    return is(e, alone, seeking, permit_ended, all_stopped, not_all_stopped, taken_over_while_running, gives_up, node_stopping, node_flaps, quorum_forced, network_down);
-}
-
-bool about_failure(EventRecord const& e) {
-    using enum EventKind;
-    return is(e, restarted, restarts_used_up, not_stopped, not_killed, retried, waiting);
-}
 
 GroupStatus const* group_of(Status const& s, std::string const& name) {
     for (auto const& g : s.groups) {
@@ -49,40 +28,41 @@ GroupStatus const* group_of(Status const& s, std::string const& name) {
     return nullptr;
 }
 
-bool concerns_group(EventRecord const& e, GroupStatus const& g) {
-    return e.group == g.name || std::any_of(g.resources.begin(), g.resources.end(), [&](auto const& r) { return r.name == e.resource; });
+// A node without quorum does not learn where the groups are.
+std::string state_and_place(Status const& s, GroupStatus const& g, std::string_view state, std::int64_t since, TimeText const& time) {
+    if (s.role == Role::seeking && g.state == GroupState::unknown) return fmt::format("unknown, because {} has no quorum", s.nodes[at(s.self)].name);
+    return fmt::format("{} on {}{}", state, g.owner ? s.nodes[at(*g.owner)].name : "no node", since > 0 ? " since " + time(since) : "");
 }
 
-std::string owner_of(Status const& s, GroupStatus const& g) { return g.owner ? s.nodes[at(*g.owner)].name : "no node"; }
+std::string on_both_nodes(Status const& s, GroupStatus const& g, ResourceStatus const& r, TimeText const& time) {
+    return s.replicated.contains(r.name) ? ReplicationText(s, r.name, time).summary() : both_nodes_text(s, g, r, 0);
+}
 
-std::string group_now(Status const& s, GroupStatus const& g, std::int64_t now_ms) {
+std::string group_now(Status const& s, GroupStatus const& g, TimeText const& time) {
     std::int64_t since = 0;
     for (auto const& r : g.resources) since = std::max(since, r.report.since_wall_ms);
-    std::string text = fmt::format("{} on {}", spell(g.state), owner_of(s, g));
-    if (since > 0) text += " since " + local_time(since, now_ms);
+    std::string text = state_and_place(s, g, spell(g.state), since, time);
     if (g.draining_to) text += fmt::format(", moving to {}", s.nodes[at(*g.draining_to)].name);
     if (!g.wanted_online) text += "; its requested state is offline";
     else if (std::ranges::any_of(g.resources, &ResourceStatus::held_offline)) text += "; an operator's command keeps resources offline";
     else if (g.state == GroupState::offline) text += ", but it should be online";
     if (g.maintenance_until != 0) text += ", in maintenance";
-    if (!g.cause.empty()) text += fmt::format(" ({})", g.cause);
     if (!g.with.empty()) text += ". It runs on the same node as group " + g.with;
     for (auto const& check : g.checks) {
         auto const state = [&](std::size_t node) { return check.nodes[node] ? spell(check.nodes[node]->state) : "not reported"; };
         text += fmt::format(". Check {} is {} on {} and {} on {}", check.label, state(0), s.nodes[0].name, state(1), s.nodes[1].name);
     }
     for (auto const& r : g.resources)
-        if (s.replicated.contains(r.name)) text += fmt::format(". {}: {}", r.name, both_nodes_text(s, g, r, now_ms));
+        if (s.replicated.contains(r.name)) text += fmt::format(". {}: {}", r.name, on_both_nodes(s, g, r, time));
     return text;
 }
 
-std::string resource_now(Status const& s, GroupStatus const& g, ResourceStatus const& r, std::int64_t now_ms) {
-    std::string text = fmt::format("{} on {}", r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state), owner_of(s, g));
-    if (r.report.since_wall_ms > 0) text += " since " + local_time(r.report.since_wall_ms, now_ms);
+std::string resource_now(Status const& s, GroupStatus const& g, ResourceStatus const& r, TimeText const& time) {
+    std::string text = state_and_place(s, g, r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state), r.report.since_wall_ms, time);
     if (r.report.health != Health::none) text += fmt::format(", health {}", spell(r.report.health));
     if (!r.report.message.empty()) text += ": " + r.report.message;
     if (r.held_offline) text += "; its requested state is offline";
-    if (std::string const both = both_nodes_text(s, g, r, now_ms); !both.empty()) text += "; " + both;
+    if (std::string const both = on_both_nodes(s, g, r, time); !both.empty()) text += "; " + both;
     return text;
 }
 
@@ -92,7 +72,8 @@ std::string node_now(Status const& s, NodeIndex i) {
     for (auto const& g : s.groups)
         if (g.owner == i) groups += (groups.empty() ? "" : ", ") + g.name;
     bool const stopped = i != s.self && s.facts.peer_stopped_wall_ms != 0;
-    std::string text = fmt::format("{}, owns {}", stopped ? "stopped" : spell(n.state), groups.empty() ? "no group" : groups);
+    std::string text = fmt::format("{}, owns {}", stopped ? "stopped" : i != s.self && s.facts.peer_writes_slot ? "running but cut off" : spell(n.state), groups.empty() ? "no group" : groups);
+    if (s.role == Role::seeking) text += " (as last known: this node has no quorum)";
     if (n.paused) text += ", paused";
     if (n.leaving) text += ", being stopped";
     return text;
@@ -102,51 +83,12 @@ void keep_last(std::vector<EventRecord>& events, std::size_t most) {
     if (events.size() > most) events.erase(events.begin(), events.end() - static_cast<std::ptrdiff_t>(most));
 }
 
-// The last decision about its owner, what of the pair and of its resources led to it, and the hand-over that completed it.
-void tell_group(Known const& known, GroupStatus const& g, Why& why) {
-    std::optional<std::size_t> last;
-    for (std::size_t i = 0; i < known.events.size(); ++i)
-        if (known.events[i].group == g.name && settles_owner(known.events[i])) last = i;
-    std::int64_t const decided_at = last ? known.events[*last].time_ms : 0;
-    bool const by_failure = last && is(known.events[*last], EventKind::failover);
-    bool const by_checks = last && is(known.events[*last], EventKind::healthier_node, EventKind::failback);
-    bool const by_pair = last && is(known.events[*last], EventKind::takeover, EventKind::moves_away);
-    std::int64_t trouble_from = decided_at - before_ms;  // Trouble from before the nodes last joined did not lead to it.
-    for (auto const& e : known.events)
-        if (is(e, EventKind::joined) && e.time_ms < decided_at) trouble_from = std::max(trouble_from, e.time_ms);
-    for (std::size_t i = 0; i < known.events.size(); ++i) {
-        EventRecord const& e = known.events[i];
-        bool const before = last && e.time_ms <= decided_at;
-        bool const led = before && ((by_pair && about_pair(e) && e.time_ms >= trouble_from) ||
-                                    (by_checks && e.group == g.name && is(e, EventKind::group_check) && e.time_ms >= decided_at - before_ms) ||
-                                    (by_failure && concerns_group(e, g) && about_failure(e) && e.time_ms >= decided_at - failures_before_ms));
-        if (last && i == *last) {
-            why.decided = why.chain.size();
-            why.chain.push_back(e);
-        } else if (led || (last && is(e, EventKind::handed_over) && e.group == g.name && e.time_ms >= decided_at)) {
-            why.chain.push_back(e);
-        } else if (concerns_group(e, g) && (!last || e.time_ms > decided_at)) {
-            why.since.push_back(e);
-        }
-    }
-    for (auto const& f : known.failovers) {  // the one in the course of which it was decided
-        constexpr std::int64_t clocks_apart_ms = 1000;
-        std::int64_t ends = f.start_wall_ms + clocks_apart_ms;
-        for (auto const& p : f.phases) ends += std::max<std::int64_t>(p.ms, 0);
-        bool const during = decided_at >= f.start_wall_ms - clocks_apart_ms && decided_at <= ends;
-        auto const apart = [&](FailoverRecord const& x) { return std::abs(x.start_wall_ms - decided_at); };
-        if (f.group == g.name && last && during && (!why.took || apart(f) < apart(*why.took))) why.took = f;
-    }
-}
-
-// Whether an event involves `node`, whichever node recorded it. With two nodes, every change of a group's owner involves both.
-bool involves_node(Status const& s, EventRecord const& e, NodeIndex node) {
+// Whether an event involves `node`, whichever node recorded it. With two nodes, every move of a group involves both.
+bool involves_node(EventRecord const& e, std::string const& node) {
     using enum EventKind;
-    if (is(e, first_start)) {
-        GroupStatus const* const group = group_of(s, e.group);
-        return group != nullptr && group->owner == node;
-    }
-    return settles_owner(e) || is(e, joined, gives_up, taken_over_while_running, node_flaps) || (is(e, command) && e.group.empty());
+    auto const is = [&e](auto... kinds) { return ((e.kind == info_of(kinds).name) || ...); };
+    if (!e.links.placed_on.empty()) return e.links.placed_on == node || !is(first_start);
+    return is(joined, takeover, gives_up, taken_over_while_running, node_flaps) || (is(command) && e.group.empty());
 }
 
 // The daemon's warnings name no node, so the cause decides whether they are shown for a node.
@@ -193,6 +135,7 @@ std::string event_lines(EventRecord const& e, bool decided, Paint const& paint, 
 }
 
 std::string phases_text(FailoverRecord const& f) {
+    if (!f.may_have_succeeded()) return "Timeline: clusterctl failovers " + f.id;
     std::int64_t total = 0;
     std::string phases;
     for (auto const& p : f.phases) {
@@ -201,6 +144,32 @@ std::string phases_text(FailoverRecord const& f) {
     }
     std::string const clients = f.client_ms < 0 ? "" : fmt::format("; clients got no response for {}", for_people(f.client_ms));
     return fmt::format("It took {}: {}{} (clusterctl failovers {})", for_people(total), phases.empty() ? "no phases are recorded" : phases, clients, f.id);
+}
+
+// The recorded causes, the newest first.
+std::vector<std::string> answer_of(Status const& s, GroupStatus const& g, Why const& why, TimeText const& time) {
+    std::vector<std::string> lines;
+    if (auto const& e = why.change)
+        lines.push_back(fmt::format("Last change at {}: {}", time(e->time_ms), e->resource.empty() ? e->links.cause : e->resource + " " + e->message));
+    if (g.cause.empty() || !g.owner) return lines;
+    std::string const when = why.decided ? " at " + time(why.chain[*why.decided].time_ms) : "";
+    char const* const verb = s.role == Role::seeking ? "Last known to be assigned" : why.change ? "Before that, assigned" : "Assigned";
+    lines.push_back(fmt::format("{} to {}{}: {}", verb, s.nodes[at(g.draining_to.value_or(*g.owner))].name, when, g.cause));
+    if (why.took && !why.took->may_have_succeeded()) lines.push_back(fmt::format("Outcome of that move: {} ({})", spell(why.took->outcome), why.took->problem));
+    return lines;
+}
+
+void tell_group(Known const& known, GroupStatus const& g, std::int64_t now_ms, Why& why) {
+    auto const found = std::ranges::find(g.resources, why.name, &ResourceStatus::name);
+    ResourceStatus const* const r = found == g.resources.end() ? nullptr : &*found;
+    auto const now = [&](TimeText const& time) { return r ? resource_now(known.status, g, *r, time) : group_now(known.status, g, time); };
+    TimeText const local = [now_ms](std::int64_t wall_ms) { return local_time(wall_ms, now_ms); };
+    why.subject = r ? Subject::resource : Subject::group;
+    read_record(known, g, r, why);
+    why.now = now(local);
+    why.answer = answer_of(known.status, g, why, local);
+    why.answer_in_utc = answer_of(known.status, g, why, rfc3339);
+    why.answer_in_utc.insert(why.answer_in_utc.begin(), why.name + ": " + now(rfc3339));
 }
 
 }  // namespace
@@ -214,7 +183,7 @@ std::optional<Why> find_why(Known known, std::string const& name, std::int64_t n
         why.name = s.cluster;
         why.now = headline(s, now_ms).text;
         for (auto const& e : known.events)
-            if (e.severity != "info" || settles_owner(e)) why.since.push_back(e);
+            if (e.severity != "info" || !e.links.placed_on.empty()) why.since.push_back(e);
         why.concerns = concerns(s, now_ms);
         keep_last(why.since, most_since);
         return why;
@@ -225,19 +194,13 @@ std::optional<Why> find_why(Known known, std::string const& name, std::int64_t n
         why.now = node_now(s, i);
         for (auto const& e : known.events) {
             bool const of_it = e.group.empty() && e.resource.empty() && e.node == name;
-            if (of_it || involves_node(s, e, i)) why.since.push_back(e);
+            if (of_it || involves_node(e, name)) why.since.push_back(e);
         }
     }
     if (why.subject != Subject::node) {
         GroupStatus const* const g = group_of(s, name);
         if (!g) return std::nullopt;
-        auto const r = std::find_if(g->resources.begin(), g->resources.end(), [&](auto const& e) { return e.name == name; });
-        why.subject = r == g->resources.end() ? Subject::group : Subject::resource;
-        why.now = r == g->resources.end() ? group_now(s, *g, now_ms) : resource_now(s, *g, *r, now_ms);
-        tell_group(known, *g, why);
-        if (why.subject == Subject::resource) {  // of its group's later events, only those that can be about it
-            std::erase_if(why.since, [&](EventRecord const& e) { return !e.resource.empty() && e.resource != name; });
-        }
+        tell_group(known, *g, now_ms, why);
     }
     keep_last(why.since, most_since);
     GroupStatus const* const group = why.subject == Subject::node ? nullptr : group_of(s, name);
@@ -248,21 +211,15 @@ std::optional<Why> find_why(Known known, std::string const& name, std::int64_t n
 
 std::string why_text(Why const& why, Paint const& paint, std::int64_t now_ms) {
     std::string out = paint(Tone::strong, printable(why.name)) + ": " + wrapped(why.now, paint.width, columns_of(why.name) + 2) + "\n";
-    // The answer comes first: what is wrong now, and the decision that put it where it is. The history follows.
+    for (auto const& line : why.answer) out += wrapped(line, paint.width, 2) + "\n";
     for (auto const& c : why.concerns) out += concern_text(c, paint);
-    if (why.decided) {
-        EventRecord const& e = why.chain[*why.decided];
-        out += wrapped(fmt::format("Last placed at {}: {}", local_time(e.time_ms, now_ms), e.message), paint.width, 2) + "\n";
-    }
-    if (!why.chain.empty()) {
-        out += "\n" + paint(Tone::faint, "EVENTS THAT LED TO THIS") + "\n";
-        for (std::size_t i = 0; i < why.chain.size(); ++i) out += event_lines(why.chain[i], why.decided == i, paint, now_ms);
-        if (why.took) out += "  " + wrapped(phases_text(*why.took), paint.width, 4) + "\n";
-    }
-    if (!why.since.empty()) {
-        out += "\n" + paint(Tone::faint, why.chain.empty() ? "RECENT EVENTS" : "LATER EVENTS") + "\n";
-        for (auto const& e : why.since) out += event_lines(e, false, paint, now_ms);
-    }
+    std::string chain, since;
+    for (std::size_t i = 0; i < why.chain.size(); ++i) chain += event_lines(why.chain[i], why.decided == i, paint, now_ms);
+    for (auto const& e : why.since) since += event_lines(e, why.change == e, paint, now_ms);
+    auto const section = [&](char const* title, std::string const& lines) { return lines.empty() ? lines : "\n" + paint(Tone::faint, title) + "\n" + lines; };
+    if (why.change) return out + section("RECENT EVENTS", since) + section("THE EARLIER ASSIGNMENT", chain);
+    if (why.took) chain += "  " + wrapped(phases_text(*why.took), paint.width, 4) + "\n";
+    out += section(why.decided ? "EVENTS THAT LED TO THIS" : "THE MOVE", chain) + section(why.decided ? "LATER EVENTS" : "RECENT EVENTS", since);
     if (why.chain.empty() && why.since.empty()) out += "\nThe event history contains no related event.\n";
     return out;
 }
@@ -274,11 +231,13 @@ std::string why_json(Why const& why) {
         for (auto const& e : events) all += (all.empty() ? "" : ",") + event_json(e);
         return "[" + all + "]";
     };
-    std::string concerns;
+    std::string concerns, answer;
+    for (auto const& line : why.answer_in_utc) answer += (answer.empty() ? "" : ",") + json_text(line);
     for (auto const& c : why.concerns) concerns += fmt::format("{}{{\"code\":\"{}\",\"what\":{},\"todo\":{}}}", concerns.empty() ? "" : ",", cause_info(c.finding.cause).code, json_text(c.finding.message), json_text(c.finding.next));
-    return fmt::format("{{\"subject\":\"{}\",\"name\":{},\"now\":{},\"chain\":{},\"decided\":{},\"failover\":{},\"since\":{},\"concerns\":[{}]}}\n",
+    return fmt::format("{{\"subject\":\"{}\",\"name\":{},\"now\":{},\"chain\":{},\"decided\":{},\"failover\":{},\"since\":{},\"concerns\":[{}],\"cause\":{},\"change\":{},\"answer\":[{}]}}\n",
                        words[static_cast<std::size_t>(why.subject)], json_text(why.name), json_text(why.now), list(why.chain),
-                       why.decided ? json_text(why.chain[*why.decided].id) : "null", why.took ? failover_json(*why.took) : "null", list(why.since), concerns);
+                       why.decided ? json_text(why.chain[*why.decided].id) : "null", why.took ? failover_json(*why.took) : "null", list(why.since), concerns,
+                       why.cause.empty() ? "null" : json_text(why.cause), why.change ? event_json(*why.change) : "null", answer);
 }
 
 }  // namespace clusterd::tool

@@ -29,6 +29,10 @@ struct Why {
     std::optional<FailoverRecord> took;
     std::vector<EventRecord> since;    // what has happened to it since
     std::vector<Concern> concerns;     // that are about it
+    std::string cause;                 // of the group's placement, as the decision stores it
+    std::optional<EventRecord> change;  // The newest event that started or stopped it after the placement.
+    std::vector<std::string> answer;
+    std::vector<std::string> answer_in_utc;  // For programs, which choose the time zone themselves. It begins with the state.
 };
 
 // nullopt: there is no node, group or resource of that name. Empty name: the cluster.

@@ -17,7 +17,8 @@ constexpr auto longest_measurement = std::chrono::seconds(5);
 
 bool awaits_measurement(Spec const* spec, json::value const& failover) {
     GroupSpec const* const group = spec != nullptr ? group_named(*spec, text_member(failover, "group")) : nullptr;
-    return group != nullptr && client_address(*group) && member(failover, "client_ms").is_null();
+    return group != nullptr && client_address(*group) && member(failover, "problem").is_null() &&
+           member(failover, "client_ms").is_null();
 }
 
 }  // namespace

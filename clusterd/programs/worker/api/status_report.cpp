@@ -44,6 +44,22 @@ void warn_unless_empty(Status& status, Cause cause, std::string message) {
     if (!message.empty()) status.warn(cause, std::move(message));
 }
 
+std::string cause_of_newest(std::vector<EventRecord const*> const& events) {
+    if (events.empty()) return {};
+    return events.back()->links.cause.empty() ? events.back()->message : events.back()->links.cause;
+}
+
+// A node without quorum knows only that a group does not run here. The peer may have taken the group since the last decision.
+void mark_groups_unknown(Status& status) {
+    if (status.role != Role::seeking || status.permit != PermitSource::none) return;
+    for (GroupStatus& group : status.groups) {
+        if (group.state != GroupState::offline) continue;
+        group.state = GroupState::unknown;
+        for (ResourceStatus& resource : group.resources)
+            if (resource.report.state == ResourceState::offline) resource.report.state = ResourceState::unknown;
+    }
+}
+
 void warn_of_mtu(Status& status, LinkInfo const& link, int mtu) {
     int const headers = link.peer_address.find(':') == std::string::npos ? 28 : 48;  // The IP and ICMP headers.
     status.warn(
@@ -69,6 +85,7 @@ Status StatusReport::status() const {
     add_quorum(now, status);
     status.fences = from_.fences.status();
     add_restart_expiry(now, status);
+    mark_groups_unknown(status);
     add_node_warnings(now, status);
     from_.duties.complete(status);
     return status;
@@ -138,7 +155,7 @@ void StatusReport::add_quorum(Now now, Status& status) const {
     if (status.facts.disk_fault != DiskFault::no_vote) status.facts.disk_fault = health.fault;
     if (trouble) {
         status.quorum.message = trouble->what;
-        if (!health.only_writes_fail) status.facts.disk_fault = DiskFault::no_vote;
+        if (!health.only_writes_fail && health.fault != DiskFault::refused) status.facts.disk_fault = DiskFault::no_vote;
         status.warn(Cause::quorum_unusable,
                     fmt::format("The {} can't be used: {}.", disk_or_witness(status.quorum.disk), trouble->what),
                     trouble->todo + ".");
@@ -150,10 +167,11 @@ void StatusReport::add_quorum(Now now, Status& status) const {
     if (latency.count > 0) status.quorum.latency_ms = to_ms(latency.p50);
 }
 
-// A node reports only how many restarts count against the limit. Their times come from its events, which both nodes have.
+// A node reports only how many restarts count against the limit. Their times and causes come from its events, which both nodes
+// have.
 void StatusReport::add_restart_expiry(Now now, Status& status) const {
     // By node. The history is searched only if it is needed.
-    std::array<std::optional<std::map<std::string, std::vector<std::int64_t>, std::less<>>>, 2> restarts;
+    std::array<std::optional<History::ByResource>, 2> restarts;
     for (std::size_t group_index = 0; group_index < status.groups.size(); ++group_index) {
         GroupStatus& group = status.groups[group_index];
         if (!group.owner) continue;
@@ -162,11 +180,13 @@ void StatusReport::add_restart_expiry(Now now, Status& status) const {
             ResourceStatus& resource = group.resources[index];
             auto const count = static_cast<std::ptrdiff_t>(resource.report.restarts_in_window);
             if (count == 0) continue;
-            if (!times) times = from_.recorder.history().times_of(EventKind::restarted, status.nodes[at(*group.owner)].name);
+            if (!times) times = from_.recorder.history().by_resource(EventKind::restarted, status.nodes[at(*group.owner)].name);
             std::int64_t const period = to_ms(from_.node.spec().groups[group_index].resources[index].restart.period);
             auto& until = resource.restarts_until;
-            for (std::int64_t const time : (*times)[resource.name])
-                if (time + period > now.wall_ms) until.push_back(time + period);
+            auto const& events = (*times)[resource.name];
+            for (EventRecord const* const event : events)
+                if (event->time_ms + period > now.wall_ms) until.push_back(event->time_ms + period);
+            resource.last_failure = cause_of_newest(events);
             if (std::ssize(until) > count) until.erase(until.begin(), until.end() - count);
         }
     }

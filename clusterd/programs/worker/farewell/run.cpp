@@ -37,7 +37,7 @@ public:
         if (!store) give_up(store.error());
         Farewell::Start const start = verify((*store)->loaded());
         farewell_ = std::make_unique<Farewell>(start, loop_->now());
-        if (farewell_->progress() == Farewell::Progress::refused) give_up("this node or the quorum disk has no vote");
+        if (farewell_->progress() == Farewell::Progress::refused) give_up("this node or the third vote has no vote");
         open_disk_and_links(start, *keys);
         step(event::Tick{});
         loop_->run();
@@ -92,13 +92,12 @@ private:
 
     [[noreturn]] void report_result() const {
         std::string const recorded =
-            "the clean-up has verified that all resources are stopped, and has recorded that on the quorum disk";
+            "the clean-up has verified that all resources are stopped, and has recorded that on the third vote";
         if (farewell_->progress() == Farewell::Progress::peer_knows)
             finish("info", recorded + ". The other node can take over at once");
         if (farewell_->progress() == Farewell::Progress::marked) finish("info", recorded + ". The other node did not respond");
         std::string const problem = disk_->health().message;
-        give_up(problem.empty() ? "the quorum disk did not confirm the write in time"
-                                : "the quorum disk cannot be used: " + problem);
+        give_up(problem.empty() ? "the third vote did not confirm the write in time" : "the third vote cannot be used: " + problem);
     }
 
     [[noreturn]] void give_up(std::string const& why) const {

@@ -75,6 +75,8 @@ void ClientWatch::came(std::string const& resource) {
 }
 
 void ClientWatch::over(FailoverRecord const& record, bool alone, bool cut_off) {
+    // An answer that comes after the move has failed is not the result of that move.
+    if (!record.may_have_succeeded()) return static_cast<void>(open_.erase(record.group));
     auto const group = asked_.find(record.group);
     if (record.from.empty() || record.id.empty() || group == asked_.end()) return;
     auto const to = socket_address(group->second.where.address, group->second.where.port);

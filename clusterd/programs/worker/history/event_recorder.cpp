@@ -55,10 +55,18 @@ EventRecord EventRecorder::keep_and_share(effect::RecordEvent const& event, std:
 
 std::optional<FailoverRecord> EventRecorder::record(effect::RecordFailover const& failover) {
     if (!failover.mine) return history_.take(failover.record) ? std::optional(failover.record) : std::nullopt;
+    std::uint64_t const before = history_.own_failover_count();
     FailoverRecord recorded = history_.add(failover.record);
-    counts_.recorded(recorded);
-    if (peer_.connected()) callbacks_.send_failover(recorded);
+    bool const arrived = recorded.outcome != MoveOutcome::cancelled && recorded.outcome != MoveOutcome::interrupted;
+    if (arrived && history_.own_failover_count() != before) counts_.recorded(recorded);
+    if (peer_.connected()) send(recorded);
     return recorded;
+}
+
+// A peer before version 0.3.0 ignores the JSON. Its own form has no outcome, so that peer would show any move as a success.
+void EventRecorder::send(FailoverRecord const& failover) const {
+    if (failover.outcome != MoveOutcome::unknown) peer_.send(PeerMessage::event, failover_json(failover));
+    if (failover.may_have_succeeded()) callbacks_.send_failover(failover);
 }
 
 void EventRecorder::record(ClientAnswer const& answer) {
@@ -70,7 +78,10 @@ void EventRecorder::record(ClientAnswer const& answer) {
 
 void EventRecorder::take_peer_event(std::string const& json) {
     auto const events = parse_events("{\"events\":[" + json + "]}");
-    if (!events) return;
+    if (!events) {
+        if (auto const failover = parse_failover(json)) callbacks_.failover_received(*failover);
+        return;
+    }
     for (EventRecord const& event : *events)
         if (event.node != node_ && history_.take(event)) callbacks_.recorded(event);
 }
@@ -82,7 +93,7 @@ void EventRecorder::take_peer_client_answer(std::string const& line) {
 void EventRecorder::send_own_history() const {
     for (EventRecord const& event : history_.own_events(events_sent_again)) peer_.send(PeerMessage::event, event_json(event));
     for (FailoverRecord const& failover : history_.own_failovers(failovers_sent_again)) {
-        callbacks_.send_failover(failover);
+        send(failover);
         if (failover.client_ms < 0) continue;
         peer_.send_line(to_line({failover.id, failover.phases.empty() ? 0 : failover.phases.back().ms, failover.client_ms}));
     }

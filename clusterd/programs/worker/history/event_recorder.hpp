@@ -17,6 +17,7 @@ public:
     struct Callbacks {
         std::function<void(EventRecord const&)> recorded;  // Also called for the peer's events.
         std::function<void(FailoverRecord const&)> send_failover;
+        std::function<void(FailoverRecord const&)> failover_received = [](FailoverRecord const&) {};
         std::function<void(host::Alert const&)> send_alert;
         std::function<void(std::uint64_t ticket)> alert_hangs;
     };
@@ -44,6 +45,8 @@ public:
     Alerts const& alerts() const { return alerts_; }
 
 private:
+    void send(FailoverRecord const& failover) const;
+
     EventRecord keep_and_share(effect::RecordEvent const& event, std::string const& code);
 
     Loop& loop_;

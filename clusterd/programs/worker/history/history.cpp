@@ -1,6 +1,7 @@
 #include "clusterd/programs/worker/history/history.hpp"
 
 #include "clusterd/diagnosis/event_kinds.hpp"
+#include "clusterd/programs/worker/history/grounds.hpp"
 
 #include <algorithm>
 #include <charconv>
@@ -30,7 +31,7 @@ History::History(std::string node, std::string const& state_dir, StateStore& sto
         if (!parsed) continue;
         last_failover_ = std::max(last_failover_, number_of(parsed->id));
         auto const known = std::find_if(failovers_.rbegin(), failovers_.rend(), [&](auto const& f) { return f.id == parsed->id; });
-        if (known != failovers_.rend()) *known = *parsed;  // written again once clients had an answer
+        if (known != failovers_.rend()) *known = *parsed;  // written again once clients had an answer, or with another outcome
         else failovers_.push_back(*parsed);
     }
 }
@@ -49,33 +50,46 @@ std::uint64_t History::number_of(std::string const& id) const {
 
 EventRecord History::add(Now now, effect::RecordEvent const& e, std::string const& code) {
     EventRecord r{node_ + "-" + std::to_string(++last_event_), now.wall_ms, node_, std::string(spell(e.severity)), e.group, e.resource, e.message,
-                  std::string(info_of(e.kind).name), e.evidence, code.empty() ? reason_name(e.code) : code};
+                  std::string(info_of(e.kind).name), e.evidence, code.empty() ? reason_name(e.code) : code, e.links};
+    r.links.led_by = events_behind(e, events_);
     log_.write(r);
     keep(r);
     return r;
 }
 
 FailoverRecord History::add(FailoverRecord r) {
+    auto const known = std::find_if(failovers_.rbegin(), failovers_.rend(), [&](auto const& k) { return k.start_wall_ms == r.start_wall_ms && k.decision == r.decision && k.group == r.group; });
+    if (r.decision.exists() && known != failovers_.rend()) {
+        r.id = known->id;
+        *known = r;
+        write(failover_file_, failover_json(r));
+        return r;
+    }
     r.id = "F-" + node_ + "-" + std::to_string(++last_failover_);
     keep(r);
     return r;
 }
 
 bool History::take(EventRecord const& e) {
-    if (std::any_of(events_.rbegin(), events_.rend(), [&](auto const& k) { return k.time_ms == e.time_ms && k.id == e.id; })) return false;  // a node that lost its last events gives their numbers anew
-    keep(e);
-    return true;
+    // A node that lost its last events gives their numbers anew.
+    auto const known = std::find_if(events_.rbegin(), events_.rend(), [&](auto const& k) { return k.time_ms == e.time_ms && k.id == e.id; });
+    if (known == events_.rend()) return keep(e), true;
+    if (e.links.decision.exists()) known->links = e.links;  // An older version may have stored the event without its links.
+    return false;
 }
 
 bool History::take(FailoverRecord const& f) {
-    if (std::any_of(failovers_.begin(), failovers_.end(), [&](auto const& k) { return k.id == f.id && k.start_wall_ms == f.start_wall_ms; })) return false;
-    keep(f);
+    auto const known = std::find_if(failovers_.begin(), failovers_.end(), [&](auto const& k) { return k.start_wall_ms == f.start_wall_ms && k.id == f.id; });
+    if (known == failovers_.end()) return keep(f), true;
+    if (f.outcome == MoveOutcome::unknown || f.outcome == known->outcome) return false;
+    *known = f;
+    write(failover_file_, failover_json(f));
     return true;
 }
 
 void History::answered(ClientAnswer const& answer) {
     auto const f = std::find_if(failovers_.rbegin(), failovers_.rend(), [&](auto const& k) { return k.id == answer.failover; });
-    if (f == failovers_.rend() || f->client_ms >= 0) return;
+    if (f == failovers_.rend() || f->client_ms >= 0 || !f->may_have_succeeded()) return;
     f->client_ms = answer.without_ms;
     if (f->phases.empty() || f->phases.back().name != first_answer) f->phases.push_back({std::string(first_answer), answer.first_ms});
     write(failover_file_, failover_json(*f));
@@ -132,12 +146,12 @@ std::vector<Record> newest_of(std::deque<Record> const& all, std::size_t limit, 
 }
 }  // namespace
 
-std::map<std::string, std::vector<std::int64_t>, std::less<>> History::times_of(EventKind kind, std::string const& node) const {
-    std::map<std::string, std::vector<std::int64_t>, std::less<>> times;
+History::ByResource History::by_resource(EventKind kind, std::string const& node) const {
+    ByResource found;
     std::string_view const name = info_of(kind).name;
     for (auto const& e : events_)
-        if (e.kind == name && e.node == node) times[e.resource].push_back(e.time_ms);
-    return times;
+        if (e.kind == name && e.node == node) found[e.resource].push_back(&e);
+    return found;
 }
 
 EventRecord const* History::newest_error(EventKind kind, std::int64_t since_ms) const {

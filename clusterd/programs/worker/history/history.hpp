@@ -22,6 +22,7 @@ public:
     History(std::string node, std::string const& state_dir, StateStore& store, Log log);
 
     EventRecord add(Now now, effect::RecordEvent const& e, std::string const& code = {});  // `code` replaces the reason's
+    // A second record of the same move replaces the first one, and keeps its id.
     FailoverRecord add(FailoverRecord record);
     // From the peer: false where it is known already.
     bool take(EventRecord const& event);
@@ -31,10 +32,12 @@ public:
 
     std::vector<EventRecord> events(std::string const& after_id, std::size_t limit) const;
     std::vector<FailoverRecord> failovers() const;
+    std::uint64_t own_failover_count() const { return last_failover_; }
     // Empty: the newest line is on disk. What can't be written is still shown, but a restart forgets it.
     std::string last_error() const;
-    // When events of this kind happened to each resource, on the node of that name; oldest first.
-    std::map<std::string, std::vector<std::int64_t>, std::less<>> times_of(EventKind kind, std::string const& node) const;
+    // The events of this kind on the node of that name, oldest first. They are valid until the next event is added.
+    using ByResource = std::map<std::string, std::vector<EventRecord const*>, std::less<>>;
+    ByResource by_resource(EventKind kind, std::string const& node) const;
     // The newest event of this kind since that time whose severity is error, or null.
     EventRecord const* newest_error(EventKind kind, std::int64_t since_ms) const;
     // When that node began a clean stop, if it has not started since as far as this node knows; otherwise 0.

@@ -24,6 +24,7 @@ Measured measure(std::vector<FailoverRecord> const& records, Duration permit) {
     Samples hand_over, takeover;
     Measured m;
     for (auto const& f : records.size() > newest ? std::vector(records.end() - newest, records.end()) : records) {
+        if (!f.may_have_succeeded()) continue;
         ++m.records;
         bool moved = false;
         Duration before_start{}, decide{};

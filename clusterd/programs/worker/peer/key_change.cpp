@@ -142,7 +142,7 @@ void KeyChange::tell() { callbacks_.tell(key_news_line(news())); }
 std::string KeyChange::waits_for(Instant other_key_heard) const {
     Instant const now = loop_.now().mono;
     if (!problem_.empty()) return problem_;
-    if (peer_ && ring_.stage == KeyStage::changed && peer_->stage == KeyStage::changed && !peer_->disk_sealed) return peer_name_ + " has not yet rewritten its record on the quorum disk with the new key. Run 'clusterctl status' on " + peer_name_;
+    if (peer_ && ring_.stage == KeyStage::changed && peer_->stage == KeyStage::changed && !peer_->disk_sealed) return peer_name_ + " has not yet rewritten its record on the third vote with the new key. Run 'clusterctl status' on " + peer_name_;
     if (peer_ || now - silent_since_ < short_while) return {};
     bool const old_key = ring_.stage == KeyStage::changed && other_key_heard != long_ago && now - other_key_heard < short_while;
     if (old_key)

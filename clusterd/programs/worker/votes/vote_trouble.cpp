@@ -1,11 +1,25 @@
 #include "clusterd/programs/worker/votes/vote_trouble.hpp"
 
+#include "clusterd/adapters/quorum/refusal.hpp"
 #include "clusterd/core/membership/disk_view.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 
 #include <fmt/format.h>
 
 namespace clusterd {
+namespace {
+
+Lack trouble_of_refusal(std::string const& url, QuorumHealth const& health) {
+    std::string remedy = remedy_for_refusal(health.code);
+    std::string what = health.message.substr(0, health.message.find(". " + remedy));
+    if (!is_etcd_witness(url))
+        remedy +=
+            ". If clusterd's own witness was reinstalled, run 'clusterctl witness add' there, put the new files into "
+            "/etc/clusterd on the nodes, and run 'clusterctl quorum replace'";
+    return {std::move(what), std::move(remedy)};
+}
+
+}  // namespace
 
 std::optional<Lack> trouble_of_readable_vote(Node const& node, Status const& status, QuorumHealth const& health) {
     if (status.quorum.disk.empty()) return std::nullopt;
@@ -16,6 +30,8 @@ std::optional<Lack> trouble_of_readable_vote(Node const& node, Status const& sta
                     fmt::format("Check that the {}'s storage has free space and is not read-only, and that this node may write to "
                                 "it. The vote counts again as soon as a write succeeds",
                                 vote)};
+    if (health.state == QuorumState::failed && health.fault == DiskFault::refused && is_witness_refusal(health.code))
+        return trouble_of_refusal(status.quorum.disk, health);
     if (health.state == QuorumState::failed && health.fault != DiskFault::other) return std::nullopt;
     std::string const rejoin = fmt::format("The {} gets its vote back automatically when both nodes are up and joined", vote);
     if (disk.has_gone_back() && health.state != QuorumState::uninitialised) return Lack{disk.error(), rejoin};

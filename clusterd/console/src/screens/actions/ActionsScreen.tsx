@@ -78,7 +78,8 @@ function Recent() {
                 <strong>
                   {operation.action} {operation.target}
                 </strong>{" "}
-                <State {...lookOf(operation.state)} /> {operation.gaps[0] && <span class="tag">{gapText(operation.gaps[0])}</span>}
+                <State {...lookOf(operation.state)} />{" "}
+                {operation.gaps[0] && <span class="tag">{gapText(operation, operation.gaps[0])}</span>}
               </p>
               <p class="muted small">
                 <Time value={operation.started_ms} /> by {operation.user}

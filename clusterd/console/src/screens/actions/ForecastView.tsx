@@ -6,10 +6,14 @@ import { Notice, Prose, useFirst } from "../../ui/parts";
 
 const STEP_VERBS: Record<string, string> = { start: "Start", stop: "Stop", kill: "Kill" };
 
-function headline(action: Action, { downtime_ms: downtime, plan }: Forecast): string {
+function headline(action: Action, { downtime_ms: downtime, plan, warnings }: Forecast): string {
   const stopped = plan?.groups.filter((group) => group.was_online && !group.is_online).map((group) => group.name) ?? [];
   if (action.action === "offline") {
     return `${action.target} will be down until you bring it online`;
+  }
+  // Each warning names a resource that the plan starts on a node that is not ready for it.
+  if (warnings.length) {
+    return "This is expected to fail";
   }
   if (stopped.length) {
     return `${someNames(stopped)} will stay offline`;
@@ -71,7 +75,9 @@ export function ForecastView({ action, forecast }: { action: Action; forecast: F
       <div class="figure">
         <p class="muted small">Forecast</p>
         <p class="figure-value">{headline(action, forecast)}</p>
-        {plan?.groups.some((group) => group.interrupted && group.is_online) && <p class="muted small">{basis(plan)}</p>}
+        {forecast.warnings.length === 0 && plan?.groups.some((group) => group.interrupted && group.is_online) && (
+          <p class="muted small">{basis(plan)}</p>
+        )}
         {plan && plan.steps.length > 0 && <Steps plan={plan} />}
       </div>
       {[...new Set([...forecast.warnings, ...(plan?.remarks ?? [])])].slice(0, 10).map((warning) => (

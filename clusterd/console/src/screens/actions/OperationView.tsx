@@ -10,7 +10,10 @@ import { Waterfall } from "../history/timelines";
 
 const MAX_LINES = 12;
 
-export function gapText(gap: Operation["gaps"][number]): string {
+export function gapText(operation: Operation, gap: Operation["gaps"][number]): string {
+  if (operation.failovers.some((each) => each.group === gap.group && each.to === gap.to && each.problem)) {
+    return "The move did not complete";
+  }
   if (gap.client_ms !== null) {
     return `Clients waited ${duration(gap.client_ms)}`;
   }
@@ -28,7 +31,7 @@ function Gaps({ operation }: { operation: Operation }) {
             <p class="muted small">
               Measured: {gap.group} from {gap.from} to {gap.to}
             </p>
-            <p class="figure-value">{gapText(gap)}</p>
+            <p class="figure-value">{gapText(operation, gap)}</p>
             {failover && <Waterfall failover={failover} />}
           </div>
         );
@@ -75,7 +78,9 @@ function Progress({ operation }: { operation: Operation }) {
           <summary>Progress</summary>
           <ol class="steps">
             {lines.map((line, index) => (
-              <li key={index}>{line}</li>
+              <li key={index}>
+                <Prose text={line} />
+              </li>
             ))}
           </ol>
         </details>

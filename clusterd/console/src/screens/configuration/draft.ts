@@ -69,7 +69,8 @@ export function useActiveConfiguration(revision: number, edited: boolean): Loade
   const load = async () => ({ revision, xml: (await plainText("v1/config")).replace(/\r\n?/g, "\n") });
   const active = useLoaded("configuration", load, { when: revision });
   useEffect(() => {
-    if (active.data && !isEdited(draft.value)) {
+    // An apply whose resources fail has still made its text the active one.
+    if (active.data && (!isEdited(draft.value) || draft.value?.text === active.data.xml)) {
       startFrom(active.data);
     }
   }, [active.data, edited]);

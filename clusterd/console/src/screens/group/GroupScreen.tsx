@@ -21,7 +21,9 @@ function Heading({ status, group }: { status: Status; group: Group }) {
           <span class="muted">Group</span> {group.name}
         </h1>
         <p>
-          <State {...lookOfGroup(group)} /> {!group.draining_to && (group.owner ? `on ${group.owner}` : "without an owner")}
+          <State {...lookOfGroup(group)} />{" "}
+          {!group.draining_to &&
+            (group.owner ? `${group.state === "unknown" ? "last known " : ""}on ${group.owner}` : "without a known owner")}
           <span class="muted">
             {group.cause && ` · ${group.cause}`}
             {group.failovers_in_window > 0 && ` · ${count(group.failovers_in_window, "recent failover")}`}
@@ -77,7 +79,8 @@ function Details({ status, group }: { status: Status; group: Group }) {
         <WhenLoaded loaded={configured}>{({ resources }) => <DependencyGraph group={group} configured={resources} />}</WhenLoaded>
       </Card>
       {group.resources.map(
-        ({ name, replication }) => replication && <ReplicationCard key={name} name={name} replication={replication} />,
+        ({ name, type, replication }) =>
+          replication && <ReplicationCard key={name} name={name} type={type} replication={replication} />,
       )}
       <Resources node={status.node} group={group} configured={configured.data?.resources ?? []} />
       <WhyCard group={group} />

@@ -16,9 +16,17 @@ function lookOfCopy(copy: Copy): Look {
   return copy.role === "unknown" ? { tone: "unknown", label: "unknown" } : { tone: "warning", label: "not up to date" };
 }
 
-export function ReplicationCard({ name, replication }: { name: string; replication: Replication }) {
+function modeText(type: string, { mode, by_agent: byAgent }: Replication): string {
+  if (byAgent) {
+    return "managed by its agent";
+  }
+  // Redis acknowledges a write before the replica has it, whatever the configured mode is.
+  return type === "redis" ? "asynchronous" : (MODES[mode] ?? mode);
+}
+
+export function ReplicationCard({ name, type, replication }: { name: string; type: string; replication: Replication }) {
   return (
-    <Card title={`Replication of ${name}`} tools={<span class="tag">{MODES[replication.mode] ?? replication.mode}</span>}>
+    <Card title={`Replication of ${name}`} tools={<span class="tag">{modeText(type, replication)}</span>}>
       <p>
         <Prose text={replication.summary} />
       </p>

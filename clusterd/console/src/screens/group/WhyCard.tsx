@@ -1,5 +1,5 @@
 // The answer of 'clusterctl why': how the group came to its owner, and what has happened since.
-import type { Group } from "../../api/cluster-types";
+import type { ClusterEvent, Group } from "../../api/cluster-types";
 import type { Why } from "../../api/console-types";
 import { useEventMark } from "../../state/cluster";
 import { useJson } from "../../state/loading";
@@ -9,14 +9,22 @@ import { Card, Prose, WhenLoaded } from "../../ui/parts";
 import { EventList } from "../history/EventList";
 import { totalMs, Waterfall } from "../history/timelines";
 
-function Answer({ why: { chain, since, failover } }: { why: Why }) {
+function Events({ title, events }: { title: string; events: ClusterEvent[] }) {
+  return events.length === 0 ? null : (
+    <>
+      <h3>{title}</h3>
+      <EventList events={events.toReversed()} first={5} />
+    </>
+  );
+}
+
+function Answer({ why: { chain, since, change, failover: move } }: { why: Why }) {
+  const failover = change || move?.problem ? null : move;
   return (
     <div class={failover ? "columns" : ""}>
       <div class="stack">
-        {chain.length > 0 && <h3>How it came to its owner</h3>}
-        <EventList events={chain} first={10} />
-        {since.length > 0 && <h3>Since then, newest first</h3>}
-        <EventList events={since.toReversed()} first={5} />
+        <Events title={`${change ? "Recent events" : "Events that led to this"}, newest first`} events={change ? since : chain} />
+        <Events title={change ? "The earlier assignment" : "Other recent events"} events={change ? chain : since} />
       </div>
       {failover && (
         <div class="stack">
@@ -37,11 +45,11 @@ export function WhyCard({ group }: { group: Group }) {
   const why = useJson<Why>(`why?name=${encodeURIComponent(group.name)}`, { when, everyMs: 10_000 });
   return (
     <Card title="Why it is in this state" tools={<a href={linkTo("history", "events", group.name)}>All events of {group.name}</a>}>
-      {why.data && (
-        <p>
-          <Prose text={`${group.name}: ${why.data.now}`} />
+      {why.data?.answer.map((line, index) => (
+        <p key={index} class={index === 1 ? "strong" : ""}>
+          <Prose text={line} />
         </p>
-      )}
+      ))}
       <WhenLoaded loaded={why}>{(data) => <Answer why={data} />}</WhenLoaded>
     </Card>
   );

@@ -48,7 +48,7 @@ function EventRow({ event }: { event: ClusterEvent }) {
         <Time value={event.time} />
         <State tone={SEVERITY_TONES[event.severity]} label={event.severity} />
         <span class="event-text">
-          {!event.message.startsWith(`${subject} `) && <span class="tag">{subject}</span>} {event.message}
+          {!event.message.startsWith(`${subject} `) && <span class="tag">{subject}</span>} <Prose text={event.message} />
         </span>
       </summary>
       {open && <Explained event={event} />}

@@ -4,8 +4,9 @@ import type { Failover } from "../../api/cluster-types";
 import { useEventMark } from "../../state/cluster";
 import { useJson } from "../../state/loading";
 import { linkTo } from "../../state/route";
-import { duration } from "../../ui/format";
-import { Card, Search, Time, useFirst, WhenLoaded } from "../../ui/parts";
+import { capitalised, duration } from "../../ui/format";
+import { Card, Notice, Prose, Search, Time, useFirst, WhenLoaded } from "../../ui/parts";
+import { State } from "../../ui/State";
 import { StackedBar, totalMs, Waterfall } from "./timelines";
 
 function journey(failover: Failover): string {
@@ -13,22 +14,31 @@ function journey(failover: Failover): string {
 }
 
 function Detail({ failover, all }: { failover: Failover; all: Failover[] }) {
-  const others = all.filter((other) => other.group === failover.group && other.id !== failover.id);
+  const others = all.filter((other) => other.group === failover.group && other.id !== failover.id && !other.problem);
   return (
     <Card title={journey(failover)} tools={<a href={linkTo("group", failover.group)}>Open {failover.group}</a>}>
       <p class="muted">
-        <Time value={failover.start} /> · {failover.cause} · {failover.id}
+        <Time value={failover.start} /> · {failover.cause} · {failover.outcome ?? "outcome not recorded"} · {failover.id}
       </p>
-      <div class="figures">
-        <div class="figure">
-          <p class="muted small">Clients waited</p>
-          <p class="figure-value">{failover.client_ms === null ? "not measured" : duration(failover.client_ms)}</p>
+      {failover.problem ? (
+        <Notice tone="bad">
+          <div>
+            <p class="strong">{capitalised(failover.outcome ?? "not completed")}</p>
+            <Prose text={failover.problem} />
+          </div>
+        </Notice>
+      ) : (
+        <div class="figures">
+          <div class="figure">
+            <p class="muted small">Clients waited</p>
+            <p class="figure-value">{failover.client_ms === null ? "not measured" : duration(failover.client_ms)}</p>
+          </div>
+          <div class="figure">
+            <p class="muted small">All phases</p>
+            <p class="figure-value">{duration(totalMs(failover))}</p>
+          </div>
         </div>
-        <div class="figure">
-          <p class="muted small">All phases</p>
-          <p class="figure-value">{duration(totalMs(failover))}</p>
-        </div>
-      </div>
+      )}
       <Waterfall failover={failover} others={others} />
     </Card>
   );
@@ -36,7 +46,9 @@ function Detail({ failover, all }: { failover: Failover; all: Failover[] }) {
 
 function Comparison({ all, selected }: { all: Failover[]; selected: Failover }) {
   const [search, setSearch] = useState("");
-  const matching = all.filter((each) => `${journey(each)} ${each.cause}`.toLowerCase().includes(search.toLowerCase()));
+  const matching = all.filter((each) =>
+    `${journey(each)} ${each.cause} ${each.outcome ?? ""}`.toLowerCase().includes(search.toLowerCase()),
+  );
   const [shown, more] = useFirst(matching, 15, 50);
   const scaleMs = Math.max(...shown.map(totalMs));
   return (
@@ -47,7 +59,9 @@ function Comparison({ all, selected }: { all: Failover[]; selected: Failover }) 
           <li key={failover.id}>
             <a class="failover" href={linkTo("history", "failovers", failover.id)} aria-current={failover === selected}>
               <strong>{journey(failover)}</strong>
-              <span class="number">{duration(totalMs(failover))}</span>
+              <span class="number">
+                {failover.problem ? <State tone="bad" label={failover.outcome ?? "not completed"} /> : duration(totalMs(failover))}
+              </span>
               <StackedBar failover={failover} scaleMs={scaleMs} />
               <span class="muted small">
                 <Time value={failover.start} /> · {failover.cause}

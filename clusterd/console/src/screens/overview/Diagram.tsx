@@ -6,15 +6,17 @@ import { Icon } from "../../ui/Icon";
 import { lookOf, State } from "../../ui/State";
 import { NodeButton } from "../actions/buttons";
 import { standbyLook } from "./standby";
+import { voteName, voteState, voteWorks } from "./vote";
 
 function NodeBox({ status, node, checks }: { status: Status; node: ClusterNode; checks: Readiness | undefined }) {
   const look = lookOf(node.paused && node.state === "up" ? "paused" : node.state);
+  const cutOff = node.name !== status.node && status.facts?.peer_writes_slot;
   return (
     <div class={`box node tone-${look.tone}`} role="group" aria-label={`Node ${node.name}`}>
       <p class="node-name">
         <Icon name="node" />
         <strong>{node.name}</strong>
-        <State {...look} label={node.leaving ? "stopping" : look.label} />
+        <State {...look} label={node.leaving ? "stopping" : cutOff ? "cut off" : look.label} />
       </p>
       <State {...standbyLook(status, node, checks)} />
       <NodeButton node={node} />
@@ -43,7 +45,7 @@ function Links({ nodes: [left, right] }: Pick<Status, "nodes">) {
 function VoteWire({ status, node, side }: { status: Status; node: ClusterNode; side: string }) {
   const own = node.name === status.node;
   const peerReaches = status.facts?.peer_writes_slot || (node.state !== "down" && status.facts?.peer_reads_disk);
-  const reaches = status.quorum.disk !== null && (own ? ["ok", "slow"].includes(status.quorum.state) : peerReaches);
+  const reaches = own ? voteWorks(status) : status.quorum.disk !== null && peerReaches;
   return (
     <div class={`vote-wire ${side} ${reaches ? "" : "broken"}`}>
       <span class="unseen">
@@ -53,17 +55,19 @@ function VoteWire({ status, node, side }: { status: Status; node: ClusterNode; s
   );
 }
 
-function Vote({ quorum }: Pick<Status, "quorum">) {
-  const look = quorum.disk === null ? { tone: "warning" as const, label: "not configured" } : lookOf(quorum.state);
-  const name = quorum.disk === null ? "Third vote" : /^https?:/.test(quorum.disk) ? "Witness" : "Quorum disk";
+function Vote({ status }: { status: Status }) {
+  const { quorum } = status;
+  const state = voteState(status);
+  const look = state === "none" ? { tone: "warning" as const, label: "not configured" } : lookOf(state);
+  const address = quorum.disk ?? quorum.gateway;
   return (
     <div class={`box vote tone-${look.tone}`} role="group" aria-label="Third vote">
       <p class="node-name">
         <Icon name="disk" />
-        <strong>{name}</strong>
+        <strong>{voteName(status)}</strong>
         <State {...look} label={look.label + (quorum.state === "slow" ? `, ${quorum.latency_ms} ms` : "")} />
       </p>
-      {quorum.disk && <span class="address">{quorum.disk}</span>}
+      {address && <span class="address">{address}</span>}
     </div>
   );
 }
@@ -79,7 +83,7 @@ export function Diagram({ status }: { status: Status }) {
       <Links nodes={status.nodes} />
       <NodeBox status={status} node={right} checks={checksOf(right)} />
       <VoteWire status={status} node={left} side="left" />
-      <Vote quorum={status.quorum} />
+      <Vote status={status} />
       <VoteWire status={status} node={right} side="right" />
     </section>
   );

@@ -53,19 +53,21 @@ function GroupList({ title, groups, status, empty }: { title: string; groups: Gr
 export function GroupLists({ status }: { status: Status }) {
   const [search, setSearch] = useState("");
   const groups = useMemo(() => matchingGroups(status.groups, search), [status.groups, search]);
-  const ownerless = groups.filter((group) => group.owner === null);
+  // A node without quorum does not learn where the groups are.
+  const ownerOf = (group: Group) => (status.role === "seeking" && group.state === "unknown" ? null : group.owner);
+  const ownerless = groups.filter((group) => ownerOf(group) === null);
   return (
     <>
       {(status.groups.length > 8 || search) && <Search label="Find a group or resource" value={search} onChange={setSearch} />}
-      {ownerless.length > 0 && <GroupList title="Without an owner" groups={ownerless} status={status} empty="" />}
+      {ownerless.length > 0 && <GroupList title="Owner unknown" groups={ownerless} status={status} empty="" />}
       <div class="columns">
         {status.nodes.map(({ name }) => (
           <GroupList
             key={name}
             title={`On ${name}`}
-            groups={groups.filter((group) => group.owner === name)}
+            groups={groups.filter((group) => ownerOf(group) === name)}
             status={status}
-            empty={search ? "No group matches." : `No group is assigned to ${name}.`}
+            empty={search ? "No group matches." : `No group is ${ownerless.length ? "known to be " : ""}assigned to ${name}.`}
           />
         ))}
       </div>

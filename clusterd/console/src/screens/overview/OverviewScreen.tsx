@@ -3,7 +3,7 @@ import type { Status } from "../../api/cluster-types";
 import { useIsLive } from "../../state/cluster";
 import { linkTo } from "../../state/route";
 import { Findings } from "../../ui/Findings";
-import { capitalised, count } from "../../ui/format";
+import { capitalised, count, withLocalTimes } from "../../ui/format";
 import { Icon, type Tone } from "../../ui/Icon";
 import { SEVERITY_TONES } from "../../ui/State";
 import { Diagram } from "./Diagram";
@@ -20,11 +20,12 @@ function Verdict({ status }: { status: Status }) {
   const live = useIsLive();
   const tone = live ? toneOf(status) : "unknown";
   const online = status.groups.filter((group) => group.state === "online").length;
+  const unknown = status.groups.filter((group) => group.state === "unknown").length;
   const findings = status.diagnosis?.findings ?? [];
   // Notes are folded away, so that the problems stand out. The root cause is shown even if it is only a note.
   const problems = findings.filter(({ severity, code }) => severity !== "info" || code === status.diagnosis?.code);
   const notes = findings.filter((finding) => !problems.includes(finding));
-  const headline = status.diagnosis?.headline ?? "no diagnosis";
+  const headline = withLocalTimes(status.diagnosis?.headline ?? "no diagnosis");
   const startsWithName = [...status.nodes, ...status.groups.flatMap((group) => [group, ...group.resources])].some(({ name }) =>
     headline.startsWith(`${name} `),
   );
@@ -36,7 +37,7 @@ function Verdict({ status }: { status: Status }) {
           <h1>{live ? (startsWithName ? headline : capitalised(headline)) : `Last known state: ${headline}`}</h1>
           <p class="muted">
             {status.groups.length ? (
-              `${online.toLocaleString("en")} of ${count(status.groups.length, "group")} online`
+              `${online.toLocaleString("en")} of ${count(status.groups.length, "group")} ${unknown ? "known to be " : ""}online`
             ) : (
               <>
                 There are no groups yet. <a href={linkTo("configuration")}>Add a service</a>

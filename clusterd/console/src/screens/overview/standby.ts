@@ -2,10 +2,14 @@
 import type { ClusterNode, Readiness, Status } from "../../api/cluster-types";
 import { count } from "../../ui/format";
 import type { Look } from "../../ui/State";
+import { voteWorks } from "./vote";
 
 export function standbyLook(status: Status, node: ClusterNode, checks: Readiness | undefined): Look {
   if (node.paused) {
     return { tone: "paused", label: "Takes no groups while paused" };
+  }
+  if (node.state === "unknown") {
+    return { tone: "unknown", label: "No contact with this node" };
   }
   if (node.state !== "up" || node.leaving) {
     return { tone: "bad", label: "Cannot take over" };
@@ -13,8 +17,8 @@ export function standbyLook(status: Status, node: ClusterNode, checks: Readiness
   if (status.role !== "joined") {
     return { tone: "warning", label: "Runs without a standby" };
   }
-  const readsVote = node.name === status.node || status.facts?.peer_reads_disk !== false;
-  if (!["ok", "slow"].includes(status.quorum.state) || !readsVote) {
+  const readsVote = node.name === status.node || status.quorum.disk === null || status.facts?.peer_reads_disk !== false;
+  if (!voteWorks(status) || !readsVote) {
     return { tone: "warning", label: "No takeover without the third vote" };
   }
   if (node.flapping) {
