@@ -298,7 +298,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::other, "other", Severity::warning, "there is a warning",
      "The warning has no specific code, or the code is from a newer version of clusterd.", "See 'clusterctl events' for details."},
     {Cause::config_file_outdated, "config-file-outdated", Severity::info, "the configuration file is outdated",
-     "This node's cluster.xml is older than the active configuration. This message is only for information.", ""},
+     "This node's cluster.xml is older than the active configuration, and was edited or cannot be replaced.", ""},
     {Cause::files_separate, "files-separate", Severity::info, "each node has its own version of a secret file",
      "A password or witness file has never been equal on both nodes, so it is not copied. This message is only for information.",
      ""},

@@ -504,8 +504,9 @@ def main():
     if options.setup is not None:
         import setup_failures
         import setup_pairs
+        import setup_replacement
         import setup_world
-        scenarios = {each.__name__: each for each in setup_failures.SCENARIOS + setup_pairs.SCENARIOS}
+        scenarios = {each.__name__: each for each in setup_failures.SCENARIOS + setup_pairs.SCENARIOS + setup_replacement.SCENARIOS}
         if not set(options.setup) <= set(scenarios):
             parser.error(f"the scenarios of --setup are {', '.join(scenarios)}")
         world, steps = setup_world.SetupWorld(options.bin), [(name, scenarios[name]) for name in options.setup or scenarios]

@@ -33,7 +33,7 @@ def refusals(world):
         for name in ("key", "cluster.xml"):  # As if alpha had been reinstalled.
             beta.write("/etc/clusterd/" + name, "ab" * 32 + "\n")
             os.chmod(f"{beta.root}/etc/clusterd/{name}", 0o600)
-        fails(world, WITH_DISK, 5, "Change nothing on beta")
+        fails(world, WITH_DISK, 5, "Delete nothing on beta")
         beta.run(["rm", "/etc/clusterd/key", "/etc/clusterd/cluster.xml"])
         fails(world, replaced("--service", "ngnix"), 1, "check the service", "not installed on alpha")
         fails(world, replaced("--address", CLIENT), 1, "another host")

@@ -370,7 +370,7 @@ void Worker::create_duties() {
 Result<Done> Worker::open(StartWarnings const& warnings) {
     for (Reason const& warning : warnings.of_node) recorder_.record(Severity::warning, EventKind::start_warning, warning);
     for (Reason const& warning : warnings.of_file) recorder_.record(Severity::warning, EventKind::start_warning, warning);
-    config_file_ = std::make_unique<ConfigFileWatch>(loop_, options_.config);
+    config_file_ = std::make_unique<ConfigFileWatch>(loop_, node_, revisions_, options_.config);
     create_status_report(warnings.of_node);
     create_duties();
     if (!enforcement_->address_refusal().empty()) return Error{enforcement_->address_refusal()};

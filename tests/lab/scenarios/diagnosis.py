@@ -287,7 +287,7 @@ def status_of_a_wrong_key(run):
 @patient_scenario()
 def status_of_an_edited_file(run):
     """cluster.xml is edited: status names `apply` with or without a restart, and stops doing so once the file is applied. The
-    peer's file is then only outdated, and status does not advise applying it."""
+    peer's file follows, but an edited file does not."""
     run.start_both()
     write_file(run.alpha, "cluster.xml", run.lab.xml.replace("</cluster>", "<grup/></cluster>"))
     diagnosed(run, run.alpha, "config-file-invalid", "clusterctl check /run/lab/cluster.xml")
@@ -299,8 +299,17 @@ def status_of_an_edited_file(run):
     diagnosed(run, run.alpha, "config-file-edited", "clusterctl apply /run/lab/cluster.xml")
     run.alpha.ctl("apply", "/run/lab/cluster.xml", input="", check=True)
     run.expect("cluster.xml" not in diagnosed(run, run.alpha, "ok"), "the applied file is still mentioned")
+
+    def file_of(node):
+        return node.run(["cat", "/run/lab/cluster.xml"]).stdout
+    wait_for("beta's file to follow", lambda: file_of(run.beta) == file_of(run.alpha))
+    edited = run.lab.xml + "<!-- a draft -->\n"
+    write_file(run.beta, "cluster.xml", edited)
+    run.alpha.ctl("apply", "--revision", "0", input="", check=True)
+    wait_for("alpha's file to follow", lambda: file_of(run.alpha) == run.lab.xml)
     text = diagnosed(run, run.beta, "ok", "clusterctl show config > /run/lab/cluster.xml")
     run.expect("clusterctl apply" not in text, f"beta advises applying an outdated file:\n{text}")
+    run.expect(file_of(run.beta) == edited, "the edited file was overwritten")
 
 
 @patient_scenario(extra='  <network name="service" interface="eth0"/>\n')

@@ -27,7 +27,7 @@ TEST(SetupChannel, AMessageIsOneLineWhateverItContains) {
     EXPECT_EQ(parse_request_line(line)->content, request.content);
     auto const response = parse_response_line(response_line({.facts = sample_machines()[1]}));
     EXPECT_EQ(response->facts->units.at(0).ports.at(1).port, 80);
-    EXPECT_THAT(error_text(parse_request_line(std::string(longest_setup_line + 1, ' '))), testing::HasSubstr("1 MiB"));
+    EXPECT_THAT(error_text(parse_request_line(std::string(longest_setup_line + 1, ' '))), testing::HasSubstr("16 MiB"));
 }
 
 TEST(SetupChannel, OnlyTheSameCodeOpensALine) {

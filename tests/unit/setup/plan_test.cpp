@@ -17,13 +17,13 @@ std::string comparison_error(void (*vary)(MachineFacts& peer)) {
     return error_text(machines ? compare_units(facts, false, warnings) : machines);
 }
 
-TEST(SetupPlan, AReinstalledMachineIsToldToCopyFromItsPeer) {
+TEST(SetupPlan, AReinstalledMachineIsToldToStartItsPeer) {
     PairFacts facts;
     facts[0].name = "alpha";
     facts[1].name = "beta";
     EXPECT_TRUE(check_peer_is_unused(facts));
     facts[1].cluster_remnant = "/etc/clusterd/cluster.xml";
-    EXPECT_THAT(check_peer_is_unused(facts).error(), HasSubstr("copy /etc/clusterd from beta to alpha"));
+    EXPECT_THAT(check_peer_is_unused(facts).error(), HasSubstr("'systemctl start clusterd' on beta"));
 }
 
 TEST(SetupPlan, MachinesThatCannotFormAPairAreRefused) {

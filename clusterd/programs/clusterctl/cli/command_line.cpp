@@ -168,6 +168,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_remote(app, options);
     Syntax const verbs(app);
     setup::add_setup_and_join(verbs, options, chosen);
+    setup::add_replace_node(verbs, options, chosen);
     add_status(verbs, options, chosen);
     add_commands(verbs, options, chosen);
     add_history(verbs, options, chosen);

@@ -10,6 +10,7 @@
 #include "clusterd/programs/clusterctl/commands/new_quorum_disk.hpp"
 #include "clusterd/programs/clusterctl/commands/own_addresses.hpp"
 #include "clusterd/programs/clusterctl/commands/renumber_verb.hpp"
+#include "clusterd/programs/clusterctl/commands/share_credentials.hpp"
 #include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/wire/api.hpp"
@@ -108,6 +109,7 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
     advise_renumbering(options, counts.spec, file.spec);
+    share_credentials(options, credential_files(file.spec, file.telling), credential_files(counts.spec, counts.telling));
     std::optional<NewQuorumDisk> disk;
     if (file.spec.quorum_disk && (file.spec.quorum_disk != counts.spec.quorum_disk || file.spec.witness != counts.spec.witness))
         disk.emplace(options, counts.spec, file.spec, NewQuorumDisk::Wishes{how.init_quorum, how.force, how.confirm.count() != 0});

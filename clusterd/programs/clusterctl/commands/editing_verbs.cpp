@@ -237,7 +237,7 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
     database.add_option("SERVER", subject, "postgres, mariadb or redis").required();
     database
         .add_option("--password-file", request->options["password-file"],
-                    "The file with the password for replication, on both nodes")
+                    "The file with the password for replication, on either node")
         .type_name("FILE");
     database.add_option("--data", request->options["data"], "The data directory on each node").type_name("PATH");
     database.add_option("--cluster", request->options["cluster"], "PostgreSQL: a cluster of Debian or Ubuntu, such as 15/main")

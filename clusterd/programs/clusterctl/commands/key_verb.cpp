@@ -69,7 +69,7 @@ void add_key(Syntax const& app, Options const& options, Chosen& chosen) {
             auto const written = write_key(*path);
             if (!written) throw Stop{there ? exit_refused : exit_failed, written.error()};
             if (options.json) return std::printf("{\"path\":%s}\n", json_text(*path).c_str()), static_cast<int>(exit_done);
-            std::printf("Wrote %s, which only the file's owner can read. Copy the file to the other node over a secure channel (scp -p).\nIf the other node already has a key, keep that key, and copy it to this node instead.\n",
+            std::printf("Wrote %s, which only the file's owner can read. When clusterd runs here, 'clusterctl replace-node' gives the key to the other node.\nIf the other node already runs the cluster, delete this file, and run that command there instead.\n",
                         path->c_str());
             return static_cast<int>(exit_done);
         };

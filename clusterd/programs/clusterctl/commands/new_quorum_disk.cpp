@@ -8,6 +8,7 @@
 #include "clusterd/wire/disk.hpp"
 #include "clusterd/wire/quorum_look.hpp"
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/programs/clusterctl/commands/share_credentials.hpp"
 #include "config/edit/xml_text.hpp"
 #include "config/parse.hpp"
 
@@ -160,6 +161,7 @@ int replace_quorum_disk(Options const& options, InitRequest request) {
     std::string const next = with_quorum_disk(xml, request.path);
     auto const named = parse_config(next, "the configuration with the new third vote");
     if (!named.spec) throw Stop{exit_refused, fmt::format("refused: {}", named.problems.empty() ? "the configuration is not valid with the new third vote" : clusterd::format(named.problems.front(), "the configuration with the new third vote"))};
+    if (is_witness(request.path)) share_credentials(options, credential_files(*named.spec, {}));
     QuorumVote const vote = vote_of(daemon);
     request.cluster = before.cluster;
     request.uuid = vote.cluster;

@@ -27,7 +27,7 @@ struct Answers {
     std::string shares_data;
     std::string overwrite;
 
-    bool yes = false, dry_run = false, join = false, skip_test = false;
+    bool yes = false, dry_run = false, join = false, skip_test = false, keep_key = false;
 
     ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.

@@ -90,6 +90,24 @@ void Changes::write_file(std::string const& name, std::string const& content, bo
     value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));
 }
 
+void Changes::install_file(std::string const& path, std::string const& content, bool secret) {
+    if (auto const present = os::read_file(path, longest_setup_line); present && *present == content) return;
+    fs::path directory;
+    for (fs::path const& part : fs::path(path).parent_path()) {
+        directory /= part;
+        if (!fs::exists(directory) && fs::create_directory(directory))
+            undo_steps_.emplace_back([directory] { fs::remove(directory); });
+    }
+    if (fs::exists(fs::symlink_status(path))) {
+        std::string saved = path + ".replaced";
+        while (fs::exists(fs::symlink_status(saved))) saved += "~";
+        fs::rename(path, saved);
+        undo_steps_.emplace_back([path, saved] { fs::rename(saved, path); });
+    }
+    undo_steps_.emplace_back([path] { fs::remove(path); });
+    value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));
+}
+
 std::vector<std::string> Changes::add_witness(std::string const& address, std::string const& cluster) {
     // `witness erase` leaves the directory and its lock file. Other pairs may have been added meanwhile, and then the erase fails.
     static constexpr char const* directory = "/var/lib/clusterd-witness";

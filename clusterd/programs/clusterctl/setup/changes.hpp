@@ -15,6 +15,9 @@ public:
     // Creates a file in /etc/clusterd. An existing file is accepted only if it already has this content.
     void write_file(std::string const& name, std::string const& content, bool secret);
 
+    // Creates a file and its directories. An existing file with other content gets the suffix .replaced.
+    void install_file(std::string const& path, std::string const& content, bool secret);
+
     // Starts the witness on this machine, and adds the pair. Returns the URL, the header and the CA certificate.
     std::vector<std::string> add_witness(std::string const& address, std::string const& cluster);
 

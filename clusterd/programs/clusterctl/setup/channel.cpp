@@ -28,7 +28,8 @@ bool Channel::send(std::string_view line) {
 }
 
 std::optional<std::string> Channel::take_line() {
-    std::size_t const end = buffer_.find('\n');
+    std::size_t const end = buffer_.find('\n', searched_);
+    searched_ = end == std::string::npos ? buffer_.size() : 0;
     if (end == std::string::npos) {
         // Sealing doubles a line's length.
         ended_ = buffer_.size() > 2 * longest_setup_line + 64;

@@ -36,6 +36,7 @@ private:
     UniqueFd input_, output_;
     std::optional<JoinCipher> cipher_;
     std::string buffer_;
+    std::size_t searched_ = 0;  // This much of the buffer has no line end.
     bool ended_ = false;
     std::mutex sending_;
 };

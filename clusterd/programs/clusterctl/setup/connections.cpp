@@ -20,11 +20,13 @@ namespace clusterd::tool::setup {
 namespace {
 
 constexpr std::chrono::seconds join_handshake_limit{10};
+constexpr int join_port_beside_daemon = 7783;
 
 struct StartedHelper {
     std::unique_ptr<Machine> machine;  // It is null if the program ended without a greeting.
     int exit_code = -1;
     std::string last_error;
+    bool host_key_changed = false;
 };
 
 // Ctrl-C reaches every process of the terminal, but ssh must live on to carry the requests that undo the changes.
@@ -63,7 +65,8 @@ StartedHelper start_helper(os::ChildOptions options, std::string const& label) {
     if (interrupted) throw Stop{exit_interrupted, "setup was interrupted"};
     ::lseek(errors.get(), 0, SEEK_SET);
     std::string const text(trim_end(value_or_stop(os::read_up_to(errors.get(), 64U << 10U)), ". \r\n"));
-    return {nullptr, code, text.empty() ? "there was no response" : text.substr(text.rfind('\n') + 1, 300)};
+    return {nullptr, code, text.empty() ? "there was no response" : text.substr(text.rfind('\n') + 1, 300),
+            text.find("REMOTE HOST IDENTIFICATION HAS CHANGED") != std::string::npos};
 }
 
 // The remote shell sees only constant words. The host has passed check_host().
@@ -91,15 +94,18 @@ void tune_join_socket(int fd) {
     set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
 }
 
-std::unique_ptr<Machine> wait_for_join(std::string const& host, Duration timeout, Dialog const& dialog) {
+std::unique_ptr<Machine> wait_for_join(std::string const& host, ConnectOptions const& options, Dialog const& dialog) {
+    Duration const timeout = options.join_timeout;
+    int const port = options.beside_daemon ? join_port_beside_daemon : link_port;
     std::string const address = resolve_host(host);
     if (address.empty()) throw Stop{exit_failed, fmt::format("the name {} is not known. Use the machine's IP address", host)};
     std::string const own_address = source_address_for(address);
-    UniqueFd const listener = listen_on_link_port(own_address);
+    UniqueFd const listener = listen_on_tcp_port(own_address, port);
     std::string const code = new_join_code();
     dialog.say(fmt::format("Run this command as root on {}. It works once, within {}. Keep it secret until then.", host,
                            format_duration(timeout)));
-    dialog.print(fmt::format("\n    clusterctl join {} {}\n\n", own_address, code));
+    dialog.print(fmt::format("\n    clusterctl join {}{} {}\n\n", port == link_port ? "" : fmt::format("--port {} ", port),
+                             own_address, code));
     Instant const deadline = boot_now() + timeout;
     while (!interrupted && boot_now() < deadline) {
         if (!wait_for(listener.get(), POLLIN, boot_now() + std::chrono::milliseconds(100))) continue;
@@ -118,7 +124,7 @@ std::unique_ptr<Machine> wait_for_join(std::string const& host, Duration timeout
 }
 
 std::unique_ptr<Machine> reach_helper(std::string const& host, ConnectOptions const& options, Dialog const& dialog) {
-    if (options.join) return wait_for_join(host_without_user(host), options.join_timeout, dialog);
+    if (options.join) return wait_for_join(host_without_user(host), options, dialog);
     bool const attended = ::isatty(STDIN_FILENO) == 1;
     StartedHelper started = start_over_ssh(host, attended);
     if (started.machine) return std::move(started.machine);
@@ -129,11 +135,16 @@ std::unique_ptr<Machine> reach_helper(std::string const& host, ConnectOptions co
     if (started.exit_code == exit_usage)
         throw Stop{exit_failed, host + " has an older version of clusterd. Install the same package on all machines"};
     std::string const failure = fmt::format("ssh to {} failed ({})", host, started.last_error);
+    if (started.host_key_changed && !dialog.asks())
+        throw Stop{exit_refused,
+                   fmt::format("the ssh host key of {0} has changed. If that machine was reinstalled, run 'ssh-keygen -R "
+                               "{0}', and accept the new key with 'ssh {1} true'. Or add --join to connect without ssh",
+                               host_without_user(host), host)};
     if (!dialog.asks())
         throw Stop{exit_failed,
                    fmt::format("{}. Make 'ssh {} true' work for root, or add --join to connect without ssh", failure, host)};
     dialog.say(failure + ", so setup connects without ssh.");
-    return wait_for_join(host_without_user(host), options.join_timeout, dialog);
+    return wait_for_join(host_without_user(host), options, dialog);
 }
 
 }  // namespace
@@ -154,17 +165,17 @@ std::unique_ptr<Machine> connect_to(std::string const& host, ConnectOptions cons
     return machine;
 }
 
-std::unique_ptr<Channel> connect_to_setup(std::string const& host, std::string const& code) {
+std::unique_ptr<Channel> connect_to_setup(std::string const& host, int port, std::string const& code) {
     std::string const address = resolve_host(host);
     if (address.empty()) throw Stop{exit_failed, fmt::format("the name {} is not known. Copy the line that setup printed", host)};
     UniqueFd connection;
     try {
-        connection = connect_tcp(address, link_port);
+        connection = connect_tcp(address, port);
     } catch (Stop const& stop) {
         throw Stop{exit_failed,
                    fmt::format("cannot connect to {0} on TCP port {1} ({2}). Make sure that 'clusterctl setup' is still "
                                "waiting there, and that the firewall of {0} allows that port",
-                               host, link_port, stop.message)};
+                               host, port, stop.message)};
     }
     tune_join_socket(connection.get());
     auto channel = std::make_unique<Channel>(std::move(connection));

@@ -1,30 +1,77 @@
-// A second run of setup, which compares the running cluster with the options and changes nothing. See session.hpp.
+// A second run of setup, which finds the running cluster and a node that was reinstalled. It changes nothing. See session.hpp.
+#include "clusterd/diagnosis/status.hpp"
+#include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
-#include "clusterd/programs/clusterctl/setup/session.hpp"
+#include "clusterd/programs/clusterctl/setup/replacement.hpp"
+#include "clusterd/programs/clusterctl/setup/replacement_rules.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/parse.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+
 namespace clusterd::tool::setup {
 namespace {
 
-Spec running_configuration(Session& session) {
-    MachineFacts const& local = session.facts[0];
-    std::string xml;
+bool daemon_responds(Machine& machine) {
     try {
-        xml = session.nodes[0]->call({.action = Action::query_daemon, .target = "/v1/config"}).text;
+        read_node_status(machine);
+        return true;
     } catch (Stop const& stop) {
-        if (stop.code == exit_interrupted) throw;
-        throw Stop{exit_refused,
-                   fmt::format("{} already has {}, but clusterd does not respond. To use that cluster, run 'systemctl start "
-                               "clusterd'. To replace it, see \"Start again\" in /usr/share/doc/clusterd/setup.md",
-                               local.name, local.cluster_remnant)};
+        if (stop.code == exit_interrupted || machine.is_lost()) throw;
+        return false;
     }
-    ParseResult result = parse_config(xml, "the active configuration", Standing::counts);
-    if (!result.spec) throw Stop{exit_failed, "the active configuration cannot be read. Run 'clusterctl show config'"};
-    return std::move(*result.spec);
+}
+
+// The first day's command does so when it is typed on the second machine.
+bool peer_names_this_machine(Session const& session) {
+    std::string const host = host_without_user(session.answers.peer);
+    return host == session.facts[0].name ||
+           std::ranges::count(session.facts[0].addresses, resolve_host(host), &OwnAddress::address) > 0;
+}
+
+void set_host_of_peer(Answers& answers, std::string const& host) {
+    answers.peer = answers.peer.substr(0, answers.peer.find('@') + 1) + host;
+}
+
+// Only the virtual address can then lead to the survivor.
+void reach_holder_of_virtual_address(Session& session) {
+    Plan placed;
+    if (!place_address(session.answers.address, {session.facts[0], session.facts[0]}, placed)) return;
+    std::string const address = format_address(placed.address.address);
+    if (other_holder_of(address, placed.interfaces[0]).empty()) return;
+    session.dialog.say("--peer names this machine, so setup looks for the cluster at " + address + ".");
+    set_host_of_peer(session.answers, address);
+    connect_to_peer(session);
+    if (!daemon_responds(*session.nodes[1]))
+        throw Stop{exit_failed, "--peer names this machine, and no cluster runs at " + address + ". Name the other machine"};
+}
+
+// A peer that is merely off is no error, because the cluster is set up.
+bool finds_blank_peer(Session& session, RunningCluster const& cluster) {
+    if (peer_sends_heartbeats(cluster.status)) return false;
+    try {
+        connect_to_peer(session);
+    } catch (Stop const& stop) {
+        if (stop.code != exit_failed) throw;
+        session.dialog.say(
+            fmt::format("{} is down, and setup cannot check whether it is blank: {}.", cluster.peer_spec().name, stop.message),
+            "Warning: ", Tone::warn);
+    }
+    session.step.clear();
+    return session.nodes[1] && session.facts[1].cluster_remnant != state_directory;
+}
+
+// The cluster may have been changed since the first day.
+void begin_replacement(Session& session, Spec const& spec) {
+    session.nodes[1]->call({.action = Action::lock});
+    session.replaces_node = true;
+    auto const differences = differences_from(spec, session.answers, resolve_host(host_without_user(session.answers.witness)));
+    if (!differences.empty())
+        session.plan.warnings.push_back(
+            fmt::format("The cluster keeps its configuration, which differs from the options: {}.", fmt::join(differences, "; ")));
 }
 
 bool is_other_node(Session& session, Spec const& spec) {
@@ -35,19 +82,51 @@ bool is_other_node(Session& session, Spec const& spec) {
     for (LinkSpec const& link : other.links)
         if (link.address == address) return true;
     // The name may be an alias or a management address, so the machine itself must say whether it has the cluster's key.
-    session.nodes[1] = connect_to(session.answers.peer, session.connect_options, session.dialog);
+    if (!session.nodes[1]) session.nodes[1] = connect_to(session.answers.peer, session.connect_options, session.dialog);
     inspect_nodes(session, {});
     return session.facts[1].key_id == session.facts[0].key_id && session.facts[1].boot_id != session.facts[0].boot_id;
 }
 
 }  // namespace
 
+Status read_node_status(Machine& machine) {
+    return value_or_stop(parse_status(machine.call({.action = Action::query_daemon, .target = "/v1/status"}).text));
+}
+
+RunningCluster read_running_cluster(Machine& machine) {
+    std::string xml = machine.call({.action = Action::query_daemon, .target = "/v1/config"}).text;
+    ParseResult result = parse_config(xml, "the active configuration", Standing::counts);
+    if (!result.spec) throw Stop{exit_failed, "the active configuration cannot be read. Run 'clusterctl show config'"};
+    return {std::move(xml), std::move(*result.spec), std::move(result.telling), read_node_status(machine)};
+}
+
+void find_surviving_peer(Session& session) {
+    if (peer_names_this_machine(session)) reach_holder_of_virtual_address(session);
+    if (!session.nodes[1]) connect_to_peer(session);
+    if (session.facts[1].cluster_remnant.empty() || !daemon_responds(*session.nodes[1])) return;
+    begin_replacement(session, read_running_cluster(*session.nodes[1]).spec);
+    std::swap(session.nodes[0], session.nodes[1]);
+    std::swap(session.facts[0], session.facts[1]);
+}
+
 std::optional<std::string> find_existing_cluster(Session& session) {
-    if (session.facts[0].cluster_remnant.empty()) return std::nullopt;
-    Spec const spec = running_configuration(session);
+    MachineFacts const& local = session.facts[0];
+    if (local.cluster_remnant.empty()) return std::nullopt;
+    if (!daemon_responds(*session.nodes[0]))
+        throw Stop{exit_refused,
+                   fmt::format("{} already has {}, but clusterd does not respond. To use that cluster, run 'systemctl start "
+                               "clusterd'. To replace it, see \"Start again\" in /usr/share/doc/clusterd/setup.md",
+                               local.name, local.cluster_remnant)};
+    RunningCluster const cluster = read_running_cluster(*session.nodes[0]);
+    Spec const& spec = cluster.spec;
+    if (session.answers.peer.empty() || peer_names_this_machine(session))
+        set_host_of_peer(session.answers, cluster.peer_spec().links.at(0).address);
+    if (finds_blank_peer(session, cluster)) {
+        begin_replacement(session, spec);
+        return spec.cluster;
+    }
     auto differences = differences_from(spec, session.answers, resolve_host(host_without_user(session.answers.witness)));
-    if (!session.answers.peer.empty() && !is_other_node(session, spec))
-        differences.push_back(session.answers.peer + " is not its other node");
+    if (!is_other_node(session, spec)) differences.push_back(session.answers.peer + " is not its other node");
     if (differences.empty()) return spec.cluster;
     throw Stop{exit_refused, fmt::format("{} already belongs to the cluster {}, which differs from the options: {}. Setup does not "
                                          "change a running cluster. Use 'clusterctl edit' or 'clusterctl add'",

@@ -3,13 +3,16 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/commands/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
+#include "clusterd/programs/clusterctl/setup/software.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 
 #include <fmt/format.h>
@@ -19,6 +22,7 @@
 #include <sys/file.h>
 #include <syslog.h>
 #include <csignal>
+#include <filesystem>
 #include <list>
 
 namespace clusterd::tool::setup {
@@ -29,7 +33,23 @@ std::int64_t in_microseconds(Duration time) {
 }
 
 WitnessSpec access_of(Request const& request) {
-    return {request.list.at(0), request.list.at(1), request.list.at(2), request.list.at(3)};
+    std::vector<std::string> members = request.list;
+    members.resize(6);
+    return {members[0], members[1], members[2], members[3], members[4], members[5]};
+}
+
+Response read_file_to_copy(std::string const& path) {
+    using std::filesystem::perms;
+    std::string const content = value_or_stop(os::read_file(path, longest_setup_line / 4));
+    bool const secret = (std::filesystem::status(path).permissions() & perms::others_read) == perms::none;
+    return {.text = encode_content(content), .numbers = {secret ? 1 : 0}};
+}
+
+Response run_for_the_user(std::vector<std::string> const& arguments) {
+    std::vector<std::string> command = clusterctl_command(arguments);
+    std::erase(command, "--json");
+    ProgramResult const result = run_program(std::move(command), std::chrono::minutes(9));
+    return {.text = result.out + result.err + (result.code < 0 ? result.failure : ""), .numbers = {result.code}};
 }
 
 Response connect_to_host(std::string const& host, int port) {
@@ -76,6 +96,16 @@ private:
         switch (request.action) {
             case Action::inspect:
                 return {.facts = inspect_machine(request.list, request.users)};
+            case Action::locate:
+                return {.list = locate_programs(request.list)};
+            case Action::find_unit:
+                return {.list = paths_of_unit(request.target)};
+            case Action::find_packages:
+                return {.list = packages_of_paths(request.list)};
+            case Action::read_file:
+                return read_file_to_copy(request.target);
+            case Action::find_holder:
+                return {.text = other_holder_of(request.target, request.source)};
             case Action::lock:
                 lock();
                 return {};
@@ -122,6 +152,14 @@ private:
                 report_("Writing " + (configuration_directory + request.target));
                 changes_.write_file(request.target, request.content, request.flag);
                 return {};
+            case Action::install_file:
+                report_("Writing " + request.target);
+                changes_.install_file(request.target, value_or_stop(decode_content(request.content)), request.flag);
+                return {};
+            case Action::run_command:
+                // The survivor of a replacement has nothing to undo.
+                if (changes_.empty()) outcome_.end = HelperOutcome::End::kept;
+                return run_for_the_user(request.list);
             case Action::add_witness:
                 report_("Starting the witness, and adding the pair " + request.source);
                 return {.list = changes_.add_witness(request.target, request.source)};

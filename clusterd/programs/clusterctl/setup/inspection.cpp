@@ -89,8 +89,8 @@ std::string id_of_key() {
 
 std::string find_cluster_remnant() {
     constexpr char const* configuration = "/etc/clusterd/cluster.xml";
-    if (std::filesystem::exists(std::filesystem::symlink_status(configuration))) return configuration;
-    return has_cluster_state() ? state_directory : "";
+    if (has_cluster_state()) return state_directory;
+    return std::filesystem::exists(std::filesystem::symlink_status(configuration)) ? configuration : "";
 }
 
 UnitAccount account_of(std::string const& name) {

@@ -43,11 +43,12 @@ std::unique_ptr<Machine> connect_locally();
 struct ConnectOptions {
     bool join = false;  // ssh is not tried.
     Duration join_timeout{};
+    bool beside_daemon = false;  // clusterd may have the links' port, so `clusterctl join` needs another one.
 };
 // Tries ssh. If ssh cannot log in and a user is there to run `clusterctl join`, it prints that command and waits.
 std::unique_ptr<Machine> connect_to(std::string const& host, ConnectOptions const& options, Dialog const& dialog);
 
 // The connection of `clusterctl join` to a waiting setup.
-std::unique_ptr<Channel> connect_to_setup(std::string const& host, std::string const& code);
+std::unique_ptr<Channel> connect_to_setup(std::string const& host, int port, std::string const& code);
 
 }  // namespace clusterd::tool::setup

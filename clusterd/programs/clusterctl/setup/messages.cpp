@@ -1,15 +1,19 @@
 // See messages.hpp.
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 
+#include "clusterd/core/model/text.hpp"
 #include "clusterd/wire/json_struct.hpp"
+
+#include <sodium.h>
 
 #include <algorithm>
 
 namespace clusterd::tool::setup {
 
-BOOST_DESCRIBE_ENUM(Action, identify, inspect, lock, read_clocks, measure_delays, start_echo, stop_echoes, probe_link,
-                    probe_address, ping, connect, inspect_disk, check_fence, query_daemon, read_vote, write_file, add_witness,
-                    init_vote, release_units, start_daemon, start_drill, poll_drill, stop_drill, stop_daemon, undo, keep)
+BOOST_DESCRIBE_ENUM(Action, identify, inspect, locate, find_unit, find_packages, read_file, find_holder, install_file, run_command,
+                    lock, read_clocks, measure_delays, start_echo, stop_echoes, probe_link, probe_address, ping, connect,
+                    inspect_disk, check_fence, query_daemon, read_vote, write_file, add_witness, init_vote, release_units,
+                    start_daemon, start_drill, poll_drill, stop_drill, stop_daemon, undo, keep)
 BOOST_DESCRIBE_STRUCT(OwnAddress, (), (interface, address, prefix, mtu, permanent))
 BOOST_DESCRIBE_STRUCT(UnitAccount, (), (name, uid, gid))
 BOOST_DESCRIBE_STRUCT(ListeningPort, (), (address, port))
@@ -25,11 +29,22 @@ namespace {
 
 template <class Message>
 Result<Message> parse_setup_message(std::string_view line, std::string_view what) {
-    if (line.size() > longest_setup_line) return Error{std::string(what) + " is longer than 1 MiB"};
+    if (line.size() > longest_setup_line) return Error{std::string(what) + " is longer than 16 MiB"};
     return json_fields::read<Message>(line, what, json_fields::read_struct<Message>);
 }
 
 }  // namespace
+
+std::string encode_content(std::string const& bytes) {
+    return hex_text(std::vector<std::uint8_t>(bytes.begin(), bytes.end()));
+}
+
+Result<std::string> decode_content(std::string const& text) {
+    std::vector<std::uint8_t> bytes((text.size() / 2) + 1);
+    if (sodium_hex2bin(bytes.data(), bytes.size(), text.data(), text.size(), nullptr, nullptr, nullptr) != 0)
+        return Error{"the content of a file is not hexadecimal"};
+    return std::string(bytes.begin(), bytes.end() - 1);
+}
 
 std::string request_line(Request const& request) {
     return json_fields::write(json_fields::object_of(request));

@@ -12,7 +12,7 @@
 
 namespace clusterd::tool::setup {
 
-inline constexpr std::size_t longest_setup_line = 1U << 20U;
+inline constexpr std::size_t longest_setup_line = 16U << 20U;
 
 // The helper's first line. Everything before it, such as the output of a login script, is ignored.
 inline constexpr std::string_view helper_greeting = "clusterd setup helper 1";
@@ -25,6 +25,10 @@ enum class Action : std::uint8_t {
     // These actions change nothing.
     identify,        // -> text: the version
     inspect,         // list: units; users -> facts
+    locate,          // list -> list, as in software.hpp
+    find_unit,       // target -> list, likewise
+    find_packages,   // list -> list, likewise
+    read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret
     lock,            // Fails while another setup uses the machine.
     read_clocks,     // -> numbers: the wall clock and the boot clock, in microseconds
     measure_delays,  // -> numbers: the worst fsync and the worst scheduling delay, in microseconds
@@ -34,20 +38,23 @@ enum class Action : std::uint8_t {
     probe_address,   // target: the virtual address; source: the interface. Fails if another host has the address.
     ping,            // target -> numbers: the round trip
     connect,         // target: a host; number: a port -> numbers: the time to connect
+    find_holder,     // as probe_address -> text: the other host's MAC address, if one responds
     inspect_disk,    // target -> text: the disk's content; numbers: the size and the time of one read
     check_fence,     // target: the agent; list: NAME=VALUE
     query_daemon,    // target: a path of the API -> text
     read_vote,       // target; list: as for init_vote -> text: the cluster's UUID
     // The helper records how to undo these actions.
     write_file,     // target: a name in /etc/clusterd; content; flag: the file is secret
+    install_file,   // target: a path; content: encoded; flag: the file is secret
     add_witness,    // target: the witness's address; source: the cluster -> list: the URL, the header and the CA certificate
-    init_vote,      // target; source: the cluster; flag: overwrite; list: the four files of WitnessSpec -> text: the UUID
+    init_vote,      // target; source: the cluster; flag: overwrite; list: the members of WitnessSpec -> text: the UUID
     release_units,  // list: units to stop and disable; flag: they may run on both machines at once
     start_daemon,   //
     start_drill,    // target: the group; flag: --hard
     poll_drill,     // -> numbers, when the drill has ended: the client's downtime and the timeline's length, in milliseconds
     stop_drill,     //
-    // These actions end a setup.
+    // These actions end a setup, and cannot be undone.
+    run_command,  // list: arguments of clusterctl -> text: the output; numbers: the exit code
     stop_daemon,  //
     undo,         // flag: clusterd has stopped on both nodes -> list: what could not be undone
     keep,         // A lost connection no longer undoes the changes.
@@ -74,6 +81,10 @@ struct Response {
     bool refused = false;    // The action failed because it would have destroyed something.
     std::int64_t id = 0;
 };
+
+// A file may hold any bytes, but JSON may not.
+std::string encode_content(std::string const& bytes);
+Result<std::string> decode_content(std::string const& text);
 
 std::string request_line(Request const& request);
 std::string response_line(Response const& response);

@@ -112,15 +112,14 @@ void require_full_size_packets(UdpProbe& probe, int mtu, Duration round_trip, st
 
 }  // namespace
 
-UniqueFd listen_on_link_port(std::string const& address) {
-    UniqueFd fd = bound_socket(address, link_port, SOCK_STREAM);
-    if (::listen(fd.get(), 16) != 0)
-        throw Stop{exit_failed, fmt::format("TCP port {} cannot be opened: {}", link_port, errno_text())};
+UniqueFd listen_on_tcp_port(std::string const& address, int port) {
+    UniqueFd fd = bound_socket(address, port, SOCK_STREAM);
+    if (::listen(fd.get(), 16) != 0) throw Stop{exit_failed, fmt::format("TCP port {} cannot be opened: {}", port, errno_text())};
     return fd;
 }
 
 LinkEcho::LinkEcho(std::string const& own_address, std::string const& peer_address)
-    : tcp_(listen_on_link_port(own_address)), udp_(bound_socket(own_address, link_port, SOCK_DGRAM)) {
+    : tcp_(listen_on_tcp_port(own_address, link_port)), udp_(bound_socket(own_address, link_port, SOCK_DGRAM)) {
     thread_ = std::jthread([fd = udp_.get(), peer_address](std::stop_token const& stop) {
         while (!stop.stop_requested()) {
             if (!wait_for(fd, POLLIN, boot_now() + std::chrono::milliseconds(50))) continue;
@@ -163,6 +162,13 @@ void require_unused_address(std::string const& address, std::string const& inter
     if (holder)
         throw Stop{exit_failed,
                    fmt::format("another host ({}) already uses {}. Choose an unused address", net::format_mac(*holder), address)};
+}
+
+std::string other_holder_of(std::string const& address, std::string const& interface) {
+    auto const link = value_or_stop(net::find_link(interface));
+    if (!link) return {};
+    auto const holder = net::who_else_has(value_or_stop(parse_address(address)), *link, std::chrono::milliseconds(300));
+    return holder && *holder ? net::format_mac(**holder) : "";
 }
 
 Duration ping_address(std::string const& address) {

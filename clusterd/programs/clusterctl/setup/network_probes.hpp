@@ -10,8 +10,8 @@
 
 namespace clusterd::tool::setup {
 
-// A TCP socket that listens on the links' port. clusterd can take the port while a connection that it accepted is still open.
-UniqueFd listen_on_link_port(std::string const& address);
+// clusterd can take the port while a connection that it accepted is still open.
+UniqueFd listen_on_tcp_port(std::string const& address, int port);
 
 // While it exists, it accepts TCP connections on the links' port and acknowledges the UDP packets of the peer.
 class LinkEcho {
@@ -27,6 +27,8 @@ private:
 Duration probe_link(std::string const& own_address, std::string const& peer_address, int mtu);
 
 void require_unused_address(std::string const& address, std::string const& interface);
+// The MAC address of another host that has the address. It is empty if none responds, or if the interface cannot ask.
+std::string other_holder_of(std::string const& address, std::string const& interface);
 
 // Returns the round trip.
 Duration ping_address(std::string const& address);

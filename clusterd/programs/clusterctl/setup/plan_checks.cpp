@@ -44,8 +44,8 @@ Result<Done> check_peer_is_unused(PairFacts const& facts) {
     if (facts[1].cluster_remnant.empty()) return Done{};
     return Error{
         fmt::format("{1} already has {2}, so it belongs to a cluster, and may have the only copy of that cluster's key and "
-                    "configuration. Change nothing on {1}. If {0} was reinstalled, copy /etc/clusterd from {1} to {0}, and "
-                    "start clusterd on {0}. \"Replace a node\" in /usr/share/doc/clusterd/tasks.md has the commands",
+                    "configuration. Delete nothing on {1}. If {0} was reinstalled, run 'systemctl start clusterd' on {1}, and "
+                    "then this command again",
                     facts[0].name, facts[1].name, facts[1].cluster_remnant)};
 }
 

@@ -5,7 +5,7 @@
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
-#include "clusterd/programs/clusterctl/setup/session.hpp"
+#include "clusterd/programs/clusterctl/setup/replacement.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -82,18 +82,77 @@ void print_result(Session const& session) {
     dialog.say("'clusterctl status' shows the cluster, and 'clusterctl edit' changes it.");
 }
 
-// Returns the name of the cluster if the machines are already set up.
-std::optional<std::string> make_plan(Session& session) {
+Session open_session(Options const& options, std::string const& command, Answers answers) {
+    Dialog const dialog(options.json, answers.yes);
+    if (!dialog.asks() && !answers.yes && !answers.dry_run)
+        throw Stop{exit_usage,
+                   "there is no terminal on which to confirm the plan. Add --dry-run to see the plan, or --yes to accept it"};
+    if (!options.remote.empty())
+        throw Stop{exit_usage, fmt::format("{0} does not work with --remote. Run {0} on one of the two machines", command)};
+    if (::geteuid() != 0) throw Stop{exit_refused, command + " changes both machines, so it needs root. Run the command with sudo"};
+    catch_interrupts({SIGHUP});
+    std::signal(SIGPIPE, SIG_IGN);
+    ConnectOptions const connect_options{answers.join, options.timeout};
+    return {.answers = std::move(answers), .dialog = dialog, .connect_options = connect_options, .command = command};
+}
+
+void inspect_this_machine(Session& session) {
     session.step = "inspect this machine";
     session.nodes[0] = connect_locally();
     inspect_nodes(session, {});
     session.nodes[0]->call({.action = Action::lock});
+    session.connect_options.beside_daemon = !session.facts[0].cluster_remnant.empty();
     session.step.clear();
-    if (auto cluster = find_existing_cluster(session)) return cluster;
-    ask_for_peer(session);
+}
+
+void connect_to_replacement(Session& session, std::string const& node) {
+    inspect_this_machine(session);
+    if (session.facts[0].name == node || session.facts[0].cluster_remnant.empty())
+        throw Stop{exit_refused, "run this command on the node that still runs the cluster, and name the other node"};
+    RunningCluster cluster = read_running_cluster(*session.nodes[0]);
+    if (cluster.peer_spec().name != node)
+        throw Stop{exit_usage, fmt::format("the cluster has no node '{}'. The other node is {}", node, cluster.peer_spec().name)};
+    require_lost_peer(session, cluster);
+    if (session.answers.peer.empty()) session.answers.peer = cluster.peer_spec().links.at(0).address;
     connect_to_peer(session);
     session.nodes[1]->call({.action = Action::lock});
+}
+
+// The files have the pair's name, so that the credentials of the present witness stay in place.
+void fetch_witness_credentials(Session& session) {
+    inspect_this_machine(session);
+    Plan& plan = session.plan;
+    plan.cluster = session.answers.name;
+    session.step = "connect to " + session.answers.witness;
+    survey_vote(session);
+    session.step = "add the pair to the witness";
+    Response const added =
+        session.witness->call({.action = Action::add_witness, .target = session.witness_address, .source = plan.cluster});
+    plan.vote_target = added.list.at(0);
+    plan.access.header_file = fmt::format("{}witness-{}.header", configuration_directory, plan.cluster);
+    plan.access.ca_file = fmt::format("{}witness-{}.crt", configuration_directory, plan.cluster);
+    session.step = "store the credentials";
+    auto const store = [&](std::string const& path, std::string const& content, bool secret) {
+        session.nodes[0]->call(
+            {.action = Action::write_file, .target = path.substr(path.rfind('/') + 1), .content = content, .flag = secret});
+    };
+    store(plan.access.header_file, added.list.at(1) + "\n", true);
+    store(plan.access.ca_file, added.list.at(2), false);
+    session.witness->call_to_the_end({.action = Action::keep});
+    session.nodes[0]->call_to_the_end({.action = Action::keep});
+}
+
+// Returns the name of the cluster if this machine is already set up.
+std::optional<std::string> make_plan(Session& session) {
+    inspect_this_machine(session);
+    if (auto cluster = find_existing_cluster(session)) return cluster;
+    ask_for_peer(session);
+    find_surviving_peer(session);
+    if (session.replaces_node) return std::nullopt;
+    require_unused_peer(session);
+    session.nodes[1]->call({.action = Action::lock});
     session.step.clear();
+    read_fence_secrets(session.answers);
     ask_for_service(session);
     ask_for_vote(session);
     survey(session);
@@ -102,7 +161,8 @@ std::optional<std::string> make_plan(Session& session) {
     return std::nullopt;
 }
 
-// Runs a phase. If the phase fails, the error names the step and ends with the result of `clean_up`.
+}  // namespace
+
 void run_phase(Session const& session, std::function<void()> const& phase, std::function<std::string()> const& clean_up) {
     Stop failure;
     try {
@@ -114,36 +174,53 @@ void run_phase(Session const& session, std::function<void()> const& phase, std::
     }
     failure.message = trim_end(failure.message, ". \n");
     if (failure.code != exit_interrupted && !session.step.empty())
-        failure.message = fmt::format("setup failed at the step \"{}\": {}", session.step, failure.message);
+        failure.message = fmt::format("{} failed at the step \"{}\": {}", session.command, session.step, failure.message);
     failure.result = fmt::format(R"({{"step":{}}})", session.step.empty() ? "null" : json_text(session.step));
     failure.message += ".\n" + clean_up();
     throw Stop{failure};
 }
 
-}  // namespace
+int run_replace_node(Options const& options, std::string const& node, Answers answers) {
+    if (auto const error = check_host(answers.peer); error && !answers.peer.empty())
+        throw Stop{exit_usage, fmt::format("--host '{}' {}", answers.peer, error->message)};
+    Session session = open_session(options, "replace-node", std::move(answers));
+    run_phase(session, [&] { connect_to_replacement(session, node); }, [] { return "Nothing was changed."; });
+    return replace_peer(options, session);
+}
+
+int run_witness_connect(Options const& options, Answers answers) {
+    if (auto const error = check_host(answers.witness)) throw Stop{exit_usage, "'" + answers.witness + "' " + error->message};
+    if (auto const error = check_name(answers.name)) throw Stop{exit_usage, "'" + answers.name + "' " + error->message};
+    answers.yes = true;
+    Session session = open_session(options, "witness connect", std::move(answers));
+    run_phase(session, [&] { fetch_witness_credentials(session); }, [] { return "Each machine undoes its own changes."; });
+    Plan const& plan = session.plan;
+    session.dialog.print(
+        fmt::format("The pair's credentials are on this node. Put this element into the configuration:\n"
+                    "  <quorum url=\"{0}\" header-file=\"{1}\" ca-file=\"{2}\"/>\n"
+                    "In a running cluster, do so with 'clusterctl edit --init-quorum'. For a new cluster, run:\n"
+                    "  clusterctl quorum init {0} --cluster {3} --header-file {1} --ca-file {2}\n",
+                    plan.vote_target, plan.access.header_file, plan.access.ca_file, plan.cluster));
+    if (options.json)
+        fmt::print("{{\"url\":{},\"header_file\":{},\"ca_file\":{}}}\n", json_text(plan.vote_target),
+                   json_text(plan.access.header_file), json_text(plan.access.ca_file));
+    return exit_done;
+}
 
 int run_setup(Options const& options, Answers answers) {
     if (auto const error = check_answers(answers)) throw Stop{exit_usage, error->message};
     Dialog const dialog(options.json, answers.yes);
     if (auto const error = check_complete(answers); error && !dialog.asks()) throw Stop{exit_usage, error->message};
-    if (!dialog.asks() && !answers.yes && !answers.dry_run)
-        throw Stop{exit_usage,
-                   "there is no terminal on which to confirm the plan. Add --dry-run to see the plan, or --yes to accept it"};
-    if (!options.remote.empty()) throw Stop{exit_usage, "setup does not work with --remote. Run setup on one of the two machines"};
-    if (::geteuid() != 0) throw Stop{exit_refused, "setup changes both machines, so it needs root. Run the command with sudo"};
-    read_fence_secrets(answers);
-    catch_interrupts({SIGHUP});
-    std::signal(SIGPIPE, SIG_IGN);
-
-    ConnectOptions const connect_options{answers.join, options.timeout};
-    Session session{std::move(answers), dialog, connect_options};
+    Session session = open_session(options, "setup", std::move(answers));
     std::optional<std::string> existing;
     auto const plan_and_confirm = [&] {
         existing = make_plan(session);
-        if (!existing && !session.answers.dry_run && dialog.asks() && !dialog.ask_yes_or_no("Make these changes?"))
+        if (existing || session.replaces_node) return;
+        if (!session.answers.dry_run && dialog.asks() && !dialog.ask_yes_or_no("Make these changes?"))
             throw Stop{exit_failed, "setup was cancelled"};
     };
     run_phase(session, plan_and_confirm, [] { return "Nothing was changed."; });
+    if (session.replaces_node) return replace_peer(options, session);
     if (existing) {
         dialog.say("The cluster " + *existing + " is already set up. Nothing was changed.");
         if (options.json) std::printf("{\"changed\":false,\"cluster\":%s}\n", json_text(*existing).c_str());

@@ -19,12 +19,17 @@ struct Session {
     Delays delays = {};
     Plan plan = {};
 
-    std::string step = {};  // The step in progress, such as "test the links". An error message names it.
+    std::string command = "setup";
+    bool replaces_node = false;  // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).
+    std::string step = {};       // The step in progress, such as "test the links". An error message names it.
     std::optional<DrillOutput> test = {};
     Warnings final_warnings = {};  // What the status of the new pair warns about.
 };
 
 // All phases throw Stop if they fail.
+
+// procedure.cpp. If the phase fails, the error names the step and ends with the result of `clean_up`.
+void run_phase(Session const& session, std::function<void()> const& phase, std::function<std::string()> const& clean_up);
 
 // questions.cpp. Each function asks only for the answers that are missing, and does nothing without a terminal.
 void ask_for_peer(Session& session);
@@ -33,6 +38,7 @@ void ask_for_vote(Session& session);
 
 // survey.cpp. These phases change nothing.
 void connect_to_peer(Session& session);
+void require_unused_peer(Session& session);
 void inspect_nodes(Session& session, std::vector<std::string> const& units);
 // Tests the machines, the network and the third vote, and completes the plan.
 void survey(Session& session);
@@ -41,8 +47,10 @@ void survey(Session& session);
 void survey_vote(Session& session);
 
 // existing_cluster.cpp. If this machine already belongs to the pair that the answers describe, returns the cluster's name. Throws
-// Stop if the machine belongs to another cluster.
+// Stop if the machine belongs to another cluster. Sets `replaces_node` if the peer is blank.
 std::optional<std::string> find_existing_cluster(Session& session);
+// Connects to the peer. If the peer runs a cluster, makes the peer the first node and sets `replaces_node`.
+void find_surviving_peer(Session& session);
 
 // installation.cpp. Makes the changes, and tests the pair.
 void install(Session& session);

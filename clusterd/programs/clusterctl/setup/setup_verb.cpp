@@ -12,7 +12,7 @@
 namespace clusterd::tool::setup {
 namespace {
 
-int join_setup(Options const& options, std::string const& host, std::string code) {
+int join_setup(Options const& options, std::string const& host, int port, std::string code) {
     if (auto const error = check_host(host))
         throw Stop{exit_usage, "'" + host + "' is not an address. Copy the line that setup printed"};
     if (::geteuid() != 0) throw Stop{exit_refused, "join changes this machine, so it needs root. Run the command with sudo"};
@@ -22,7 +22,7 @@ int join_setup(Options const& options, std::string const& host, std::string code
     if (code.empty() && dialog.asks()) code = dialog.ask_secret("The code that setup printed");
     if (!is_join_code(code))
         throw Stop{exit_usage, "the code must be four groups of eight characters. Copy the whole line that setup printed"};
-    std::unique_ptr<Channel> const channel = connect_to_setup(host, code);
+    std::unique_ptr<Channel> const channel = connect_to_setup(host, port, code);
     HelperOutcome const outcome = serve_setup(*channel, [&](std::string const& progress) { dialog.say(progress); });
     int const failure = interrupted ? exit_interrupted : exit_failed;
     if (outcome.end == HelperOutcome::End::never_contacted)
@@ -105,6 +105,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
         .type_name("PROFILE");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for each other machine");
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");
+    verb.add_flag("--keep-key", answers->keep_key, "If setup replaces a reinstalled node: do not rotate the key");
     verb.add_flag("--dry-run", answers->dry_run, "Test the machines and print the plan and the configuration, but change nothing");
     verb.add_flag("--yes", answers->yes, "Ask no questions, and accept the proposed answers");
     verb.footer(
@@ -122,8 +123,40 @@ void add_setup_and_join(Syntax const& app, Options const& options, Chosen& chose
         app.add_subcommand("join", "Let a waiting 'clusterctl setup' on another machine set up this machine, without ssh");
     verb.add_option("ADDRESS", words->at(0), "The address of the machine on which setup is waiting").required();
     verb.add_option("CODE", words->at(1), "The one-time code that setup printed. Omit the code to type it at a prompt");
+    auto const port = std::make_shared<int>(link_port);
+    verb.add_option("--port", *port, "The TCP port on which setup is waiting").type_name("PORT").range(1, UINT16_MAX);
+    verb.callback([&options, &chosen, words, port] {
+        chosen = [&options, words, port] { return join_setup(options, words->at(0), *port, words->at(1)); };
+    });
+}
+
+void add_replace_node(Syntax const& app, Options const& options, Chosen& chosen) {
+    auto const answers = std::make_shared<Answers>();
+    auto const node = std::make_shared<std::string>();
+    auto const verb = app.add_subcommand("replace-node", "Bring a blank machine into the pair in place of a lost node");
+    verb.add_option("NODE", *node, "The lost node. The new machine needs its host name and addresses, and the clusterd package")
+        .required();
+    verb.add_option("--host", answers->peer, "The new machine, as HOST or USER@HOST for ssh (default: the node's first link)")
+        .type_name("HOST");
+    verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for the new machine");
+    verb.add_flag("--keep-key", answers->keep_key,
+                  "Do not rotate the key. This is safe only if the old machine can never start again");
+    verb.add_flag("--dry-run", answers->dry_run, "Print the plan and the missing packages, but change nothing");
+    verb.add_flag("--yes", answers->yes, "Ask no questions");
+    verb.callback([&options, &chosen, answers, node] {
+        chosen = [&options, answers, node] { return run_replace_node(options, *node, *answers); };
+    });
+}
+
+void add_witness_connect(Syntax const& witness, Options const& options, Chosen& chosen) {
+    auto const answers = std::make_shared<Answers>();
+    auto const verb =
+        witness.add_subcommand("connect", "On a node: start a witness on another machine, add a pair, and fetch its credentials");
+    verb.add_option("HOST", answers->witness, "The witness's machine, as HOST or USER@HOST for ssh").required();
+    verb.add_option("PAIR", answers->name, "The pair's name, usually the cluster's name").required();
+    verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for the witness's machine");
     verb.callback(
-        [&options, &chosen, words] { chosen = [&options, words] { return join_setup(options, words->at(0), words->at(1)); }; });
+        [&options, &chosen, answers] { chosen = [&options, answers] { return run_witness_connect(options, *answers); }; });
 }
 
 int run_helper() {

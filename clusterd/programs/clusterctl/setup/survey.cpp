@@ -163,6 +163,9 @@ void connect_to_peer(Session& session) {
     session.step = "connect to " + session.answers.peer;
     session.nodes[1] = connect_to(session.answers.peer, session.connect_options, session.dialog);
     inspect_nodes(session, {});
+}
+
+void require_unused_peer(Session& session) {
     session.step = "compare the machines";
     if (auto const unused = check_peer_is_unused(session.facts); !unused) throw Stop{exit_refused, unused.error()};
     value_or_stop(compare_machines(session.facts, session.plan.warnings));

@@ -4,6 +4,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
+#include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/console/api/json.hpp"
 
@@ -155,7 +156,8 @@ int add_witness_pair(Options const& options, WitnessRequest const& request) {
     if (!folder.empty()) save_credentials(result, folder);
     std::string text = fmt::format(
         "The pair {0} {1}. Its credentials are in the directory {2}.\n\n"
-        "1. Copy the files witness-header and witness.crt to /etc/clusterd/ on both nodes (scp -p), and delete them here.\n"
+        "To fetch them, run 'clusterctl witness connect HOST {0}' on a node. If you distribute them yourself:\n"
+        "1. Install witness-header (mode 0600) and witness.crt in /etc/clusterd/ on one node, and delete them here.\n"
         "2. Put this element into cluster.xml:\n"
         "     <quorum url=\"{3}\" header-file=\"/etc/clusterd/witness-header\" ca-file=\"/etc/clusterd/witness.crt\"/>\n",
         pair, flag_member(result, "created") ? "was added" : "exists already", folder, text_member(result, "url"));
@@ -245,6 +247,7 @@ void add_witness(Syntax const& app, Options const& options, Chosen& chosen) {
     add.add_option("--output", request->output, "The directory for the credentials (default: witness-PAIR; with --json, none)")
         .type_name("PATH");
 
+    setup::add_witness_connect(witness, options, chosen);
     command("list", list_witness_pairs, "List the pairs, and show whether the witness is running");
 
     Syntax const remove = command("remove", remove_witness_pair, "Delete a pair's credentials and data");

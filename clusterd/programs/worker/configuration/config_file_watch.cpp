@@ -3,14 +3,17 @@
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
+#include "clusterd/programs/worker/configuration/revision_keeper.hpp"
 #include "clusterd/wire/config_hash.hpp"
 #include "config/parse.hpp"
+#include "config/secrets/redact.hpp"
 #include "config/text/standard_text.hpp"
 
 #include <fmt/format.h>
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include <algorithm>
 
 namespace clusterd {
@@ -29,6 +32,10 @@ void examine_config_text(std::string const& path, std::string const& bytes, Conf
         // The message is left out: it may quote a secret, and read-only users can see the status.
         file.error = fmt::format("{0} has an error in line {1}. 'clusterctl check {0}' describes the error", path, problem.line);
     }
+}
+
+bool config_file_holds(ConfigFileState const& file, Hash const& hash) {
+    return std::ranges::find(file.hashes, hash) != file.hashes.end();
 }
 
 }  // namespace
@@ -53,9 +60,21 @@ std::optional<ConfigFileState> read_config_file_state(std::string const& path, s
     return file;
 }
 
+Result<Done> update_config_file(std::string const& path, ConfigFileState const& known, std::string const& xml) {
+    struct stat info{};
+    if (::lstat(path.c_str(), &info) != 0 || !S_ISREG(info.st_mode) || (info.st_mode & S_IWUSR) == 0)
+        return Error{path + " is not a writable file"};
+    mode_t const permitted = Redactor().configuration(xml) == xml ? 0777 : 0700;
+    // The last look comes after the slow part, just before the rename.
+    auto const finish = [&](int fd) {
+        return ::fchown(fd, info.st_uid, info.st_gid) == 0 && ::fsync(fd) == 0 && !read_config_file_state(path, known) ? 0 : -1;
+    };
+    return os::replace_file(path, xml, {.mode = info.st_mode & permitted, .temporary_suffix = ".clusterd-new", .sync = finish});
+}
+
 void warn_of_config_file(std::string const& path, ConfigFileState const& file, Hash const& active, Status& status) {
     std::string const restore = "clusterctl show config > " + path;
-    bool const is_active = std::ranges::find(file.hashes, active) != file.hashes.end();
+    bool const is_active = config_file_holds(file, active);
     if (!is_active && !file.error.empty()) {
         status.warn(Cause::config_file_invalid,
                     "The configuration file is ignored, and the active configuration stays in effect: " + file.error + ".",
@@ -63,11 +82,13 @@ void warn_of_config_file(std::string const& path, ConfigFileState const& file, H
         return;
     }
     if (!is_active && file.modified_wall_ms < status.origin.wall_ms) {
-        // This is normal after `apply` on the other node, so it is no warning. Applying this file would undo that change.
+        // Applying this file would undo a later change.
         status.typed_warnings.push_back(
             {Cause::config_file_outdated,
-             fmt::format("{} is older than the active configuration (revision {}).", path, status.origin.revision),
-             "To update the file: " + restore});
+             fmt::format("{} is older than the active configuration (revision {}). clusterd does not update a file that was "
+                         "edited, is read-only or is a symbolic link.",
+                         path, status.origin.revision),
+             "To overwrite the file: " + restore});
         return;
     }
     if (!is_active) {
@@ -82,22 +103,43 @@ void warn_of_config_file(std::string const& path, ConfigFileState const& file, H
     if (!file.error.empty()) status.warn(Cause::config_advice, file.error);
 }
 
-ConfigFileWatch::ConfigFileWatch(Loop& loop, std::string path) : loop_(loop), path_(std::move(path)), thread_("config-file", loop) {
+ConfigFileWatch::ConfigFileWatch(Loop& loop, Node const& node, RevisionKeeper const& history, std::string path)
+    : loop_(loop), node_(node), history_(history), path_(std::move(path)), thread_("config-file", loop) {
     timer_ = loop_.at(loop_.now().mono, [this] { check(); });
 }
 
+// Only a text that the history has is overwritten, so nothing is lost. If somebody has put an old revision into the file since
+// the last change, that is an edit too.
+ConfigPtr ConfigFileWatch::due_update() const {
+    DecisionPtr const decision = node_.decision();
+    if (!state_ || !decision || !decision->config || history_.revisions() == nullptr) return nullptr;
+    if (config_file_holds(*state_, decision->config->hash)) return nullptr;
+    if (!state_->was_active && state_->version[2] / 1'000'000 >= decision->origin.wall_ms) return nullptr;
+    for (ConfigRevision const& revision : history_.revisions()->all())
+        if (auto const hash = hash_from_hex(revision.hash); hash && config_file_holds(*state_, *hash)) return decision->config;
+    return nullptr;
+}
+
 void ConfigFileWatch::check() {
-    thread_.run([this, back = thread_.back(), path = path_, known = state_] {
+    ConfigPtr const update = loop_.now().mono >= next_attempt_ ? due_update() : nullptr;
+    thread_.run([this, back = thread_.back(), path = path_, known = state_, update] {
         as_any_thread();
-        back->post([this, changed = read_config_file_state(path, known)] {
-            if (changed) state_ = changed;
+        bool const failed = update && !update_config_file(path, *known, update->xml);
+        back->post([this, update, failed, changed = read_config_file_state(path, known)] {
+            if (failed) next_attempt_ = loop_.now().mono + std::chrono::minutes(1);
+            if (changed) {
+                state_ = changed;
+                next_attempt_ = long_ago;
+            }
+            state_->was_active |= config_file_holds(*state_, (update ? update : node_.config())->hash);
             timer_ = loop_.at(loop_.now().mono + config_file_interval, [this] { check(); });
         });
     });
 }
 
 void ConfigFileWatch::warn(Hash const& active, Status& status) const {
-    if (state_) warn_of_config_file(path_, *state_, active, status);
+    bool const update_is_near = next_attempt_ == long_ago && due_update() != nullptr;
+    if (state_ && !update_is_near) warn_of_config_file(path_, *state_, active, status);
 }
 
 }  // namespace clusterd

@@ -146,7 +146,7 @@ std::string KeyChange::waits_for(Instant other_key_heard) const {
     if (peer_ || now - silent_since_ < short_while) return {};
     bool const old_key = ring_.stage == KeyStage::changed && other_key_heard != long_ago && now - other_key_heard < short_while;
     if (old_key)
-        return peer_name_ + " uses the old key and rejects the new key, perhaps because that node's key file was restored from a backup. Copy " + path_ + " from this node to the same path on " + peer_name_ + " (scp -p), then restart clusterd on that node";
+        return peer_name_ + " uses the old key and rejects the new key, perhaps because that node's key file was restored from a backup. If this node has quorum, stop clusterd on " + peer_name_ + ", move " + path_ + " and the contents of the state directory elsewhere on that node, and run 'clusterctl replace-node " + peer_name_ + "' here";
     return peer_name_ + " is unreachable. The rotation continues automatically when " + peer_name_ + " is back";
 }
 
