@@ -138,12 +138,14 @@ def replace_with_witness(world):
 
 
 def replace_with_etcd(world):
-    """The first day's command on the survivor."""
+    """The first day's command on the survivor. Because of `failback`, beta is paused until it is ready."""
     command = [*QUICK, *start_etcd(world), "--name", "replaced", "--no-test"]
     world.setup(command)
+    apply_change(world, "</cluster>",
+                 '<group name="spare" preferred="beta" failback="immediate"><dummy name="idle"/></group></cluster>')
     lose(world, "beta")
     with unnoticed(world):
-        world.setup(command)
+        expect("Keep beta paused" in world.setup(command), "a pause", "none")
     takes_over(world)
     world.start_again()
     world["gamma"].systemctl("stop", "member0", "member1", "member2")

@@ -16,7 +16,7 @@ Config configuration_with_credentials() {
       <node name="alpha"> <link address="10.0.0.11"/> </node> <node name="beta"> <link address="10.0.0.12"/> </node>
       <quorum url="https://10.0.0.9/shop" header-file="/etc/header" ca-file="/etc/ssl/ca" certificate-file="/etc/crt"
               certificate-key-file="/etc/crt-key"/>
-      <alert webhook-file="/etc/hook"/>
+      <!-- <alert webhook-file="/etc/unused"/> --> <alert webhook-file="/etc/hook"></alert>
       <group name="db" preferred="beta" failback="immediate"> <postgres name="pg" cluster="15/main" password-file="/etc/pg"/> </group>
       <group name="app">
         <filesystem name="data" device="/dev/sdb" mount="/srv/a" type="ext4" protection="permit"/>

@@ -46,8 +46,9 @@ Response read_file_to_copy(std::string const& path) {
 }
 
 Response run_for_the_user(std::vector<std::string> const& arguments) {
-    std::vector<std::string> command = clusterctl_command(arguments);
+    std::vector<std::string> command = clusterctl_command({});
     std::erase(command, "--json");
+    command.insert(command.end(), arguments.begin(), arguments.end());
     ProgramResult const result = run_program(std::move(command), std::chrono::minutes(9));
     return {.text = result.out + result.err + (result.code < 0 ? result.failure : ""), .numbers = {result.code}};
 }

@@ -9,6 +9,7 @@
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key_news.hpp"
+#include "clusterd/wire/readiness.hpp"
 #include "config/secrets/redact.hpp"
 
 #include <fmt/format.h>
@@ -86,12 +87,19 @@ public:
         begin("check the new node", "Checking whether " + new_.name + " could take over");
         // Replicas and the first checks of a node need a moment.
         Instant const deadline = boot_now() + std::chrono::seconds(plan_.missing_packages.empty() ? 15 : 0);
-        while (boot_now() < deadline && !succeeded(run({"check-standby"}))) std::this_thread::sleep_for(std::chrono::seconds(1));
-        ready_ = show({"check-standby"}) && plan_.missing_packages.empty() && pushed_ == plan_.has_files &&
-                 restored_ == plan_.has_mirror;
-        if (!paused_ || !ready_) return;
-        require({"resume", new_.name});
-        paused_ = false;
+        bool able = could_take_over();
+        while (!able && boot_now() < deadline) {
+            std::this_thread::sleep_for(std::chrono::seconds(1));
+            able = could_take_over();
+        }
+        bool const has_all = plan_.missing_packages.empty() && pushed_ == plan_.has_files && restored_ == plan_.has_mirror;
+        if (paused_ && able && has_all) {
+            require({"resume", new_.name});
+            paused_ = false;
+            ready_ = true;
+        } else {
+            ready_ = show({"check-standby"}) && has_all;
+        }
     }
 
     std::string remaining_steps() const {
@@ -146,6 +154,13 @@ private:
         Response const command = run(std::move(arguments));
         for (std::string_view const line : split_lines(command.text)) session_.dialog.print(fmt::format("  {}\n", line));
         return succeeded(command);
+    }
+
+    // A pause counts as one problem of the node.
+    bool could_take_over() {
+        Response const command = run({"--json", "check-standby"});
+        auto const both = parse_readinesses(command.text);
+        return succeeded(command) || (paused_ && both && both->peer && both->peer->lacks.size() == 1);
     }
 
     void copy(std::string const& path) {

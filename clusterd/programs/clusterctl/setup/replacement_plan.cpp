@@ -83,7 +83,7 @@ void require_lost_peer(Session& session, RunningCluster& cluster) {
         cluster.status = read_node_status(*session.nodes[0]);
         auto const allowed = check_survivor(cluster.status, cluster.spec);
         if (allowed) return;
-        if (peer_sends_heartbeats(cluster.status) || boot_now() > deadline) throw Stop{exit_refused, allowed.error()};
+        if (cluster.status.permit == PermitSource::joined || boot_now() > deadline) throw Stop{exit_refused, allowed.error()};
         std::this_thread::sleep_for(std::chrono::milliseconds(200));
     }
 }
