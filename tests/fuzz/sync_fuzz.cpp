@@ -1,10 +1,13 @@
 // libFuzzer: bytes from the peer as a sync message (reports and decisions within). What is taken must encode and decode to itself.
 #include "clusterd/wire/sync.hpp"
+#include "clusterd/wire/duty_message.hpp"
 
 #include <cstdlib>
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
     using namespace clusterd;
+    if (auto const message = read_duty_message({reinterpret_cast<char const*>(data), size}))
+        if (!read_duty_message(duty_message(message->header, message->body))) std::abort();
     auto decoded = decode_sync({reinterpret_cast<char const*>(data), size});
     if (!decoded) return 0;
     if (decoded->decision) {

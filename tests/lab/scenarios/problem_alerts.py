@@ -1,0 +1,57 @@
+"""Problems in status reach a mailbox when they begin and when they end."""
+import email
+import email.policy
+import pathlib
+import subprocess
+
+import config
+from runner import scenario
+from tools import dies_with_us, environment, run as run_here, wait_for
+
+HOST = f"{config.SERVICE_NET}.{config.CLIENT_HOST}"
+SERVER = '''"""A mail server that requires STARTTLS and a login. Arguments: ADDRESS FOLDER"""
+import logging, signal, ssl, sys
+from aiosmtpd import controller, handlers
+logging.disable(logging.WARNING)
+tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+tls.load_cert_chain(sys.argv[2] + "/mail.pem", sys.argv[2] + "/mail.key")
+controller.Controller(handlers.Mailbox(sys.argv[2] + "/mailbox"), hostname=sys.argv[1], port=2587, server_hostname="mail",
+                      ready_timeout=60, tls_context=tls, require_starttls=True, auth_required=True,
+                      auth_callback=lambda _, user, password: (user, password) == (b"lab", b"a secret")).start()
+signal.pause()
+'''
+# The command starts the alerts' host before the lab counts the open files.
+ALERT = ('  <alert command="/bin/true" severity="info"/>\n'
+         f'  <alert mail="ops@example.com, duty@example.com" smtp="smtp://{HOST}:2587" user="lab"'
+         ' password-file="/run/lab/mail-password" ca-file="/run/lab/mail.pem"/>\n')
+
+
+def mails(base, *lines):
+    """The received mails whose bodies have all of these lines."""
+    every = [email.message_from_bytes(path.read_bytes(), policy=email.policy.default) for path in base.glob("mailbox/new/*")]
+    return [mail for mail in every if set(lines) <= set(mail.get_content().splitlines())]
+
+
+@scenario(fresh=True, extra=ALERT, **config.PATIENT)
+def problems_by_mail(run):
+    """`alert test` names a mail server that is down and passes once it is up. A cut link is mailed, and so is its repair."""
+    base = pathlib.Path(run.lab.base)
+    run_here(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=mail", "-addext",
+              f"subjectAltName=IP:{HOST}", "-keyout", f"{base}/mail.key", "-out", f"{base}/mail.pem"])
+    for node in (run.alpha, run.beta):
+        pathlib.Path(node.directory, "mail.pem").write_bytes((base / "mail.pem").read_bytes())
+        pathlib.Path(node.directory, "mail-password").write_text("a secret\n")
+        pathlib.Path(node.directory, "mail-password").chmod(0o600)
+    run.start_both()
+    failed = run.alpha.ctl("alert", "test")
+    run.expect(failed.returncode == 1 and failed.stdout.count("FAILED: Failed to connect") == 2, failed.stdout + failed.stderr)
+    run.lab.reap_later(subprocess.Popen(run.client.command(["/usr/bin/python3", "-Bc", SERVER, HOST, str(base)]),
+                                        stdin=subprocess.DEVNULL, preexec_fn=dies_with_us, env=environment()))
+    wait_for("a passed test", lambda: run.beta.ctl("alert", "test", check=True), limit=60, every=0.5)
+    run.expect(all(mails(base, "kind: alert-test", f"node: {name}") for name in ("alpha", "beta")), "a test mail is missing")
+
+    run.lab.cut(links=(1,))
+    begun = wait_for("the problem's mail", lambda: mails(base, "kind: problem", "code: link-down"), limit=60, every=0.2)[0]
+    run.expect(begun["Subject"].startswith("[lab] warning: ") and "duty@" in begun["X-RcptTo"], str(begun))
+    run.lab.heal()
+    wait_for("the mail about its end", lambda: mails(base, "kind: problem-ended", "code: link-down"), limit=60, every=0.2)
