@@ -10,7 +10,7 @@ import subprocess
 import config
 from tools import LabError, alive, boot_ms, children, end_process, environment, identity, namespace, processes_in, remove_cgroup, run, signal_process, wait_for
 
-OURS = ("clusterd", "clusterd-worker", "clusterd-disk", "cluster-agent")
+OURS = ("clusterd", "clusterd-worker", "clusterd-disk", "cluster-agent", "cluster-job")
 # For Node.start(under=...): runs the clean-up when clusterd has ended, as the systemd unit's ExecStopPost= does.
 WITH_CLEAN_UP = ("sh", "-c", '"$@"; exec "$@" --clean-up', "unit")
 DAEMONS = [*OURS, "clusterctl"]

@@ -143,6 +143,8 @@ def read_process(pid):
     except OSError:
         return None  # gone, or a zombie
     name = os.path.basename(program).removesuffix(" (deleted)")
+    if name == "cluster-agent" and arguments[1:2] == ["job"]:
+        name = "cluster-job"  # Unlike agent hosts, these come and go.
     return Process(pid, name, parent, arguments or [name])
 
 

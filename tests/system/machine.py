@@ -189,8 +189,10 @@ class Machine:
         return int(self.unit("MainPID")["MainPID"])
 
     def pids(self, *names):
-        """By the container's own numbers, of programs by name."""
-        return sorted(int(each) for name in names for each in self.run(["pidof", name], check=False).stdout.split())
+        """By the container's own numbers, of programs by name. The worker's jobs come and go, so they are left out."""
+        def finder(name):
+            return ["pgrep", "-f", r"^[^ ]*cluster-agent [^ ]+$"] if name == "cluster-agent" else ["pidof", name]
+        return sorted(int(each) for name in names for each in self.run(finder(name), check=False).stdout.split())
 
     def cgroup_of(self, pid):
         lines = self.run(["cat", f"/proc/{pid}/cgroup"]).stdout.splitlines()
