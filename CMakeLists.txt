@@ -99,6 +99,7 @@ if(NOT CLUSTERD_CORE_ONLY)
 
   # Programs.
   room(agenthost clusterd/programs/agent resources agents diagnosis)
+  target_link_libraries(agenthost PUBLIC hosts store)
   room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
   target_link_libraries(worker PUBLIC connections)
   target_link_libraries(agenthost PUBLIC files)

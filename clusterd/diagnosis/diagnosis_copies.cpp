@@ -1,8 +1,11 @@
 // Diagnoses replicated resources.
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 
 #include <fmt/format.h>
+
+#include <algorithm>
 
 namespace clusterd::diagnosing {
 namespace {
@@ -35,7 +38,7 @@ public:
         if (asks) return true;
         auto const refusal = text_.refusal();
         if (refusal) add(Cause::no_current_copy, resource_ + " has no copy that may be promoted", refusal->cause, refusal->next);
-        return refusal.has_value();
+        return refusal || (!primary && text_.is_wanted() && report_obstacles());
     }
 
 private:
@@ -47,6 +50,24 @@ private:
         finding.group = replication_.group;
         finding.resource = resource_;
         return finding;
+    }
+
+    // The owner's obstacle is usually reported already, as that of a blocked resource.
+    bool report_obstacles() {
+        auto const& groups = found_.status.groups;
+        GroupStatus const& group = *std::ranges::find(groups, replication_.group, &GroupStatus::name);
+        auto const waits = [this](ResourceStatus const& each) { return each.name == resource_ && each.report.blocked; };
+        if (std::ranges::any_of(group.resources, waits)) return false;
+        bool any = false;
+        for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+            std::string const obstacle = obstacle_of(replication_.copies[at(node)].state);
+            if (obstacle.empty()) continue;
+            std::string const summary = fmt::format("the server of {} cannot start on {}", resource_, name(node));
+            add(Cause::resource_waiting, summary, fmt::format("{} is waiting on {}: {}", resource_, name(node), obstacle), "").node =
+                name(node);
+            any = true;
+        }
+        return any;
     }
 
     bool blocks_commits(NodeIndex replica) const {
@@ -130,14 +151,28 @@ private:
     std::string advice_for(NodeIndex node) const {
         CopyState const& state = replication_.copies[at(node)].state;
         if (state.role == CopyRole::unknown && found_.status.role != Role::joined)
-            return fmt::format("Bring {} back. The replica then catches up automatically.", name(node));
+            return fmt::format("Bring {} back, so that its replica can catch up.", name(node));
         if (state.role == CopyRole::stopped)
             return fmt::format("If the replica does not start automatically, see 'clusterctl why {}' and the server's log on {}.",
                                resource_, name(node));
-        return "The replica catches up automatically. If the replica makes no progress: clusterctl why " + resource_;
+        if (state.streaming || state.role != CopyRole::replica || replication_.by_agent)
+            return "Wait for the replica. If it makes no progress: clusterctl why " + resource_;
+        if (state.needs_rebuild) return "clusterd tries to rebuild the copy, unless the group is in maintenance.";
+        return fmt::format("The replica is not receiving the log. If that lasts, check that {} can reach the primary's port.{}",
+                           name(node), link_advice());
+    }
+
+    std::string link_advice() const {
+        if (!found_.has(Cause::link_down)) return {};
+        return " A link is down, and replication uses only the link that the attribute 'link' selects (by default the first).";
     }
 
     void report_not_current(NodeIndex node) {
+        if (std::string const cause = hindrance_of(replication_.copies[at(node)].state); !cause.empty())
+            return add_about_replica(Cause::replica_not_current, node, fmt::format("the replica of {} cannot catch up", resource_),
+                                     fmt::format("Group {} cannot fail over, because the replica of {} on {} cannot catch up: {}.",
+                                                 replication_.group, resource_, name(node), cause),
+                                     "Fix that cause. clusterd keeps trying." + link_advice());
         add_about_replica(Cause::replica_not_current, node, fmt::format("the replica of {} is not current", resource_),
                           fmt::format("Group {} cannot fail over until the replica of {} on {} is current. Its state: {}.",
                                       replication_.group, resource_, name(node), text_.condition_of(node)),

@@ -1,5 +1,6 @@
 #include "clusterd/diagnosis/replication_json.hpp"
 
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -34,6 +35,8 @@ boost::json::object copy_status_json(std::string const& node, CopyStatus const& 
                             {"progress", copy.state.message},
                             {"port", copy.state.port == 0 ? value() : value(copy.state.port)}};
     for (auto const& [name, member] : copy_state_flags) out[name] = copy.state.*member;
+    for (char const* const key : {copy_obstacle_key, copy_hindrance_key})
+        out[key] = json_fields::text_or_null(copy_property(copy.state.attributes, key));
     return out;
 }
 
@@ -58,6 +61,8 @@ CopyStatus read_copy_status(json_fields::Fields const& in) {
     copy.state.message = in.text_or_null("progress");
     if (in.has("port")) copy.state.port = static_cast<std::uint16_t>(in.count("port"));
     for (auto const& [name, member] : copy_state_flags) copy.state.*member = in.has(name) && in.flag(name);
+    for (char const* const key : {copy_obstacle_key, copy_hindrance_key})
+        if (in.has(key)) copy.state.attributes[key] = in.text(key);
     copy.current = in.flag("current");
     copy.kept = in.flag("kept");
     copy.undecided = in.has("undecided") && in.flag("undecided");

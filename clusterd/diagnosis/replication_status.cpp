@@ -1,3 +1,4 @@
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 
 #include <fmt/format.h>
@@ -69,6 +70,7 @@ std::string ReplicationText::activity_of(NodeIndex node) const {
     if (state.role != CopyRole::replica) return state.cannot_start ? "cannot start" : std::string(spell(state.role));
     if (copy(node).kept || !primary_of(replication_)) return "read-only";
     if (replication_.by_agent) return "running";
+    if (!hindrance_of(state).empty()) return "not replicating";
     if (state.needs_rebuild) return "waiting to be rebuilt";
     if (copy(node).lag_bytes >= 0) return lag_text(copy(node).lag_bytes, counts_transactions(status_, resource_)) + " behind";
     return state.streaming ? "receiving the log" : "connecting to the primary";
@@ -89,7 +91,7 @@ std::string ReplicationText::condition_of(NodeIndex node) const {
         standing = primary_of(replication_) ? fmt::format("current, {}", spell(mode_for_clients(status_, resource_))) : "current";
     else if (shown.outdated_since_ms != 0)
         standing = "outdated since " + time_(shown.outdated_since_ms);
-    else if (!replication_.last_primary && reports(node))
+    else if (!replication_.last_primary && reports(node) && !is_blocked(node))
         standing = shown.state.has_data ? "has data" : "empty";
     std::string const details = shown.state.message.empty() ? "" : " (" + shown.state.message + ")";
     return fmt::format("{}, {}{}", standing, activity_of(node), details);
@@ -142,6 +144,7 @@ std::optional<PromotionRefusal> ReplicationText::refusal_at_first_start() const 
     // Only a running server can say that the files of a new installation contain no data.
     auto const has_data = [this](NodeIndex node) {
         CopyState const& state = copy(node).state;
+        if (!obstacle_of(state).empty()) return false;  // A missing directory only may have data.
         return state.has_data && (state.role == CopyRole::replica || state.cannot_start || state.needs_rebuild);
     };
     if (has_data(self) && has_data(other(self)))
@@ -160,6 +163,7 @@ std::optional<PromotionRefusal> ReplicationText::refusal() const {
     NodeIndex const self = status_.self;
     NodeIndex const peer = other(self);
     if (!is_wanted() || primary_of(replication_) || !reports(self) || copy(self).current) return std::nullopt;
+    if (is_blocked(self) && (is_blocked(peer) || !reports(peer))) return std::nullopt;  // No choice of a copy would help.
     if (!replication_.last_primary) return refusal_at_first_start();
     if (NodeIndex const chosen = *replication_.last_primary; copy(chosen).chosen && reports(chosen))
         return PromotionRefusal{fmt::format("The copy of {} on {} is promoted when its server has started. Its state: {}.",
@@ -177,7 +181,19 @@ std::optional<PromotionRefusal> ReplicationText::refusal() const {
             fmt::format("{} is gone, and the copy of {} on {} is not current. {}", name(peer), resource_, name(self),
                         loss_on(self)),
             fmt::format("Bring {} back. To continue without that node's data: {}", name(peer), accept_command(self))};
-    NodeIndex best = *replication_.last_primary;
+    return refusal_without_current_copy(*replication_.last_primary);
+}
+
+bool ReplicationText::is_blocked(NodeIndex node) const {
+    return !obstacle_of(copy(node).state).empty();
+}
+
+PromotionRefusal ReplicationText::refusal_without_current_copy(NodeIndex last_primary) const {
+    NodeIndex best = last_primary;
+    if (is_blocked(best))
+        return {fmt::format("The last primary of {} was on {}, and cannot start: {}. {}", resource_, name(best),
+                            obstacle_of(copy(best).state), loss_on(other(best))),
+                fmt::format("Fix that cause. Only if the data on {} is lost: {}", name(best), accept_command(other(best)))};
     if (!copy(best).state.has_data && copy(other(best)).state.has_data) best = other(best);
     return PromotionRefusal{
         fmt::format("Neither copy of {} is known to have every acknowledged write. {} {}", resource_, loss_on(best),

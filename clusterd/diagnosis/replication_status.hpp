@@ -35,12 +35,14 @@ public:
     std::optional<PromotionRefusal> refusal() const;
     // The commands that choose each of the copies.
     std::string choice_between(NodeIndex first) const;
+    bool is_wanted() const;
 
 private:
     CopyStatus const& copy(NodeIndex node) const { return replication_.copies[at(node)]; }
     std::string const& name(NodeIndex node) const { return status_.nodes[at(node)].name; }
     bool reports(NodeIndex node) const { return copy(node).state.role != CopyRole::unknown; }
-    bool is_wanted() const;
+    bool is_blocked(NodeIndex node) const;
+    PromotionRefusal refusal_without_current_copy(NodeIndex last_primary) const;
     std::string activity_of(NodeIndex node) const;
     std::string accept_command(NodeIndex node) const;
     std::optional<PromotionRefusal> refusal_at_first_start() const;

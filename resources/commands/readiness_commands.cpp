@@ -26,7 +26,7 @@ void check_unit_can_start(SystemdManager& manager, std::string const& unit, Read
     if (!state)
         return check.fail(fmt::format("the state of unit {} cannot be read: {}", unit, state.error()), "systemctl status " + unit);
     if (state->load == "not-found")
-        return check.fail(fmt::format("unit {} isn't installed", unit), "install the unit's package as on the other node");
+        return check.fail(fmt::format("unit {} isn't installed", unit), "install the unit's package, or correct the name");
     if (state->load == "masked") return check.fail(fmt::format("unit {} is masked", unit), "systemctl unmask " + unit);
     if (state->load != "loaded")
         return check.fail(fmt::format("unit {} can't be loaded ({})", unit, state->load), "systemctl status " + unit);

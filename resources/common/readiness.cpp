@@ -42,6 +42,7 @@ public:
         for (auto const& check : r_.health) attributes(descriptor_of(check), check.attributes, "check " + check.type + ": ");
         check_readiness_of_type(check_);
         if (descriptor_of(r_).runs_program) inspect_ports(r_, request_, found_);
+        inspect_space(r_, request_, found_);
         for (auto const& name : request_.users) add_user_setting(name, found_);
         for (auto const& name : request_.groups) add_group_setting(name, found_);
         return std::move(found_);
@@ -83,7 +84,7 @@ private:
         if (comes_with_it(program)) return;
         if (std::string const path = find_program(program); !path.empty()) return script(path, *words, where);
         bool const there = access(program.c_str(), F_OK) == 0;
-        lack(fmt::format("{}{} {}", where, program, there ? "isn't executable" : "does not exist"), there ? "chmod +x " + program : "install the program as on the other node");
+        lack(fmt::format("{}{} {}", where, program, there ? "isn't executable" : "does not exist"), there ? "chmod +x " + program : "install the program, or correct the name");
     }
 
     // A script needs its interpreter, and an interpreter needs its script.

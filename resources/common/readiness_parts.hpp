@@ -11,6 +11,7 @@ using InspectionPart = void(ResourceSpec const& resource, InspectionRequest cons
 InspectionPart inspect_filesystem;    // readiness_filesystem.cpp
 InspectionPart inspect_ocf_agent;     // readiness_ocf.cpp
 InspectionPart inspect_ports;         // readiness_ports.cpp
+InspectionPart inspect_space;         // readiness_space.cpp
 InspectionPart inspect_samba;         // readiness_samba.cpp
 InspectionPart inspect_ganesha;       // readiness_nfs.cpp
 InspectionPart inspect_kernel_nfs;    // readiness_nfs.cpp

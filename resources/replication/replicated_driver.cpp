@@ -1,5 +1,6 @@
 #include "resources/replication/replicated_driver.hpp"
 
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/replacement.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
@@ -8,6 +9,7 @@
 #include "resources/replication/comparison_run.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/server_process.hpp"
+#include "resources/replication/trouble_watch.hpp"
 
 #include <atomic>
 #include <utility>
@@ -32,6 +34,13 @@ Instant engine_deadline(Instant deadline) {
 
 std::string foreign_server_text(ForeignServer const& server) {
     return "a server that clusterd did not start (process " + std::to_string(server.pid) + ")";
+}
+
+std::string first_lack_of_server(ResourceSpec resource) {
+    resource.health.clear();
+    std::vector<Lack> const lacks = lacks_of(resource, {});
+    if (lacks.empty()) return {};
+    return lacks.front().what + (lacks.front().todo.empty() ? "" : "; " + lacks.front().todo);
 }
 
 class ReplicatedDriver final : public Driver {
@@ -102,6 +111,11 @@ public:
         return kill_server();
     }
 
+    std::string obstacle(Instant /*deadline*/) override {
+        std::lock_guard const lock(engine_mutex_);
+        return obstacle_of(state_);
+    }
+
     Result<Done> copy_call(ActionKind kind, Instant deadline) override {
         std::lock_guard const lock(engine_mutex_);
         if (auto const known = adopt_server(); !known) return known.failure();
@@ -111,6 +125,8 @@ public:
         if (!done && kind == ActionKind::stop_copy) kill_server();
         if (kind == ActionKind::wait_off) release_failure_ = done ? "" : done.error();
         start_failure_ = kind == ActionKind::start_copy && !done ? done.error() : "";
+        if (!start_failure_.empty()) trouble_.start_refused();
+        if (kind == ActionKind::follow || kind == ActionKind::rejoin) trouble_.join_ended(done ? "" : done.error());
         auto const looked = look(true);
         return done ? looked : done;
     }
@@ -258,6 +274,12 @@ private:
             state.message = rival + ", and its writes are not replicated";
     }
 
+    void forget_refused_start(CopyState& state) {
+        if (state.message == start_failure_) state.message.clear();
+        start_failure_.clear();
+        state.cannot_start = cannot_start_ = false;
+    }
+
     DriverOutcome kill_server() {
         engine_->abandon();
         DriverOutcome const killed = end_processes(context_.guard, name_, [](std::string const& what) { return what; });
@@ -312,6 +334,7 @@ private:
         found->commits_blocked = !release_failure_.empty() && !found->acknowledged;
         if (found->commits_blocked) found->message = release_failure_;
         replacement_.complete(orders().replace, *found);
+        if (trouble_.complete(sampled, *found) && !found->foreign_server) forget_refused_start(*found);
         advance_comparison(*found);
         if (always_report || comparison_) quick_until_ = sampled + std::chrono::seconds(1);
         bool const news = std::exchange(state_, *found) != *found;
@@ -375,6 +398,7 @@ private:
     std::string start_failure_;
     std::string release_failure_;  // Why the commits could not be told to stop waiting for the replica.
     Replacement replacement_;
+    TroubleWatch trouble_{[this] { return first_lack_of_server(resource_); }};
     std::optional<ComparisonRun> comparison_;
     Instant silent_since_ = forever;
     Instant quick_until_ = long_ago;

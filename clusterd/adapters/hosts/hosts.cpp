@@ -1,12 +1,12 @@
 // Which resource lives in which agent host, and what their answers mean to the core. See hosts.hpp.
 #include "clusterd/adapters/hosts/hosts.hpp"
 
+#include "clusterd/adapters/hosts/resource_context.hpp"
 #include "clusterd/core/model/change.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
 #include "config/resource_types/address_lists.hpp"
 #include "config/attributes.hpp"
-#include "config/text/interfaces.hpp"
 #include "config/resource_types/reservation_key.hpp"
 #include "config/types.hpp"
 #include "config/text/values.hpp"
@@ -106,6 +106,7 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
     ReservationKey reservation_key = 0;
     std::string node, peer;
     std::map<std::string, std::string> ready_addresses;  // addresses_for_ready()
+    std::set<std::string> provided;                      // commands_with_provided_files()
     host::PeerMacs peer_macs;
 
     static bool reserves(ResourceSpec const& r) {
@@ -136,12 +137,8 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
             if (!gate) r.attributes["gate"] = "no";
         }
         if (auto const it = ready_addresses.find(r.name); it != ready_addresses.end()) r.attributes["group-addresses"] = it->second;
-        for (char const* const name : {"address", "group-addresses"})
-            if (auto const it = r.attributes.find(name); it != r.attributes.end() && it->second.find('=') != std::string::npos)
-                r.attributes[name] = addresses_on(it->second, node);
-        if (r.attributes.contains("interface")) r.attributes["interface"] = interface_on(r.attributes.at("interface"), node);
-        for (HealthSpec& check : r.health)
-            if (auto const it = check.attributes.find("interface"); it != check.attributes.end()) it->second = interface_on(it->second, node);
+        if (provided.contains(r.name)) r.attributes["files-provided"] = "yes";
+        choose_values_of_node(r, node);
         for (HealthSpec& check : r.health)  // the message has no field for it (clusterd/programs/agent/checks.cpp)
             if (descriptor_of(check).agent_reads_start_period) check.attributes["start-period"] = format_duration(check.start_period);
         return {std::move(r)};
@@ -404,9 +401,11 @@ struct Hosts::Impl : std::enable_shared_from_this<Hosts::Impl> {
         node = spec.nodes[at(self)].name;
         peer = spec.nodes[at(other(self))].name;
         auto const addresses_before = std::exchange(ready_addresses, addresses_for_ready(spec));
+        auto const provided_before = std::exchange(provided, commands_with_provided_files(spec));
         bool const other_links = before && before->nodes != spec.nodes;
         auto const other_addresses = [&](std::string const& name) {
             if (other_links && resources.contains(name) && loses_its_link(*resources.at(name).spec, *before, spec)) return true;
+            if (provided_before.contains(name) != provided.contains(name)) return true;
             auto const was = addresses_before.find(name);
             auto const is = ready_addresses.find(name);
             if (was == addresses_before.end() || is == ready_addresses.end()) return was != addresses_before.end() || is != ready_addresses.end();

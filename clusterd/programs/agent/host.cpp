@@ -5,6 +5,7 @@
 #include "clusterd/programs/agent/alert.hpp"
 #include "clusterd/programs/agent/hook.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/commands/installation.hpp"
 
 #include <fmt/format.h>
 
@@ -25,18 +26,21 @@ host::State state_of(DriverOutcome const& o) {
     return {o.state, on_single_line(o.message), o.restart_here, o.obstacle};
 }
 
-DriverOutcome probe_with_obstacle(Driver& driver, Instant deadline) {
-    DriverOutcome outcome = driver.probe(deadline);
+DriverOutcome with_obstacle(DriverOutcome outcome, Driver& driver, ResourceSpec const& resource, Instant deadline) {
     outcome.obstacle = driver.obstacle(deadline);
+    bool const stopped = outcome.state == ResourceState::offline || outcome.state == ResourceState::failed;
+    if (stopped && outcome.obstacle.empty()) outcome.obstacle = missing_installation(resource, deadline);
     return outcome;
 }
 
-// The obstacle may also appear during the start, and is then the cause of its failure.
-DriverOutcome start_unless_blocked(Driver& driver, Instant deadline) {
-    if (std::string obstacle = driver.obstacle(deadline); !obstacle.empty()) return {ResourceState::offline, obstacle, false, obstacle};
-    DriverOutcome outcome = driver.start(deadline);
-    if (outcome.state != ResourceState::online) outcome.obstacle = driver.obstacle(deadline);
-    return outcome;
+// The obstacle may also appear during the start, and is then the cause of its failure. Clients wait for a start, so the
+// installation is examined beforehand only if there is a reason to doubt it.
+DriverOutcome start_unless_blocked(Driver& driver, ResourceSpec const& resource, bool doubted, Instant deadline) {
+    std::string obstacle = driver.obstacle(deadline);
+    if (obstacle.empty() && doubted) obstacle = missing_installation(resource, deadline);
+    if (!obstacle.empty()) return {ResourceState::offline, obstacle, false, obstacle};
+    DriverOutcome const outcome = driver.start(deadline);
+    return outcome.state == ResourceState::online ? outcome : with_obstacle(outcome, driver, resource, deadline);
 }
 
 }  // namespace
@@ -278,16 +282,18 @@ void AgentHost::begin_next(std::string const& name, Resource& r) {
     r.waiting.pop_front();
     host::Action const action = r.running->action;
     Instant const deadline = r.running->deadline = boot_now() + action.timeout;  // its time begins when it is its turn
-    pool_->post([=, this, spec = r.spec, generation = r.generation, driver = r.driver]() mutable {
+    if (r.known && r.known->state == ResourceState::online) r.doubted = false;
+    else if (r.known && (r.known->state == ResourceState::failed || !r.known->obstacle.empty())) r.doubted = true;
+    pool_->post([=, this, spec = r.spec, doubted = r.doubted, generation = r.generation, driver = r.driver]() mutable {
         DriverOutcome outcome;
         try {
             if (!driver) driver = makers_.driver(*spec, context(spec->name, generation));
             switch (action.kind) {
                 case ActionKind::probe:
-                    outcome = probe_with_obstacle(*driver, deadline);
+                    outcome = with_obstacle(driver->probe(deadline), *driver, *spec, deadline);
                     break;
                 case ActionKind::start:
-                    outcome = start_unless_blocked(*driver, deadline);
+                    outcome = start_unless_blocked(*driver, *spec, doubted, deadline);
                     break;
                 case ActionKind::stop:
                     outcome = driver->stop(deadline);

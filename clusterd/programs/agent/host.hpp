@@ -61,6 +61,7 @@ private:
         std::optional<host::State> known;  // as last told
         std::unique_ptr<host::State> overtook;  // what changed before the action under way was told to be done
         bool checked = false;
+        bool doubted = false;  // It has failed or had an obstacle since it last ran well.
     };
     struct Check {
         std::string resource;

@@ -3,6 +3,7 @@
 #include "clusterd/programs/agent/clients/clients_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
+#include "clusterd/programs/agent/starts/start_jobs.hpp"
 
 namespace clusterd {
 
@@ -11,6 +12,8 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"files", run_files_job});
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"mirror", run_mirror_job});
+    all.push_back({"preflight", run_preflight_job});
+    all.push_back({"self-check", run_self_check_job});
     return all;
 }
 

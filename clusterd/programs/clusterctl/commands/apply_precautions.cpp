@@ -2,64 +2,118 @@
 
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/diagnosis/status.hpp"
-#include "clusterd/platform/os/run_child.hpp"
-#include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
-#include "config/text/interfaces.hpp"
+#include "clusterd/wire/api.hpp"
 
 #include <fmt/format.h>
 
-#include <net/if.h>
+#include <sys/stat.h>
 #include <unistd.h>
-#include <cerrno>
+#include <algorithm>
+#include <cstdio>
 
 namespace clusterd::tool {
 namespace {
 
-// Each unit costs a process, and a generated configuration can have hundreds.
-constexpr int most_resources_checked = 50;
+constexpr std::size_t most_preflight_names = 8;
 
-bool unit_is_unknown(std::string const& unit) {
-    auto const shown = os::run_child({.argv = {"systemctl", "show", "--property=LoadState", "--value", "--", unit}},
-                                     {.timeout = std::chrono::seconds(2)});
-    return shown && shown->success() && shown->output == "not-found\n";
+std::set<std::string> resources_with_new_needs(ConfigChange const& change, Spec const& active, Spec const& proposed) {
+    std::set<std::string> names = change.added;
+    names.insert(change.replaced.begin(), change.replaced.end());
+    ResourcesByName const before = resources_by_name(active, change.adjusted);
+    for (auto const& [name, found] : resources_by_name(proposed, change.adjusted)) {
+        ResourceSpec const& old = *before.at(name).resource;
+        bool const same_checks =
+            std::ranges::equal(old.health, found.resource->health, {}, &HealthSpec::attributes, &HealthSpec::attributes);
+        if (!same_checks || old.possible != found.resource->possible) names.emplace(name);
+    }
+    return names;
 }
 
-// For example "interface eth0". Empty if everything exists.
-std::string missing_name(ResourceSpec const& resource, std::string const& node) {
-    auto const attribute = [&](char const* name) {
-        auto const found = resource.attributes.find(name);
-        return found == resource.attributes.end() ? std::string() : found->second;
-    };
-    if (auto const name = interface_on(attribute("interface"), node); !name.empty() && if_nametoindex(name.c_str()) == 0)
-        return "interface " + name;
-    if (auto const unit = attribute("unit"); !unit.empty() && unit_is_unknown(unit)) return "unit " + unit;
-    // A dependency may create the device, as one that activates a volume group does.
-    auto const device = attribute("device");
-    if (resource.depends == Dependency{} && device.starts_with('/') && access(device.c_str(), F_OK) != 0 && errno == ENOENT)
-        return "device " + device;
-    return {};
+std::vector<RunningResource> running_among(Status const& status, std::set<std::string> const& names) {
+    std::vector<RunningResource> running;
+    for (GroupStatus const& group : status.groups)
+        for (ResourceStatus const& resource : group.resources) {
+            if (!group.owner || !names.contains(resource.name)) continue;
+            if (resource.report.state == ResourceState::online) running.push_back({resource.name, status.nodes[at(*group.owner)].name});
+            if (resource.on_standby && resource.on_standby->state == ResourceState::online)
+                running.push_back({resource.name, status.nodes[at(other(*group.owner))].name});
+        }
+    return running;
+}
+
+// The daemon would record a refused request as an event.
+bool may_ask_for_preflight(Options const& options) {
+    struct stat socket{};
+    return stat(options.socket.c_str(), &socket) == 0 && (geteuid() == 0 || socket.st_uid == geteuid());
+}
+
+Result<Preflight> request_preflight(Options const& options, PreflightRequest request, std::set<std::string> const& affected) {
+    if (!may_ask_for_preflight(options)) return Error{"only root on a node may ask that"};
+    Daemon daemon(options.socket);
+    auto const status = parse_status(daemon.request("GET", "/v1/status", "", answer_within()).body);
+    if (!status) return status.failure();
+    request.running = running_among(*status, affected);
+    if (request.running.empty()) request.active.clear();
+    std::string const body = start_check_json(request);
+    if (body.size() > largest_preflight_request) return Error{"the configurations are larger than 1 MiB"};
+    Reply const reply = try_duty(daemon, "preflight/both", body);
+    if (reply.status == 404) return Error{"the running clusterd is too old for that question"};
+    if (!reply.ok()) return Error{error_of(reply.body)};
+    return parse_start_check<Preflight>(reply.body);
+}
+
+void excuse_copied_secrets(PreflightOfNode& node, PreflightOfNode const& peer) {
+    std::erase_if(node.absent_secrets, [&peer](std::string const& path) {
+        return !peer.error.empty() || std::ranges::count(peer.absent_secrets, path) != 0;
+    });
+    for (std::string const& path : node.absent_secrets)
+        std::erase_if(node.problems, [&path](StartProblem const& each) { return each.what.find(path + " ") != std::string::npos; });
 }
 
 }  // namespace
 
-void warn_about_missing_names(Options const& options, Spec const& active, Spec const& proposed) {
-    ConfigChange const change = compare(active, proposed);
-    if (options.socket.starts_with("https://") || (change.added.empty() && change.replaced.empty())) return;
-    auto const status = parse_status(Daemon(options.socket).request("GET", "/v1/status", "", answer_within()).body);
-    if (!status) return;
-    std::string const& node = proposed.nodes[at(status->self)].name;
-    std::fflush(stdout);
-    int checked = 0;
-    for (GroupSpec const& group : proposed.groups) {
-        for (ResourceSpec const& resource : group.resources) {
-            bool const is_new = change.added.contains(resource.name) || change.replaced.contains(resource.name);
-            if (!is_new || !resource.possible[at(status->self)] || ++checked > most_resources_checked) continue;
-            if (std::string const missing = missing_name(resource, node); !missing.empty())
-                fmt::print(stderr, "warning: {} cannot start on {}, because {} does not exist on that node. Check the name.\n",
-                           resource.name, node, printable(missing));
-        }
+Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed) {
+    ConfigChange const change = compare(active.spec, proposed.spec);
+    std::set<std::string> names = resources_with_new_needs(change, active.spec, proposed.spec);
+    if (names.empty() || !change.fixed.empty()) return {};
+    PreflightRequest request{.proposed = proposed.xml, .resources = {names.begin(), names.end()}, .active = active.xml};
+    names.insert(change.dropped.begin(), change.dropped.end());
+    auto const answer = request_preflight(options, std::move(request), names);
+    Preflight preflight;
+    for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
+        if (answer)
+            excuse_copied_secrets(preflight.nodes.emplace_back(answer->nodes.at(at(node))), answer->nodes.at(at(other(node))));
+        else
+            preflight.nodes.push_back({.node = name_of(active.spec, node), .error = answer.error()});
     }
+    return preflight;
+}
+
+bool show_preflight(Options const& options, Preflight const& preflight) {
+    bool any = false;
+    for (PreflightOfNode const& node : preflight.nodes) {
+        if (!options.json && node.error.empty() && node.problems.empty() && !node.checked.empty())
+            fmt::print("{} has what it needs to start {}.\n", node.node,
+                       node.checked.size() > most_preflight_names ? fmt::format("{} resources", node.checked.size())
+                                                                  : listed(node.checked));
+        std::fflush(stdout);
+        for (std::string const& path : node.absent_secrets)
+            fmt::print(stderr, "note: {} will get {} from the other node.\n", node.node, printable(path));
+        if (!node.error.empty())
+            fmt::print(stderr, "note: it is not known whether {} could start the new resources: {}.\n", node.node, printable(node.error));
+        for (auto const& [resource, what, todo] : node.problems)
+            fmt::print(stderr, "warning: {} is not ready to start {}: {}.\n", node.node, resource,
+                       printable(todo.empty() ? what : fmt::format("{} ({})", what, todo)));
+        any = any || !node.problems.empty();
+    }
+    return any;
+}
+
+std::string with_preflight(std::string object, Preflight const& preflight) {
+    object.insert(object.rfind('}'), ",\"preflight\":" + start_check_json(preflight));
+    return object;
 }
 
 }  // namespace clusterd::tool

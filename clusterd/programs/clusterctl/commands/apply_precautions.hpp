@@ -1,13 +1,24 @@
-// Warnings before `apply` about names that do not exist on this node. They are usually typing errors, and would take a service
-// down.
+// Before a configuration is applied, asks both nodes whether its new and changed resources could start.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/wire/start_checks.hpp"
 
 namespace clusterd::tool {
 
-// Checks the interfaces, devices and systemd units of the resources that `proposed` adds or replaces. Prints on stderr.
-void warn_about_missing_names(Options const& options, Spec const& active, Spec const& proposed);
+struct ConfigVersion {
+    std::string const& xml;
+    Spec const& spec;
+};
+
+// A node that cannot be asked has an `error`. There are no nodes if the change starts nothing.
+Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, ConfigVersion const& proposed);
+
+// Problems go to standard error. Returns true if there is one.
+bool show_preflight(Options const& options, Preflight const& preflight);
+
+// Adds the member "preflight" to a JSON object that has other members.
+std::string with_preflight(std::string object, Preflight const& preflight);
 
 }  // namespace clusterd::tool

@@ -51,9 +51,9 @@ Counts what_counts(Options const& options) {
 }
 
 // Only where stdin is a terminal: the caller has looked.
-bool agreed() {
+bool agreed(bool risky) {
     std::fflush(stdout);
-    std::fputs("Apply it? [y/N] ", stderr);  // stdout may be a file
+    std::fputs(risky ? "Apply it anyway? [y/N] " : "Apply it? [y/N] ", stderr);  // stdout may be a file
     std::string line;
     return std::getline(std::cin, line) && (line == "y" || line == "Y" || line == "yes");
 }
@@ -116,8 +116,8 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (!options.json) std::printf("Changes that %s makes to cluster %s:\n\n%s", shown_as.c_str(), counts.spec.cluster.c_str(), change_text(counts, file, stdout_paint()).c_str());
     if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
-    warn_about_missing_names(options, counts.spec, file.spec);
-    if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed()) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
+    bool const risky = show_preflight(options, ask_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec}));
+    if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed(risky)) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
     if (disk) disk->prepare(file.xml.size());
     Command command;
     command.verb = Verb::apply;
@@ -199,9 +199,11 @@ int plan_apply(Options const& options, std::string const& path) {
         if (redacted.spec) static_cast<Configuration&>(file) = {std::move(*redacted.spec), std::move(redacted.telling)};
         std::fputs("clusterctl: warning: secrets are hidden from read-only users, so a changed secret is not shown\n", stderr);
     }
-    std::printf("%s\n", options.json ? change_json(counts, file).c_str()
+    Preflight const preflight = ask_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec});
+    std::printf("%s\n", options.json ? with_preflight(change_json(counts, file), preflight).c_str()
                                      : fmt::format("Changes that {} would make to cluster {}:\n\n{}", path, counts.spec.cluster, change_text(counts, file, stdout_paint())).c_str());
     warn_about_own_addresses(options, file.spec);
+    if (!options.json) show_preflight(options, preflight);
     return compare(counts.spec, file.spec).fixed.empty() ? exit_done : exit_refused;
 }
 

@@ -4,6 +4,7 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
+#include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
@@ -71,13 +72,15 @@ void print_edit(editing::Edit const& edit) {
     std::fflush(stdout);
 }
 
-int show_dry_run(Options const& options, Configuration const& active, CheckedFile const& file) {
+int show_dry_run(Options const& options, std::string const& original, Configuration const& active, CheckedFile const& file) {
+    Preflight const preflight = ask_both_nodes(options, {original, active.spec}, {file.xml, file.spec});
     if (options.json) {
-        std::string const changes = change_json(active, file);
+        std::string const changes = with_preflight(change_json(active, file), preflight);
         std::printf("{\"xml\":%s,%s\n", json_text(file.xml).c_str(), changes.substr(1).c_str());
     } else {
         std::printf("Changes that this command would make to cluster %s:\n\n%s", active.spec.cluster.c_str(),
                     change_text(active, file, stdout_paint()).c_str());
+        show_preflight(options, preflight);
     }
     return exit_done;
 }
@@ -102,7 +105,7 @@ int edit_configuration(Options const& options, EditRequest const& request, EditF
     if (!options.json) print_edit(*edit);
     for (std::string const& note : edit->notes) std::fprintf(stderr, "clusterctl: note: %s\n", printable(note).c_str());
     CheckedFile file = checked_text(edit->xml, "the new configuration");
-    if (request.dry_run) return show_dry_run(options, {std::move(*active.spec), std::move(active.telling)}, file);
+    if (request.dry_run) return show_dry_run(options, original, {std::move(*active.spec), std::move(active.telling)}, file);
     return apply_edit(options, original, std::move(file), request.choices);
 }
 

@@ -4,13 +4,33 @@
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/text/plan_text.hpp"
 #include "clusterd/wire/api.hpp"
+#include "clusterd/wire/readiness.hpp"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
 namespace clusterd::tool {
 namespace {
+
+// The forecast assumes that every start succeeds. Adds a remark for each reason to doubt that, and returns the groups in doubt.
+std::set<std::string> add_doubts(Forecast& forecast, Readinesses const& both) {
+    std::set<std::string> groups;
+    for (auto const& node : {both.own, both.peer}) {
+        if (!node) continue;
+        for (Readiness::Item const& item : node->lacks) {
+            auto const step = std::ranges::find_if(forecast.steps, [&item, name = node->node](ForecastStep const& s) {
+                return s.kind == ForecastStep::Kind::start && s.node == name && s.resource == item.resource;
+            });
+            if (step == forecast.steps.end()) continue;
+            groups.insert(step->group);
+            std::string const what = item.lack.what.substr(0, item.lack.what.find_last_not_of('.') + 1);
+            forecast.remarks.push_back(fmt::format("{} is not ready to start {}: {}", node->node, item.resource, what));
+        }
+    }
+    return groups;
+}
 
 int plan(Options const& options, Command const& command, std::string const& question) {
     Daemon daemon(options.socket);
@@ -19,11 +39,14 @@ int plan(Options const& options, Command const& command, std::string const& ques
     if (reply.status == 503) throw Stop{exit_timed_out, error_of(reply.body)};
     if (!reply.ok()) throw failure_of(reply);
     std::string const& json = reply.body;
-    auto const answer = parse_plan(json);
+    auto answer = parse_plan(json);
     if (!answer) throw Stop{exit_failed, answer.error() + ". Check that clusterctl and clusterd have the same version"};
     if (!answer->typical.refused.empty())
         throw Stop{.code = exit_refused, .message = "the command would be refused, or the command's result cannot be predicted: " + answer->typical.refused, .result = json};
-    std::fputs((options.json ? json + "\n" : plan_text(*answer, question, stdout_paint())).c_str(), stdout);
+    auto const readiness = parse_readinesses(daemon.request("GET", "/v1/readiness", "", answer_within()).body);
+    auto const doubted = readiness ? add_doubts(answer->typical, *readiness) : std::set<std::string>();
+    if (readiness && answer->used_up) add_doubts(*answer->used_up, *readiness);
+    std::fputs((options.json ? plan_json(*answer) + "\n" : plan_text(*answer, question, stdout_paint(), doubted)).c_str(), stdout);
     return exit_done;
 }
 

@@ -17,12 +17,13 @@ std::string how_long(PlanAnswer const& a, std::size_t i, ForecastGroup const& g)
     return text;
 }
 
-Table::Row group_row(PlanAnswer const& a, std::size_t i) {
+Table::Row group_row(PlanAnswer const& a, std::size_t i, std::set<std::string> const& doubted) {
     ForecastGroup const& g = a.typical.groups[i];
     std::string const where = g.from == g.to ? "on " + g.to : g.from + " -> " + g.to;
     if (!g.interrupted) return {{g.name, Tone::strong}, {where}, {g.was_online ? "keeps running" : "unchanged", g.was_online ? Tone::good : Tone::plain}};
     if (g.was_online && !g.is_online) return {{g.name, Tone::strong}, {where}, {"WOULD NOT BE ONLINE", Tone::bad}};
     if (!g.is_online) return {{g.name, Tone::strong}, {where}, {"still not online", Tone::warn}};
+    if (doubted.contains(g.name)) return {{g.name, Tone::strong}, {where}, {"MAY FAIL TO START", Tone::bad}};
     return {{g.name, Tone::strong}, {where}, {how_long(a, i, g), Tone::warn}};
 }
 
@@ -47,10 +48,10 @@ std::string steps_text(Forecast const& f, bool timed, Paint const& paint) {
 
 }  // namespace
 
-std::string plan_text(PlanAnswer const& a, std::string const& question, Paint const& paint) {
+std::string plan_text(PlanAnswer const& a, std::string const& question, Paint const& paint, std::set<std::string> const& doubted) {
     std::string out = paint(Tone::strong, fmt::format("If {} now:", question)) + "\n\n";
     Table groups({24, 24, 0});
-    for (std::size_t i = 0; i < a.typical.groups.size(); ++i) groups.add(group_row(a, i));
+    for (std::size_t i = 0; i < a.typical.groups.size(); ++i) groups.add(group_row(a, i, doubted));
     Paint wide = paint;  // in a pipe nothing is cut
     if (!paint.terminal) wide.width = 1000;
     out += groups.text(wide) + "\n" + steps_text(a.typical, a.measured > 0, wide);
@@ -62,6 +63,8 @@ std::string plan_text(PlanAnswer const& a, std::string const& question, Paint co
     if (a.used_up) {
         out += "\n" + paint(Tone::strong, "If the resource had already reached its restart limit:") + "\n\n";
         out += a.used_up->refused.empty() ? steps_text(*a.used_up, a.measured > 0, wide) : wrapped(a.used_up->refused, paint.width, 0) + "\n";
+        for (auto const& r : a.used_up->remarks)
+            if (std::ranges::count(a.typical.remarks, r) == 0) line("Note: " + r + ".");
     }
     return out;
 }

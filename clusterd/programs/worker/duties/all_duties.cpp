@@ -4,6 +4,7 @@
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
+#include "clusterd/programs/worker/starts/start_duties.hpp"
 
 namespace clusterd {
 
@@ -13,6 +14,9 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"files", make_files_duty});
     all.push_back({"clients", clients::make_clients_duty});
     all.push_back({"mirror", make_mirror_duty});
+    all.push_back({"starts", make_failed_starts_duty});
+    all.push_back({"preflight", make_preflight_duty});
+    all.push_back({"self-check", make_self_check_duty});
     return all;
 }
 

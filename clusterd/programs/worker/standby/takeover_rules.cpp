@@ -1,8 +1,6 @@
 // See takeover_rules.hpp.
 #include "clusterd/programs/worker/standby/takeover_rules.hpp"
 
-#include "config/resource_types/address_lists.hpp"
-
 #include "clusterd/core/model/copy_orders.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -19,27 +17,6 @@
 
 namespace clusterd {
 namespace {
-
-bool runs_a_program(ResourceSpec const& resource) {
-    return descriptor_of(resource).runs_program;
-}
-
-bool depends_on_a_program(GroupSpec const& group, ResourceSpec const& resource) {
-    std::set<std::string> const below = with_dependencies(group, resource.name);
-    return std::any_of(group.resources.begin(), group.resources.end(), [&](ResourceSpec const& other) {
-        bool const is_volume = descriptor_of(other).provides_volume || (other.traits.mirrored && !descriptor_of(resource).mounts);
-        bool const provides = runs_a_program(other) || (is_volume && other.name != resource.name);
-        return provides && below.contains(other.name);
-    });
-}
-
-std::vector<std::string> all_mount_points(Spec const& spec) {
-    std::vector<std::string> points;
-    for (GroupSpec const& group : spec.groups)
-        for (ResourceSpec const& resource : group.resources)
-            if (descriptor_of(resource).mounts) points.push_back(resource.attributes.at("mount"));
-    return points;
-}
 
 bool is_account_setting(Setting const& setting) {
     return setting.kind == Setting::user || setting.kind == Setting::group;
@@ -123,7 +100,7 @@ Lack describe_old_copy(std::string const& copy, NodeIndex node, std::string cons
     if (record->second.kept == node)
         return {because("preserved and does not replicate"),
                 fmt::format("save what you need from the copy, then run: clusterctl copy discard {} --node {}", copy, node_name)};
-    return {because("not current"), "wait until the replica has caught up; see clusterctl status " + copy};
+    return {because("not current"), "for the replica's progress, or what prevents it, see clusterctl status " + copy};
 }
 
 void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group, Decision const& decision) {
@@ -157,33 +134,6 @@ void add_group_limits(Readiness& standby, NodeIndex node, GroupSpec const& group
 
 bool has_settings(ResourceSpec const& resource) {
     return descriptor_of(resource).has_settings || resource.attributes.contains("user");
-}
-
-InspectionRequests::InspectionRequests(Spec const& spec, GroupSpec const& group, std::optional<Readiness> const& peer)
-    : spec_(spec), group_(group), peer_(peer) {
-    for (ResourceSpec const& r : group.resources) {
-        if (descriptor_of(r).mounts) common_.elsewhere.push_back(r.attributes.at("mount"));
-        if (descriptor_of(r).registers_name) common_.dns_names.push_back(r.attributes.at("dns-name"));
-        if (!descriptor_of(r).traits.floating_address) continue;
-        if (auto const list = parse_address_list(r.attributes.at("address")))
-            for (ListedAddress const& listed : *list) common_.addresses.push_back(listed.text.substr(0, listed.text.find('/')));
-    }
-}
-
-InspectionRequest InspectionRequests::of(ResourceSpec const& resource, bool owned) const {
-    // A group may have hundreds of addresses, and none of them needs to know the others.
-    InspectionRequest request =
-        descriptor_of(resource).traits.floating_address ? InspectionRequest{.elsewhere = common_.elsewhere} : common_;
-    request.runs_here = owned;
-    if (owned) return request;
-    if (descriptor_of(resource).may_be_provided) request.provided = depends_on_a_program(group_, resource);
-    if (descriptor_of(resource).serves_any_mount)
-        request.elsewhere = all_mount_points(spec_);  // Its directory may be another group's.
-    if (!peer_) return request;
-    for (auto const& [name, setting] : peer_->settings)
-        if (name == resource.name && is_account_setting(setting))
-            (setting.kind == Setting::user ? request.users : request.groups).push_back(setting.name);
-    return request;
 }
 
 void add_differences(Readinesses& both, Spec const& spec, Decision const& decision) {

@@ -1,6 +1,7 @@
 // The part of `check-standby` that needs both nodes' reports or the decision. It makes no system calls.
 #pragma once
 
+#include "clusterd/adapters/hosts/resource_context.hpp"
 #include "clusterd/core/model/decision.hpp"
 #include "clusterd/wire/readiness.hpp"
 
@@ -8,19 +9,6 @@ namespace clusterd {
 
 // Whether the owner has to inspect this resource too, so that the nodes' settings can be compared.
 bool has_settings(ResourceSpec const& resource);
-
-// Builds the requests for the resources of one group. The arguments must outlive the object.
-class InspectionRequests {
-public:
-    InspectionRequests(Spec const& spec, GroupSpec const& group, std::optional<Readiness> const& peer);
-    InspectionRequest of(ResourceSpec const& resource, bool owned) const;
-
-private:
-    Spec const& spec_;
-    GroupSpec const& group_;
-    std::optional<Readiness> const& peer_;
-    InspectionRequest common_;
-};
 
 // Adds to each standby the settings in which it differs from the owner.
 void add_differences(Readinesses& both, Spec const& spec, Decision const& decision);

@@ -9,6 +9,7 @@ import { Choice, Form, Notice, ReasonField, useFirst } from "../../ui/parts";
 import { OperationView } from "../actions/OperationView";
 import { Diff } from "./Diff";
 import { download, type Draft, draft } from "./draft";
+import { PreflightView, usePreflight } from "./Preflight";
 
 const CHANGE_LABELS: Record<string, string> = { dropped: "removed", "in-place": "changed" };
 const ROLLBACK_TIMES = [
@@ -61,6 +62,7 @@ function ApplyForm({
   const [rollback, setRollback] = useState("60000");
   const { busy, error, submit } = useSubmission();
   const live = useIsLive();
+  const answers = usePreflight(edit.text);
   const apply = async () => {
     const action = { action: "apply", xml: edit.text, revision: edit.base.revision, confirm_ms: Number(rollback) } as const;
     const id = await startOperation(action, reason.trim());
@@ -69,12 +71,13 @@ function ApplyForm({
   };
   return (
     <Form onSubmit={() => submit(apply)}>
+      <PreflightView answers={answers} />
       <ReasonField value={reason} onChange={setReason} />
       <Choice label="Roll back unless confirmed within" value={rollback} options={[...ROLLBACK_TIMES]} onChange={setRollback} />
       <DialogButtons
         error={error}
-        label="Apply"
-        disabled={busy || !live || Boolean(plan?.not_possible.length)}
+        label={answers.data?.some(({ problems }) => problems.length > 0) ? "Apply anyway" : "Apply"}
+        disabled={busy || !live || !(answers.data ?? answers.error) || Boolean(plan?.not_possible.length)}
         onCancel={onClose}
       />
     </Form>

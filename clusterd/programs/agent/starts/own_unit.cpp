@@ -1,0 +1,87 @@
+// Checks that systemd would start clusterd at the next boot, and as the same node.
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/systemd_manager.hpp"
+#include "clusterd/programs/agent/starts/start_jobs.hpp"
+#include "config/node_name.hpp"
+#include "resources/common/inspection_tools.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/utsname.h>
+#include <filesystem>
+#include <sstream>
+
+namespace clusterd {
+namespace {
+
+constexpr char const* own_unit_name = "clusterd.service";
+constexpr char const* own_defaults_file = "/etc/default/clusterd";
+
+// The rest of each line that begins with `prefix`, without quotes. Comments are left out.
+std::vector<std::string> values_after(std::string_view prefix, std::string const& text) {
+    std::vector<std::string> values;
+    std::istringstream lines(text);
+    for (std::string line; std::getline(lines >> std::ws, line);) {
+        std::erase_if(line, [](char c) { return c == '"' || c == '\'' || c == '\r'; });
+        line.erase(line.find_last_not_of(" \t") + 1);
+        if (line.starts_with(prefix) && !line.starts_with('#')) values.push_back(line.substr(prefix.size()));
+    }
+    return values;
+}
+
+// An administrator's drop-in may choose the node in another way.
+bool unit_names_node_as_packaged() {
+    std::string const unit = run_for_inspection({"systemctl", "cat", own_unit_name}).output;
+    auto const commands = values_after("ExecStart=", unit);
+    auto const names = values_after("Environment=NODE=", unit);
+    return !commands.empty() && commands.back().find("${NODE}") != std::string::npos && !names.empty() && names.back() == "%l" &&
+           values_after("EnvironmentFile=", unit).size() == 1;
+}
+
+// If /etc/hostname is older than this start, then the machine gets its name from elsewhere or has that name already.
+std::vector<std::string> coming_host_names(std::string const& run_dir) {
+    namespace fs = std::filesystem;
+    std::vector<std::string> names;
+    if (std::error_code error; fs::last_write_time("/etc/hostname", error) > fs::last_write_time(run_dir + "/guard.pid", error))
+        names = values_after("", read_inspected_file("/etc/hostname").value_or(""));
+    if (utsname system{}; uname(&system) == 0) names.emplace_back(system.nodename);
+    for (std::string& name : names) name = name.substr(0, name.find('.'));
+    return names;
+}
+
+void check_own_node_name(SelfCheckRequest const& request, SelfCheckResult& result) {
+    Spec pair;
+    pair.nodes[0].name = request.node;
+    pair.nodes[1].name = request.peer;
+    auto const given = values_after("NODE=", read_inspected_file(own_defaults_file).value_or(""));
+    for (std::string const& name : given.empty() ? coming_host_names(request.run_dir) : std::vector{given.back()}) {
+        if (node_for_host_name(pair, name) == NodeIndex::a || !unit_names_node_as_packaged()) continue;
+        return result.needs.push_back(
+            {.what = fmt::format("{} is now '{}', which is not that node's name in the configuration",
+                                 given.empty() ? "the host name" : "NODE in /etc/default/clusterd", name),
+             .todo = fmt::format("Set NODE={} in {} on that machine.", request.node, own_defaults_file)});
+    }
+}
+
+}  // namespace
+
+void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result) {
+    if (read_inspected_file("/proc/self/cgroup").value_or("").find("/clusterd.service") == std::string::npos) return;
+    check_own_node_name(request, result);
+    auto const systemd = SystemdManager::connect(boot_now() + std::chrono::seconds(5));
+    if (!systemd) return;
+    auto const state = (*systemd)->state(own_unit_name);
+    if (!state) return;
+    auto const report = [&](char const* problem, char const* verb) {
+        result.needs.push_back({.what = fmt::format("the unit {} {}", own_unit_name, problem),
+                                .todo = fmt::format("Run on {}: systemctl {} clusterd", request.node, verb)});
+    };
+    if (state->load == "masked" || state->file.starts_with("masked"))
+        report("is masked", "unmask");
+    else if (state->load != "loaded")
+        report("cannot be loaded", "status");
+    else if (state->file == "disabled" || state->file == "enabled-runtime")
+        report("is not enabled, so it does not start at boot", "enable");
+}
+
+}  // namespace clusterd

@@ -1,0 +1,90 @@
+// Checks the files and addresses that clusterd reads only when it starts.
+#include "clusterd/adapters/store/verification.hpp"
+#include "clusterd/platform/net/netlink.hpp"
+#include "clusterd/platform/os/key_file.hpp"
+#include "clusterd/platform/os/secret_file.hpp"
+#include "clusterd/programs/agent/starts/start_jobs.hpp"
+#include "clusterd/wire/config_hash.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <algorithm>
+#include <set>
+#include <stdexcept>
+
+namespace clusterd {
+namespace {
+
+void check_own_key(SelfCheckRequest const& request, SelfCheckResult& result) {
+    auto const ring = load_keys(request.key_file);
+    if (ring && to_hex(hash_config(key_file_text(*ring))) == request.key_hash) return;
+    if (!ring && access(request.key_file.c_str(), F_OK) == 0) return result.needs.push_back({.what = ring.error()});
+    result.needs.push_back(
+        {.what = fmt::format("the key file {} {}", request.key_file, ring ? "does not hold the key that is in use" : "is missing"),
+         .todo = fmt::format("Restore the file from {} or from a backup, with mode 0600. Until then, do not restart or reload "
+                             "clusterd on {}.",
+                             request.peer, request.node)});
+}
+
+void check_own_state(SelfCheckRequest const& request, SelfCheckResult& result) {
+    std::string const& directory = request.state_dir;
+    struct stat status{};
+    if (stat(directory.c_str(), &status) == 0 && (status.st_mode & 022U) != 0)
+        result.needs.push_back({.what = "the state directory " + directory + " is writable by other users",
+                                .todo = fmt::format("Run on {}: chmod 700 {}", request.node, directory)});
+    if (auto const verified = store::verify_files(directory); !verified)
+        result.needs.push_back({.what = verified.error(),
+                                .todo = fmt::format("Do not restore a backup. If {0} is up and has no such warning, stop clusterd on "
+                                                    "{1}, rename {2}, and start clusterd. It then gets the state from {0}.",
+                                                    request.peer, request.node, directory)});
+}
+
+void check_own_paths(SelfCheckRequest const& request, SelfCheckResult& result) {
+    for (std::string const& path : request.paths) {
+        struct statx status{};
+        if (statx(AT_FDCWD, path.c_str(), AT_STATX_DONT_SYNC, 0, &status) != 0 && errno == ENOENT)
+            result.needs.push_back({.what = path + ", which the configuration names, does not exist",
+                                    .todo = "Restore that path, or correct the configuration."});
+    }
+    for (std::string const& path : std::set(request.secret_files.begin(), request.secret_files.end()))
+        if (auto const secret = read_secret_file(path); !secret) result.needs.push_back({.what = secret.error()});
+}
+
+void check_own_addresses(SelfCheckRequest const& request, SelfCheckResult& result) {
+    auto const present = net::list_addresses();
+    if (!present) return;
+    for (std::string const& text : request.addresses) {
+        auto const address = parse_address(text);
+        if (!address || text.starts_with("127.") || std::ranges::count(*present, *address, &net::AddressOnLink::address) != 0) continue;
+        result.needs.push_back({.what = "no interface has the link address " + text,
+                                .todo = "Restore the address. If it was changed on purpose, see 'clusterctl renumber --help'."});
+    }
+}
+
+bool package_manager_is_at_work() {
+    auto const locks = {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"};
+    return std::ranges::any_of(locks, [](char const* path) {
+        UniqueFd const file(open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+        struct flock lock{};
+        lock.l_type = F_WRLCK;
+        // The number is 0 for a holder in another container.
+        return file && fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK && lock.l_pid != 0;
+    });
+}
+
+}  // namespace
+
+void run_self_check_job(JobChannel& channel) {
+    auto const request = parse_start_check<SelfCheckRequest>(channel.receive());
+    if (!request) throw std::runtime_error(request.error());
+    SelfCheckResult result{.installing = package_manager_is_at_work()};
+    for (auto* const check : {check_own_key, check_own_state, check_own_paths, check_own_addresses, check_own_programs,
+                              check_own_unit, check_running_servers})
+        check(*request, result);
+    channel.send(start_check_json(result));
+}
+
+}  // namespace clusterd

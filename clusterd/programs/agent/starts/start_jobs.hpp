@@ -1,0 +1,19 @@
+// The jobs of the duties in programs/worker/starts. They change nothing on the machine.
+#pragma once
+
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
+#include "clusterd/wire/start_checks.hpp"
+
+namespace clusterd {
+
+// Reads a PreflightRequest and then the node's name, and sends a PreflightOfNode.
+void run_preflight_job(JobChannel& channel);
+// Reads a SelfCheckRequest, and sends a SelfCheckResult.
+void run_self_check_job(JobChannel& channel);
+
+// The parts of the self-check that have files of their own.
+void check_own_programs(SelfCheckRequest const& request, SelfCheckResult& result);
+void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result);
+void check_running_servers(SelfCheckRequest const& request, SelfCheckResult& result);
+
+}  // namespace clusterd

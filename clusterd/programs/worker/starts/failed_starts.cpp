@@ -1,0 +1,138 @@
+// Connects the StartLedger with the state directory and with status.
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/worker/starts/start_duties.hpp"
+#include "clusterd/programs/worker/starts/start_ledger.hpp"
+
+#include <fmt/format.h>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration start_review_pace = std::chrono::milliseconds(500);
+constexpr Duration ledger_retry_pace = std::chrono::seconds(10);
+constexpr std::size_t largest_start_ledger = 4U << 20U;
+
+// It is called before the loop runs.
+FailedStarts load_failed_starts(std::string const& path) {
+    auto const text = os::read_file(path, largest_start_ledger);
+    if (!text) return {};
+    auto const stored = parse_start_check<FailedStarts>(*text);
+    return stored ? *stored : FailedStarts{};
+}
+
+class FailedStartsDuty final : public Duty {
+public:
+    FailedStartsDuty(DutyContext context, DutyPost& post)
+        : context_(std::move(context)),
+          post_(post),
+          path_(context_.options.state_dir + "/failed-starts.json"),
+          ledger_(load_failed_starts(path_)) {}
+
+    void follow() override {
+        if (std::exchange(config_, context_.node.config()) != context_.node.config()) ledger_.configure(config_->spec, context_.self);
+        update();
+    }
+    void see(Event const& event) override {
+        if (!std::holds_alternative<event::ResourceChanged>(event) && !std::holds_alternative<event::HealthResult>(event)) return;
+        ledger_.see(context_.loop.now().mono, event);
+        review_later();
+    }
+    void before(Effect const& effect) override {
+        if (std::holds_alternative<effect::SendHeartbeat>(effect) || std::holds_alternative<effect::Permit>(effect)) return;
+        ledger_.before(context_.loop.now().mono, context_.node.spec(), effect);
+        if (!ledger_.take_change()) return;
+        unsaved_ = true;
+        update_ = context_.loop.at(context_.loop.now().mono, [this] { update(); });
+    }
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb != "passed") return Duty::answer(request, reply);
+        auto const passed = parse_start_check<PassedStart>(request.body);
+        if (!passed) return reply(passed.failure());
+        ledger_.forget(passed->resource);
+        update();
+        reply(std::string("{}"));
+    }
+
+private:
+    void review_later() {
+        if (!ledger_.has_news() || std::exchange(review_is_due_, true)) return;
+        review_ = context_.loop.at(context_.loop.now().mono + start_review_pace, [this] {
+            review_is_due_ = false;
+            ledger_.review(context_.loop.now().mono, context_.node.spec());
+            update();
+            review_later();
+        });
+    }
+
+    void update() {
+        if (ledger_.take_change()) unsaved_ = true;
+        save();
+        std::set<std::string> names;
+        for (FailedStart const& start : ledger_.failed().starts) names.insert(start.resource);
+        if (names.empty()) return post_.report({});
+        ResourcesByName const known = resources_by_name(context_.node.spec(), names);
+        std::vector<DutyFinding> findings;
+        for (FailedStart const& start : ledger_.failed().starts)
+            if (auto const found = known.find(start.resource); found != known.end() && !is_wanted_here(found->second))
+                findings.push_back(finding_of(start, found->second));
+        post_.report(std::move(findings));
+    }
+
+    // Status then shows the resource's present state.
+    bool is_wanted_here(Found const& found) const {
+        DecisionPtr const decision = context_.node.decision();
+        if (!decision || !decision->groups.contains(found.group->name)) return false;
+        GroupDecision const& group = decision->groups.at(found.group->name);
+        return group.owner == context_.self && group.wanted_online && !group.held_offline.contains(found.resource->name);
+    }
+
+    DutyFinding finding_of(FailedStart const& start, Found const& found) const {
+        std::string const& node = name_of(context_.node.spec(), context_.self);
+        bool const has_trial = found.resource->type == "service" || found.resource->type == "process";
+        return {.cause = Cause::start_failed,
+                .message = fmt::format("The last start of {} on {} failed: {}.", start.resource, node, start.cause),
+                .next = fmt::format("Fix the cause on {0}. Then test the start with {1}'clusterctl move {2} --to {0}'.", node,
+                                    has_trial ? "'clusterctl check-standby --trial' or " : "", found.group->name),
+                .group = found.group->name,
+                .resource = start.resource,
+                .hinders = context_.self};
+    }
+
+    void save() {
+        if (writer_ || !std::exchange(unsaved_, false)) return;
+        writer_ = std::make_unique<IoThread>("failed-starts", context_.loop, Duration{0});
+        writer_->run([this, back = writer_->back(), path = path_, text = start_check_json(ledger_.failed())] {
+            back->post([this, written = static_cast<bool>(os::replace_file(path, text))] { saved(written); });
+        });
+    }
+
+    // A full disk may be the very reason for the failed start.
+    void saved(bool written) {
+        writer_.reset();
+        if (written) return save();
+        unsaved_ = true;
+        retry_ = context_.loop.at(context_.loop.now().mono + ledger_retry_pace, [this] { save(); });
+    }
+
+    DutyContext context_;
+    DutyPost& post_;
+    std::string path_;
+    StartLedger ledger_;
+    ConfigPtr config_;
+    bool unsaved_ = false;
+    bool review_is_due_ = false;
+    Loop::HandlePtr review_, update_, retry_;
+    std::unique_ptr<IoThread> writer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_failed_starts_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<FailedStartsDuty>(context, post);
+}
+
+}  // namespace clusterd
