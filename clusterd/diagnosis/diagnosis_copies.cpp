@@ -63,8 +63,8 @@ private:
             std::string const obstacle = obstacle_of(replication_.copies[at(node)].state);
             if (obstacle.empty()) continue;
             std::string const summary = fmt::format("the server of {} cannot start on {}", resource_, name(node));
-            add(Cause::resource_waiting, summary, fmt::format("{} is waiting on {}: {}", resource_, name(node), obstacle), "").node =
-                name(node);
+            add(Cause::resource_waiting, summary, fmt::format("{} is waiting on {}: {}", resource_, name(node), obstacle), "")
+                .node = name(node);
             any = true;
         }
         return any;

@@ -1,5 +1,5 @@
-#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
+#include "clusterd/core/model/copy_trouble.hpp"
 
 #include <fmt/format.h>
 

@@ -27,7 +27,8 @@ bool is_absent_path(std::string const& path) {
 
 std::string uninstalled_program(std::string const& program) {
     if (!find_program(program).empty()) return {};
-    if (program.starts_with('/') && !is_absent_path(program)) return fmt::format("{0} is not executable; run: chmod +x {0}", program);
+    if (program.starts_with('/') && !is_absent_path(program))
+        return fmt::format("{0} is not executable; run: chmod +x {0}", program);
     return program + " is not installed; install the program, or correct its name";
 }
 

@@ -231,6 +231,7 @@ await step("a service is added with the form, applied and confirmed", async () =
 
   await press(page, "Review changes");
   await see(dialog, "No running resource is interrupted");
+  await see(dialog, "beta has what it needs to start status-page");
   await see(dialog.getByRole("group", { name: "Differences" }), /^\+\s+<process name="status-page".*depends="mail-ip"/);
   await inspect(page, "review");
   await press(dialog, "Cancel");
@@ -275,6 +276,8 @@ await step("the form writes an address, a share and a database into a new group"
   });
   await press(page, "Review changes");
   await see(page, "Differences from revision");
+  await see(page, "beta is not ready to start shop-db");
+  await see(page, "Apply anyway");
   const added = await page.locator(".diff .added").allInnerTexts();
   assert.match(
     added.join(""),

@@ -451,6 +451,7 @@ def main():
     parser.add_argument("--databases", action="store_true", help="adopting databases whose units are enabled (databases.py)")
     parser.add_argument("--fileserver", action="store_true", help="shares of Samba and nfs-ganesha (fileserver.py)")
     parser.add_argument("--console", action="store_true", help="the units of the web console, with PAM (web_console.py)")
+    parser.add_argument("--foresight", action="store_true", help="what would make the next start fail (foresight.py)")
     parser.add_argument("--guests", action="store_true", help="podman, Docker and libvirt through moves and faults (guest_pair.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
     parser.add_argument("--tutorial", action="store_true", help="only the commands of docs/tutorial.md (tutorial.py)")
@@ -491,6 +492,9 @@ def main():
     if options.console:
         import web_console
         steps = STEPS[:1] + web_console.STEPS
+    if options.foresight:
+        import foresight
+        world, steps = foresight.ForesightWorld(options.bin), STEPS[:1] + foresight.STEPS
     if options.guests:
         import guest_pair
         import guest_world

@@ -8,6 +8,7 @@
 #     --databases  PostgreSQL, MariaDB and Redis with their units enabled: adoption, reboots, package upgrades and removal
 #     --fileserver shares of Samba and nfs-ganesha, instead: clients read during moves, faults and a power cut
 #     --console    the web console under systemd, instead: a login with a password, actions and the fleet
+#     --foresight  missing units, faults of the standby and replaced programs, instead: status names each in time
 #     --guests     containers and a virtual machine, instead: moves, a frozen and a killed clusterd, a power cut and a shutdown
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)

@@ -75,7 +75,9 @@ def apply_of_a_mistyped_interface(run):
     run.start_both()
     path = write(run.alpha, "next.xml", config.cluster_xml().replace('interface="eth0"', 'interface="eht0"'))
     done = on_a_terminal(run.alpha, ["apply", path], "n\n")
-    run.expect("web-ip cannot start on alpha, because interface eht0 does not exist" in done.stdout, done.stdout)
+    for node in config.NODES:
+        run.expect(f"{node} is not ready to start web-ip: there is no interface eht0" in done.stdout, done.stdout)
+    run.expect(done.returncode == 1 and "Apply it anyway?" in done.stdout, done.stdout)
     run.settled("alpha")
 
 

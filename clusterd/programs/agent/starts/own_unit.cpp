@@ -56,10 +56,9 @@ void check_own_node_name(SelfCheckRequest const& request, SelfCheckResult& resul
     auto const given = values_after("NODE=", read_inspected_file(own_defaults_file).value_or(""));
     for (std::string const& name : given.empty() ? coming_host_names(request.run_dir) : std::vector{given.back()}) {
         if (node_for_host_name(pair, name) == NodeIndex::a || !unit_names_node_as_packaged()) continue;
-        return result.needs.push_back(
-            {.what = fmt::format("{} is now '{}', which is not that node's name in the configuration",
-                                 given.empty() ? "the host name" : "NODE in /etc/default/clusterd", name),
-             .todo = fmt::format("Set NODE={} in {} on that machine.", request.node, own_defaults_file)});
+        return result.needs.push_back({.what = fmt::format("{} is now '{}', which is not that node's name in the configuration",
+                                                           given.empty() ? "the host name" : "NODE in /etc/default/clusterd", name),
+                                       .todo = fmt::format("Set NODE={} in {} on that machine.", request.node, own_defaults_file)});
     }
 }
 

@@ -5,14 +5,15 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
+#include "config/file_sets.hpp"
 #include "config/parse.hpp"
-#include "config/shared_secret_files.hpp"
 #include "resources/common/readiness.hpp"
 #include "resources/common/readiness_parts.hpp"
 #include "resources/driver.hpp"
 
 #include <unistd.h>
 #include <algorithm>
+#include <set>
 
 namespace clusterd {
 namespace {

@@ -63,7 +63,8 @@ std::string deleted_program_among(ServerProcesses const& processes) {
 void check_server_program(StartProblem problem, ServerProcesses const& processes, SelfCheckResult& result) {
     problem.what = deleted_program_among(processes);
     if (problem.what.empty()) return;
-    if (find_program(problem.what).empty()) problem.todo = "Install the program again first, because a restart would fail without it.";
+    if (find_program(problem.what).empty())
+        problem.todo = "Install the program again first, because a restart would fail without it.";
     result.replaced.push_back(std::move(problem));
 }
 

@@ -36,10 +36,11 @@ void check_own_state(SelfCheckRequest const& request, SelfCheckResult& result) {
         result.needs.push_back({.what = "the state directory " + directory + " is writable by other users",
                                 .todo = fmt::format("Run on {}: chmod 700 {}", request.node, directory)});
     if (auto const verified = store::verify_files(directory); !verified)
-        result.needs.push_back({.what = verified.error(),
-                                .todo = fmt::format("Do not restore a backup. If {0} is up and has no such warning, stop clusterd on "
-                                                    "{1}, rename {2}, and start clusterd. It then gets the state from {0}.",
-                                                    request.peer, request.node, directory)});
+        result.needs.push_back(
+            {.what = verified.error(),
+             .todo = fmt::format("Do not restore a backup. If {0} is up and has no such warning, stop clusterd on "
+                                 "{1}, rename {2}, and start clusterd. It then gets the state from {0}.",
+                                 request.peer, request.node, directory)});
 }
 
 void check_own_paths(SelfCheckRequest const& request, SelfCheckResult& result) {
@@ -58,7 +59,8 @@ void check_own_addresses(SelfCheckRequest const& request, SelfCheckResult& resul
     if (!present) return;
     for (std::string const& text : request.addresses) {
         auto const address = parse_address(text);
-        if (!address || text.starts_with("127.") || std::ranges::count(*present, *address, &net::AddressOnLink::address) != 0) continue;
+        if (!address || text.starts_with("127.") || std::ranges::count(*present, *address, &net::AddressOnLink::address) != 0)
+            continue;
         result.needs.push_back({.what = "no interface has the link address " + text,
                                 .todo = "Restore the address. If it was changed on purpose, see 'clusterctl renumber --help'."});
     }

@@ -36,7 +36,8 @@ std::vector<RunningResource> running_among(Status const& status, std::set<std::s
     for (GroupStatus const& group : status.groups)
         for (ResourceStatus const& resource : group.resources) {
             if (!group.owner || !names.contains(resource.name)) continue;
-            if (resource.report.state == ResourceState::online) running.push_back({resource.name, status.nodes[at(*group.owner)].name});
+            if (resource.report.state == ResourceState::online)
+                running.push_back({resource.name, status.nodes[at(*group.owner)].name});
             if (resource.on_standby && resource.on_standby->state == ResourceState::online)
                 running.push_back({resource.name, status.nodes[at(other(*group.owner))].name});
         }
@@ -102,7 +103,8 @@ bool show_preflight(Options const& options, Preflight const& preflight) {
         for (std::string const& path : node.absent_secrets)
             fmt::print(stderr, "note: {} will get {} from the other node.\n", node.node, printable(path));
         if (!node.error.empty())
-            fmt::print(stderr, "note: it is not known whether {} could start the new resources: {}.\n", node.node, printable(node.error));
+            fmt::print(stderr, "note: it is not known whether {} could start the new resources: {}.\n", node.node,
+                       printable(node.error));
         for (auto const& [resource, what, todo] : node.problems)
             fmt::print(stderr, "warning: {} is not ready to start {}: {}.\n", node.node, resource,
                        printable(todo.empty() ? what : fmt::format("{} ({})", what, todo)));

@@ -33,7 +33,8 @@ public:
           ledger_(load_failed_starts(path_)) {}
 
     void follow() override {
-        if (std::exchange(config_, context_.node.config()) != context_.node.config()) ledger_.configure(config_->spec, context_.self);
+        if (std::exchange(config_, context_.node.config()) != context_.node.config())
+            ledger_.configure(config_->spec, context_.self);
         update();
     }
     void see(Event const& event) override {

@@ -18,7 +18,8 @@ constexpr std::size_t most_preflights = 4;
 
 class PreflightDuty final : public Duty {
 public:
-    PreflightDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post), config_(context_.node.config()) {}
+    PreflightDuty(DutyContext context, DutyPost& post)
+        : context_(std::move(context)), post_(post), config_(context_.node.config()) {}
 
     void follow() override {
         if (std::exchange(config_, context_.node.config()) == context_.node.config()) return;

@@ -65,7 +65,9 @@ bool lists_finding(std::vector<DutyFinding> const& findings, DutyFinding const& 
 
 class SelfCheckDuty final : public Duty {
 public:
-    SelfCheckDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) { check_within(self_check_pace); }
+    SelfCheckDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post) {
+        check_within(self_check_pace);
+    }
 
     void follow() override {
         if (!shown_.empty()) check_within(self_check_quick_pace);
@@ -114,11 +116,12 @@ private:
             if (owned) add_secret_needs(group, context_.self, request);
             for (ResourceSpec const& resource : group.resources) add_watched_server(resource, owned, request);
         }
-        job_ = context_.jobs.run("self-check", start_check_json(request), self_check_patience, [this](Result<std::string> const& line) {
-            auto const finished = std::move(job_);
-            auto const result = line ? parse_start_check<SelfCheckResult>(*line) : line.failure();
-            take(result ? *result : without_job(result.error()));
-        });
+        job_ = context_.jobs.run("self-check", start_check_json(request), self_check_patience,
+                                 [this](Result<std::string> const& line) {
+                                     auto const finished = std::move(job_);
+                                     auto const result = line ? parse_start_check<SelfCheckResult>(*line) : line.failure();
+                                     take(result ? *result : without_job(result.error()));
+                                 });
     }
 
     SelfCheckResult without_job(std::string const& error) const {
@@ -151,12 +154,13 @@ private:
         if (group == nullptr || !group->possible[at(context_.self)] || !runs_on(*group, other(context_.self))) return;
         auto const inspected = context_.standby.both().own;
         if (inspected && std::ranges::count(inspected->lacks, port.resource, &Readiness::Item::resource) != 0) return;
-        DutyFinding finding{Cause::standby_not_ready,
-                            fmt::format("On {}, another program is listening on port {}, which {} needs.", own_name(), port.port, port.resource),
-                            fmt::format("Find that program on {}: ss -ltnp sport = :{}", own_name(), port.port),
-                            group->name,
-                            port.resource,
-                            context_.self};
+        DutyFinding finding{
+            Cause::standby_not_ready,
+            fmt::format("On {}, another program is listening on port {}, which {} needs.", own_name(), port.port, port.resource),
+            fmt::format("Find that program on {}: ss -ltnp sport = :{}", own_name(), port.port),
+            group->name,
+            port.resource,
+            context_.self};
         if (!lists_finding(found, finding)) found.push_back(std::move(finding));
     }
 
@@ -169,10 +173,11 @@ private:
             next = runs_on(*group, context_.self)
                        ? "When a short interruption is acceptable: clusterctl restart " + program.resource
                        : fmt::format("Run 'systemctl restart clusterd' on {}. That node's groups move away first.", own_name());
-        DutyFinding finding{Cause::program_replaced,
-                            fmt::format("A restart of {} on {} is due: the file {} was replaced or deleted after the server started.",
-                                        program.resource, own_name(), program.what),
-                            next, group->name, program.resource};
+        DutyFinding finding{
+            Cause::program_replaced,
+            fmt::format("A restart of {} on {} is due: the file {} was replaced or deleted after the server started.",
+                        program.resource, own_name(), program.what),
+            next, group->name, program.resource};
         if (!installing || lists_finding(shown_, finding)) found.push_back(std::move(finding));
     }
 

@@ -1,0 +1,88 @@
+"""Status and the commands know whether the next start of a resource would work."""
+import json
+import pathlib
+
+import config
+from runner import scenario
+from scenarios.networks import write
+from tools import LabError, wait_for
+
+JOB = """  <group name="job" preferred="alpha">
+    <process name="job-runner" command="/run/lab/runner infinity"/>
+  </group>
+"""
+
+
+def findings(node, code):
+    status = node.status()
+    if not status:
+        raise LabError(f"{node.name} has no status")
+    return " ".join(f"{each['message']} {each['next']}" for each in status["diagnosis"]["findings"] if each["code"] == code)
+
+
+def await_finding(node, code, *phrases):
+    def look():
+        text = findings(node, code)
+        if not text or not all(phrase in text for phrase in phrases):
+            raise LabError(text or "there is none")
+        return text
+    return wait_for(f"{code} with {phrases} on {node.name}", look, limit=120, every=0.3)
+
+
+def await_no_finding(node, code, limit=30):
+    wait_for(f"the end of {code} on {node.name}", lambda: not findings(node, code), limit=limit, every=0.3)
+
+
+def output(node, *arguments):
+    done = node.ctl(*arguments)
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
+
+
+def job(run):
+    return next(group for group in run.view(run.alpha)["groups"] if group["name"] == "job")
+
+
+@scenario(fresh=True, restart_limit=0, **config.PATIENT)
+def failed_start_is_remembered(run):
+    """A move fails because of a typo on the standby. Status, check-standby and plan say so until a start succeeds there."""
+    run.start_both()
+    write(run.beta, "nginx/nginx.conf", "nonsense\n")
+    run.expect(run.alpha.ctl("move", "web").returncode == 1, "the move did not fail")
+    run.settled("alpha")
+    words = "The last start of web-server on beta failed"
+    run.step(await_finding(run.alpha, "start-failed", words))
+    wait_for("the failure to be stored", pathlib.Path(run.beta.directory, "state/failed-starts.json").exists)
+    run.beta.terminate()
+    write(run.beta, "nginx/nginx.conf", config.nginx_conf("beta"))
+    run.beta.start()
+    run.settled("alpha")
+    for node in (run.alpha, run.beta):
+        await_finding(node, "start-failed", words)
+    code, text = output(run.alpha, "check-standby")
+    run.expect(code == 1 and words in text, text)
+    code, text = output(run.alpha, "plan", "move", "web")
+    run.expect(code == 0 and "MAY FAIL TO START" in text and words in text, text)
+    for owner in ("beta", "alpha"):
+        run.alpha.ctl("move", "web", "--to", owner, check=True)
+        run.settled(owner)
+    await_no_finding(run.beta, "start-failed")
+
+
+@scenario(fresh=True, **config.PATIENT)
+def program_missing_on_both_nodes(run):
+    """Both nodes are asked first. The resource then waits at no cost, and starts when its program is installed."""
+    run.start_both()
+    changed = config.cluster_xml(**config.PATIENT).replace('stop-timeout="3s"', 'stop-timeout="4s"')
+    _, text = output(run.beta, "plan", "apply", write(run.beta, "next.xml", changed))
+    run.expect(text.count("has what it needs to start web-server") == 2, f"the server's own port is held against it: {text}")
+    path = write(run.alpha, "next.xml", config.cluster_xml(extra=JOB, **config.PATIENT))
+    nodes = json.loads(run.alpha.ctl("--json", "plan", "apply", path, check=True).stdout)["preflight"]["nodes"]
+    run.expect([len(node["problems"]) for node in nodes] == [1, 1], str(nodes))
+    code, text = output(run.alpha, "apply", path)
+    run.expect(code == 1 and "beta is not ready to start job-runner" in text, text)
+    run.step(await_finding(run.beta, "resource-waiting", "/run/lab/runner is not installed"))
+    for node in (run.alpha, run.beta):
+        node.run(["ln", "-s", "/bin/sleep", "/run/lab/runner"])
+    wait_for("the group to start", lambda: job(run)["state"] == "online", every=0.1)
+    run.expect(job(run)["failovers_in_window"] == 0 and not findings(run.alpha, "start-failed"), str(job(run)))
+    run.alpha.ctl("offline", "job", check=True)
