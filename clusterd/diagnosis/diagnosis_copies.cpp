@@ -156,7 +156,7 @@ private:
             return fmt::format("If the replica does not start automatically, see 'clusterctl why {}' and the server's log on {}.",
                                resource_, name(node));
         if (state.streaming || state.role != CopyRole::replica || replication_.by_agent)
-            return "Wait for the replica. If it makes no progress: clusterctl why " + resource_;
+            return fmt::format("If the replica makes no progress, see 'clusterctl why {}'.{}", resource_, link_advice());
         if (state.needs_rebuild) return "clusterd tries to rebuild the copy, unless the group is in maintenance.";
         return fmt::format("The replica is not receiving the log. If that lasts, check that {} can reach the primary's port.{}",
                            name(node), link_advice());

@@ -72,8 +72,9 @@ def break_standby(world):
     beta = world["beta"]
     shell(beta, "systemctl disable clusterd; hostname gamma; systemd-run -u rival python3 -m http.server --bind 0.0.0.0 8080")
     await_problems(world, "is not enabled", "the host name is now 'gamma'", "listening on port 8080")
-    shell(beta, "systemctl enable clusterd; systemctl mask clusterd; hostname beta; systemctl stop rival; userdel shop; "
-          "mv /usr/local/bin/shop /root; mount -t tmpfs -o size=4k full /tmp; mount -t tmpfs -o ro stuck /var/log")
+    shell(beta, "systemctl enable clusterd; systemctl mask --no-reload clusterd; hostname beta; systemctl stop rival")
+    shell(beta, "userdel shop; mv /usr/local/bin/shop /root; "
+          "mount -t tmpfs -o size=4k full /tmp; mount -t tmpfs -o ro stuck /var/log")
     await_problems(world, "clusterd.service is masked", "runs as user shop", "/usr/local/bin/shop, which is not installed",
                    "/tmp is full", "/var/log is on a read-only")
     shell(beta, "systemctl unmask clusterd; useradd --uid 4711 shop; mv /root/shop /usr/local/bin; systemctl mask shop; "

@@ -32,6 +32,15 @@ CopyOutcome outcome_of_use(Operations::View const& view, Command const& command,
     return {};
 }
 
+// This copy may be the only one with the data, so no other copy is promoted while this one's server cannot start.
+bool obstacle_holds_up_promotion(Operations::View const& view, ResourceSpec const& resource, NodeIndex node,
+                                 CopyState const& state) {
+    if (!state.has_data || obstacle_of(state).empty()) return false;
+    auto const record = view.acting->copies.find(resource.name);
+    if (record == view.acting->copies.end()) return !hindrance_of(state).empty();
+    return record->second.last_primary == node && !record->second.is_current(other(node));
+}
+
 }  // namespace
 
 CopyOutcome copy_command_outcome(Operations::View const& view, Command const& command) {
@@ -55,7 +64,7 @@ Reason awaited_copy_choice(Operations::View const& view, ResourceSpec const& res
         CopyReport const* const copy = copy_report_in(view.reports[at(node)], resource.name);
         CopyState const state = copy != nullptr ? copy->state : CopyState{};
         if (first_start && state.foreign_server) return reasons::server_needs_adoption(resource.name, name_of(view.spec, node));
-        if (first_start && state.has_data && !obstacle_of(state).empty() && !hindrance_of(state).empty())
+        if (obstacle_holds_up_promotion(view, resource, node, state))
             return reasons::command_resource_waiting(resource.name, name_of(view.spec, node), obstacle_of(state));
         if (state.role == CopyRole::replica && state.has_data) ++with_data;
         // A server that is still starting may turn out to be empty.

@@ -43,8 +43,9 @@ def wait_without_data(pair, nodes):
     """The data directories of these nodes have been renamed. They come back after the growing pauses would have become long."""
     run = pair.run
     await_finding(run.alpha, "resource-waiting", f"{pair.adapter.data} does not exist")
-    run.expect(run.alpha.ctl("online", "data").returncode == 1, "online did not fail")
     time.sleep(17)
+    refused = run.alpha.ctl("online", "data")
+    run.expect(refused.returncode == 1 and "does not exist" in refused.stderr, refused.stderr)
     text = run.alpha.ctl("status").stdout
     run.step(text)
     run.expect(not any(words in text for words in ("have data", "accept-loss", "restarted", "failed over")), text)

@@ -75,7 +75,8 @@ void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result) {
         result.needs.push_back({.what = fmt::format("the unit {} {}", own_unit_name, problem),
                                 .todo = fmt::format("Run on {}: systemctl {} clusterd", request.node, verb)});
     };
-    if (state->load == "masked" || state->file.starts_with("masked"))
+    std::error_code error;  // systemd notices a mask only when it reloads.
+    if (state->load == "masked" || std::filesystem::read_symlink("/etc/systemd/system/clusterd.service", error) == "/dev/null")
         report("is masked", "unmask");
     else if (state->load != "loaded")
         report("cannot be loaded", "status");
