@@ -21,7 +21,7 @@ set(CPACK_RPM_SPEC_MORE_DEFINE "%define _build_id_links none\nRecommends: mariad
 
 # rpmbuild finds the linked libraries. These are the programs that clusterd and its unit run, and the libraries that are loaded
 # on demand.
-set(CPACK_RPM_PACKAGE_REQUIRES "gzip, iproute, libblkid, libcurl, libmount, libpq, nftables, systemd, util-linux")
+set(CPACK_RPM_PACKAGE_REQUIRES "diffutils, gzip, iproute, libblkid, libcurl, libmount, libpq, nftables, systemd, util-linux")
 set(CPACK_RPM_PACKAGE_REQUIRES_POST systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_PREUN systemd)
 set(CPACK_RPM_PACKAGE_REQUIRES_POSTUN "coreutils, grep, nftables, systemd")

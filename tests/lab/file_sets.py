@@ -2,7 +2,7 @@
 import pathlib
 
 import config
-from tools import wait_for
+from tools import processes_in, wait_for
 
 NGINX_TEST = "/usr/sbin/nginx -t -e stderr -p /run/lab/nginx/ -c nginx.conf"
 
@@ -20,9 +20,13 @@ def arrives(node, path, text):
     wait_for(f"{path} to arrive on {node.name}", lambda: on(node, path).exists() and on(node, path).read_text() == text, 60)
 
 
-def with_files(attributes="", **options):
+def copying_job(node):
+    return next(each for each in processes_in(node.pid_namespace()) if each.arguments[1:3] == ["job", "files"])
+
+
+def with_files(attributes=""):
     element = f'<files name="site" path="/run/lab/site" {attributes}/>'
-    return config.cluster_xml(**config.PATIENT, **options).replace("  </group>", f"    {element}\n  </group>", 1)
+    return config.cluster_xml(**config.PATIENT).replace("  </group>", f"    {element}\n  </group>", 1)
 
 
 def shows(node, words):
@@ -48,12 +52,15 @@ def serves(node, text):
     wait_for(f"{node.name} to serve '{text}'", lambda: node.run(fetch, check=False).stdout == text, 60, every=0.1)
 
 
-def start_site(run, **options):
+def start_site(run, on_both=False):
     """Starts a pair whose nginx includes site/*.conf."""
     for node in (run.alpha, run.beta):
         main = config.nginx_conf(node.name)
         write(node, "nginx/nginx.conf", main.replace("location / {", "include /run/lab/site/*.conf; location / {"))
         write(node, "site/page.conf", page("first"))
-    run.lab.write_config(with_files(f'validate="{NGINX_TEST}" reload="web-server"', **options))
+    xml = with_files(f'validate="{NGINX_TEST}" reload="web-server"')
+    if on_both:
+        xml = xml.replace('depends="web-ip"', 'runs="both"').replace(f"http://{config.ADDRESS}/", "http://127.0.0.1/")
+    run.lab.write_config(xml)
     run.start_both()
     become_equal(run)

@@ -4,7 +4,7 @@ import pathlib
 import signal
 
 import config
-from file_sets import arrives, become_equal, on, page, serves, shows, start_site, with_files, write
+from file_sets import arrives, become_equal, copying_job, on, page, serves, shows, start_site, with_files, write
 from runner import scenario
 from tools import signal_process, wait_for
 
@@ -12,8 +12,8 @@ from tools import signal_process, wait_for
 @scenario(disk="file", fresh=True, **config.PATIENT)
 def files_through_power_cuts(run):
     """A node that was off catches up. A standby that lacks a change takes over and says so, and the change is kept as a conflict.
-    An edit just before a planned move still arrives, and the nginx of a warm standby loads each change."""
-    start_site(run, warm=True)
+    An edit just before a planned move still arrives, and an nginx that runs on the standby loads each change."""
+    start_site(run, on_both=True)
     run.beta.power_cut()
     write(run.alpha, "site/page.conf", page("second"))
     run.beta.power_on()
@@ -77,7 +77,7 @@ def files_are_completed_before_a_start(run):
     run.lab.write_config(with_files().replace("<files", counter + "<files"))
     run.start_both()
     become_equal(run)
-    job = run.beta.the("job-files").pid
+    job = copying_job(run.beta).pid
     for number in range(1000):
         write(run.alpha, f"new/{number}", str(number))
     on(run.alpha, "new").rename(on(run.alpha, "site/new"))

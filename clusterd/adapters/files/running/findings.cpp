@@ -24,6 +24,8 @@ SetFinding conflict_finding(Exchange const& exchange, std::string const& reason,
                     join_words({set.files.name}), is_gone ? exchange.nodes()[1 - first.node] : "NODE")};
     if (is_gone && exchange.view(first.node).state == TreeState::unmounted) finding.next = "Mount the filesystem again.";
     if (is_gone && !exchange.view(first.node).owner) finding.hinders = static_cast<int>(first.node);
+    if (!set.group.empty() && (first.why == Obstruction::both_changed || first.why == Obstruction::never_equal))
+        finding.hinders = exchange.view(0).owner ? 1 : 0;
     return finding;
 }
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <pwd.h>
+#include <filesystem>
 
 namespace clusterd::files {
 namespace {
@@ -24,9 +25,10 @@ Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, i
 }
 
 // Returns the explanation for a message.
-std::string drop_validation_rights(std::vector<std::string>& argv, std::string const& path) {
-    std::vector<std::string> paths{path};
-    if (argv.front().starts_with('/')) paths.push_back(argv.front());
+std::string drop_validation_rights(std::vector<std::string>& argv, std::vector<std::string> paths) {
+    std::error_code error;
+    for (std::string const& word : argv)
+        if (word.starts_with('/') && std::filesystem::is_regular_file(word, error)) paths.push_back(word);
     auto const writers = find_other_writers(paths);
     if (!writers) return {};
     constexpr uid_t nobody = 65534;
@@ -42,11 +44,12 @@ std::string drop_validation_rights(std::vector<std::string>& argv, std::string c
 
 }  // namespace
 
-Rejection run_validation(FilesSpec const& files) {
+Rejection run_validation(FilesSpec const& files, std::vector<std::string> also_read) {
+    also_read.push_back(files.path);
     auto argv = split_words(files.validate);
     if (!argv || argv->empty()) return {"the validate command is empty"};
     std::string const program = "the validate command " + argv->front();
-    std::string const account = ::geteuid() == 0 ? drop_validation_rights(*argv, files.path) : "";
+    std::string const account = ::geteuid() == 0 ? drop_validation_rights(*argv, std::move(also_read)) : "";
     auto const ran = run_program(*argv);
     if (!ran) return {fmt::format("{} cannot be run: {}", program, ran.error())};
     if (ran->success()) return {};
@@ -54,15 +57,18 @@ Rejection run_validation(FilesSpec const& files) {
             std::string(trim(ran->output))};
 }
 
-std::string reload_unit(std::string const& unit) {
+std::string reload_unit(std::string const& unit, std::string& invocation) {
     auto const is_running = [&unit] {
         auto const state = run_program({"systemctl", "is-active", "--", unit});
         return state && (state->success() || trim(state->output) == "activating");
     };
     if (!is_running()) return {};
+    auto const current = run_program({"systemctl", "show", "--property=InvocationID", "--", unit});
+    if (current && invocation.empty()) invocation = current->output;
+    if (current && invocation != current->output) return {};
     auto const ran = run_program({"systemctl", "reload", "--job-mode=fail", "--", unit});
     if (!ran) return ran.error();
-    return ran->success() || !is_running() ? "" : fmt::format("'systemctl reload {}' failed", unit);
+    return ran->success() || !is_running() ? "" : fmt::format("'systemctl reload {}' failed; see its journal, or restart it", unit);
 }
 
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents) {

@@ -7,9 +7,11 @@
 namespace clusterd::files {
 
 // A server's configuration can load code, so the command gets no more rights than those who can write the files.
-Rejection run_validation(FilesSpec const& files);
+// `also_read` names the other sets that the same command validates.
+Rejection run_validation(FilesSpec const& files, std::vector<std::string> also_read = {});
 // Returns why it failed, or nothing. A unit that does not run is left alone.
-std::string reload_unit(std::string const& unit);
+// `invocation` is empty for the first attempt. It lets a later attempt see that the unit has been restarted instead.
+std::string reload_unit(std::string const& unit, std::string& invocation);
 std::string unified_diff(std::array<std::string, 2> const& labels, std::array<std::string, 2> const& contents);
 
 }  // namespace clusterd::files

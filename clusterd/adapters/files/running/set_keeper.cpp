@@ -38,7 +38,10 @@ SetKeeper::SetKeeper(JobSetup const& job, SetSetup const& setup, Outputs outputs
       reload_unit_(setup.reload_unit),
       reloads_(setup.reloads),
       outputs_(std::move(outputs)),
-      watcher_(set_.files) {}
+      watcher_(set_.files) {
+    for (SetSetup const& other : job.sets)
+        if (other.name != setup.name && other.validate == setup.validate) validated_together_.push_back(other.path);
+}
 
 void SetKeeper::run() {
     attempt([this] { replica().finish_writing(); });
@@ -60,7 +63,8 @@ void SetKeeper::run() {
 Replica& SetKeeper::replica() {
     if (replica_ && !replica_->is_spoiled()) return *replica_;
     Replica::Hooks hooks;
-    if (!set_.files.validate.empty()) hooks.validate = [this] { return rejection_ = run_validation(set_.files); };
+    if (!set_.files.validate.empty())
+        hooks.validate = [this] { return rejection_ = run_validation(set_.files, validated_together_); };
     hooks.visit = [this](int directory, std::string const& path) { watcher_.watch_directory(directory, path); };
     hooks.writing = [this](bool begins) { note(begins ? NoteKind::writing : NoteKind::whole); };
     hooks.written = [this](Changes const& changes, std::string const& origin) {
@@ -68,6 +72,7 @@ Replica& SetKeeper::replica() {
         for (auto const& [path, entry] : changes) paths.insert(path);
         note(NoteKind::event, fmt::format("{}: {}", paths_in_words(set_.files.path, paths), origin));
         reload_due_ = boot_now();
+        reloaded_invocation_.clear();
     };
     hooks.concluded = [this] {
         current_until_ = forever;
@@ -196,7 +201,7 @@ void SetKeeper::validate_alone() {
     std::erase_if(compared_, [](SetFinding const& finding) { return finding.code != "files-conflict"; });
     rejection_ = {};
     if (!replica_ || replica_->ledger().offered.empty() || set_.files.validate.empty()) return;
-    rejection_ = run_validation(set_.files);
+    rejection_ = run_validation(set_.files, validated_together_);
     if (rejection_.why.empty()) return;
     compared_.push_back(rejection_finding(set_, nodes_[self_], replica_->ledger().offered, rejection_));
     compare_due_ = boot_now() + minutes(1);
@@ -205,9 +210,9 @@ void SetKeeper::validate_alone() {
 // A forced push, a revert or a partial copy may leave files that the serving node must not load.
 void SetKeeper::reload() {
     if (!reloads_) return;
-    reload_error_ = situation_->owner && !set_.files.validate.empty() ? run_validation(set_.files).why : "";
+    reload_error_ = situation_->owner && !set_.files.validate.empty() ? run_validation(set_.files, validated_together_).why : "";
     if (reload_error_.empty() && reload_unit_.empty()) note(NoteKind::reload);
-    if (reload_error_.empty() && !reload_unit_.empty()) reload_error_ = reload_unit(reload_unit_);
+    if (reload_error_.empty() && !reload_unit_.empty()) reload_error_ = reload_unit(reload_unit_, reloaded_invocation_);
     if (!reload_error_.empty()) reload_due_ = boot_now() + retry_period;
 }
 

@@ -53,6 +53,7 @@ private:
     std::size_t const self_;
     std::string const archive_path_, reload_unit_;
     bool const reloads_;
+    std::vector<std::string> validated_together_;
     Outputs const outputs_;
     Mailbox mailbox_;
     Watcher watcher_;
@@ -68,7 +69,7 @@ private:
     Instant current_until_ = long_ago;  // Forever while the session of the last comparison lasts.
     bool took_over_ = false, took_over_blindly_ = false;
 
-    std::string error_, reload_error_;
+    std::string error_, reload_error_, reloaded_invocation_;
     std::vector<SetFinding> compared_;
     std::optional<std::vector<SetFinding>> published_;
     Rejection rejection_;
