@@ -9,6 +9,7 @@ UNIT = "twin.service"
 GROUP = f"""<group name="twins" preferred="alpha">
     <service name="twin" unit="{UNIT}" runs="both"/>
     <dummy name="twin-user" depends="twin"/>
+    <files name="twin-config" path="/etc/twin.conf" reload="twin"/>
   </group>"""
 
 
@@ -33,12 +34,22 @@ def owner_and_standby(world):
 
 def add_and_move(world):
     for node in world.nodes.values():
-        node.write(f"/etc/systemd/system/{UNIT}", "[Service]\nExecStart=/bin/sleep 2001\nRestart=always\n")
+        node.write("/etc/twin.conf", "first")
+        node.write(f"/etc/systemd/system/{UNIT}",
+                   "[Service]\nExecStart=/bin/sleep 2001\nExecReload=/bin/cp /etc/twin.conf /run/twin.loaded\nRestart=always\n")
     apply(world["alpha"], world, GROUP)
     before = running(world)
     owner, standby = owner_and_standby(world)
     owner.run(["clusterctl", "move", "twins", "--to", standby.name], timeout=120)
     expect(running(world) == before, "a move restarts neither unit", (before, running(world)))
+
+
+def reload_on_standby(world):
+    owner, standby = owner_and_standby(world)
+    owner.run(["clusterctl", "files", "diff"])
+    owner.write("/etc/twin.conf", "second")
+    wait_for("the standby's unit to load the change",
+             lambda: standby.run(["cat", "/run/twin.loaded"], check=False).stdout == "second", limit=60, every=0.2)
 
 
 def crash_on_standby(world):
@@ -69,6 +80,7 @@ def remove(world):
 
 STEPS = [
     ("a cloned unit runs on both nodes, and a move leaves it alone", add_and_move),
+    ("the standby's cloned unit is reloaded when its file arrives", reload_on_standby),
     ("the standby's cloned unit crashes", crash_on_standby),
     ("the standby's cloned unit ends with the permit and starts again", standby_loses_its_permit),
     ("the clone is removed", remove),

@@ -34,6 +34,9 @@ def files_through_power_cuts(run):
     run.beta.ctl("move", "web", check=True)
     serves(run.alpha, "third")
     become_equal(run)
+    write(run.alpha, "plain.xml", with_files())  # The audit expects no nginx on the standby.
+    run.alpha.ctl("apply", "/run/lab/plain.xml", "--yes", check=True)
+    run.settled()
 
 
 def add_account(node, number):

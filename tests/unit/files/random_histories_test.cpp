@@ -128,7 +128,7 @@ private:
 
 TEST(RandomHistories, LoseNoVersionAndEndEqualOrInConflict) {
     char const* const wanted = std::getenv("CLUSTERD_FILES_SEEDS");
-    int const seeds = wanted != nullptr ? std::stoi(wanted) : 40;
+    int const seeds = wanted != nullptr ? std::stoi(wanted) : 100;
     int power_cuts = 0, overwrites = 0;
     for (int seed = 1; seed <= seeds && !HasFailure(); ++seed) {
         SCOPED_TRACE("seed " + std::to_string(seed));
