@@ -79,6 +79,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   if(NOT databases_type STREQUAL INTERFACE_LIBRARY)
     target_include_directories(databases SYSTEM PRIVATE ${PQ_INCLUDE_DIRS})
   endif()
+  room(machine clusterd/platform/machine databases)
 
   # Adapters, resources and agents. None of them uses another.
   room(link clusterd/adapters/link wire net)
@@ -136,6 +137,8 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(sentinel clusterd/programs/sentinel daemonclient diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
   room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases daemonclient Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
+  target_link_libraries(clusterctlverbs PUBLIC machine)
+  target_link_libraries(agenthost PUBLIC machine)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look
   if(EXISTS ${PROJECT_SOURCE_DIR}/clusterd/programs/guard/CMakeLists.txt)

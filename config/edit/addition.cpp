@@ -1,6 +1,7 @@
 // Chooses the group, the names and the dependencies of a new resource (docs/adding-services.md).
 #include "clusterd/core/model/text.hpp"
 #include "config/edit/edits.hpp"
+#include "config/edit/files_element.hpp"
 #include "config/text/interfaces.hpp"
 
 #include <fmt/format.h>
@@ -60,6 +61,7 @@ public:
         for (FenceSpec const& fence : spec.fences) names_.insert(fence.device.name);
         for (GroupSpec const& group : spec.groups) {
             names_.insert(group.name);
+            for (FilesSpec const& files : group.files) names_.insert(files.name);
             for (ResourceSpec const& resource : group.resources) {
                 names_.insert(resource.name);
                 resources_.push_back({&group, &resource});
@@ -113,8 +115,7 @@ private:
     Result<Done> describe_resource() {
         std::string const& subject = wanted_.subject;
         if (wanted_.kind == Kind::service) {
-            bool const complete = subject.ends_with(".service") || subject.ends_with(".timer") || subject.ends_with(".socket");
-            std::string const unit = complete ? subject : subject + ".service";
+            std::string const unit = unit_name(subject);
             new_ = {"service", name_from(unit.substr(0, unit.rfind('.')), "service"), {{"unit", unit}}};
         } else if (wanted_.kind == Kind::address) {
             new_ = {"ip-address", "main", address_attributes()};
@@ -310,6 +311,11 @@ private:
         }
         write_element(new_.type, name, new_.attributes, wanted_.depends.value_or(joined(needed)), wanted_.health_url);
         if (new_address && wanted_.kind != Kind::service) write_element("ip-address", address_name(), address_attributes(), name);
+        for (FilesSpec files : wanted_.files) {
+            files.name = unused_name(files_name(wanted_.kind == Kind::share ? "samba" : new_.stem, files.path));
+            if (!files.reload.empty()) files.reload = name;
+            lines_.push_back(files_element(files));
+        }
     }
 
     static ElementText const& child_named(ElementText const& parent, std::string const& name, std::string const& tag) {
@@ -364,6 +370,11 @@ private:
 
 std::string name_for_directory(std::string const& path) {
     return name_from(path.substr(path.rfind('/') + 1), "data");
+}
+
+std::string unit_name(std::string const& subject) {
+    bool const complete = subject.ends_with(".service") || subject.ends_with(".timer") || subject.ends_with(".socket");
+    return complete ? subject : subject + ".service";
 }
 
 Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition) {

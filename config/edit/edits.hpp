@@ -31,10 +31,14 @@ struct Addition {
     std::string address;    // The address through which clients reach a service, a share or a database.
     std::string interface;
     std::string health_url;
+    std::vector<FilesSpec> files = {};    // They get their names here. A `reload` that is not empty becomes the new resource.
     std::vector<IpPrefix> local_subnets;  // They supply the prefix length if an address has none.
     std::string drbd = {};                // The DRBD resource of a mirror. The attributes are those of its filesystem.
     std::string preferred = {};           // The node on which a new group starts.
 };
+
+// "nginx.service" for "nginx".
+std::string unit_name(std::string const& subject);
 
 // `spec` is the parsed `xml`.
 Result<Edit> with_addition(std::string const& xml, Spec const& spec, Addition const& addition);

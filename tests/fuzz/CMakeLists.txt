@@ -10,6 +10,7 @@ if(CLUSTERD_CORE_ONLY)
       agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid resources/replication/mariadb/answers
       resources/replication/postgres/formats
       clusterd/adapters/connections/connection_list
+      clusterd/platform/machine/texts
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
@@ -33,7 +34,7 @@ if(CLUSTERD_CORE_ONLY)
   target_link_libraries(parsers PUBLIC config diagnosis PkgConfig::MOUNT PkgConfig::NLROUTE resolv)
 else()
   add_library(parsers INTERFACE)
-  target_link_libraries(parsers INTERFACE connections agenthost files)
+  target_link_libraries(parsers INTERFACE connections agenthost files machine)
   target_link_libraries(parsers INTERFACE agents api console link net quorum resources sentinel store)
 endif()
 

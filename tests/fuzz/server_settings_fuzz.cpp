@@ -1,5 +1,7 @@
-// Any bytes as the configuration of Samba, nfs-ganesha or CUPS, or as the output of DRBD's programs: read, and never a crash.
+// Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
+#include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
+#include "clusterd/wire/machine_facts.hpp"
 #include "resources/common/server_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
 
@@ -17,5 +19,11 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::mirrors::note_used_by_drbd(text, used);
     if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)
         std::abort();
+    namespace machine = clusterd::machine;
+    machine::references_in(machine::effective_lines("/postgresql.auto.conf", text));
+    machine::firewall_rules(text);
+    machine::configured_routes(text, "default");
+    if (machine::without_words(std::string(text), {"alpha", "10.0.0.1"}).size() > size) std::abort();
+    static_cast<void>(machine::from_json<machine::Survey>(text));
     return 0;
 }

@@ -454,6 +454,7 @@ def main():
     parser.add_argument("--foresight", action="store_true", help="what would make the next start fail (foresight.py)")
     parser.add_argument("--guests", action="store_true", help="podman, Docker and libvirt through moves and faults (guest_pair.py)")
     parser.add_argument("--package", action="store_true", help="the Debian package, and every command of docs/tutorial.md (package.py)")
+    parser.add_argument("--same-machines", action="store_true", help="the files that setup and add propose, and clusterctl compare (same_machines.py)")
     parser.add_argument("--tutorial", action="store_true", help="only the commands of docs/tutorial.md (tutorial.py)")
     parser.add_argument("--setup", nargs="*", metavar="SCENARIO", help="clusterctl setup and join, with every third vote (setup_pairs.py, setup_failures.py)")
     parser.add_argument("--example", action="append", default=[], metavar="NAME", help="an example of config/examples with the software it is about (examples.py)")
@@ -502,6 +503,9 @@ def main():
     if options.package:
         import package
         world, steps = package.PackageWorld(options.bin), package.STEPS
+    if options.same_machines:
+        import same_machines
+        world, steps = same_machines.SameWorld(options.bin), same_machines.STEPS
     if options.tutorial:
         import tutorial
         world, steps = tutorial.TutorialWorld(options.bin), tutorial.STEPS

@@ -12,6 +12,7 @@
 #     --guests     containers and a virtual machine, instead: moves, a frozen and a killed clusterd, a power cut and a shutdown
 #     --package    the Debian package, instead: installed on two bare machines, set up by every command of docs/tutorial.md, a power cut, upgraded
 #                  while a client asks, purged; and what is left then (nothing)
+#     --same-machines  the files that setup and add propose for four servers, through a power cut; and clusterctl compare
 #     --tutorial   only the commands of docs/tutorial.md
 #     --setup      clusterctl setup and join, instead: every third vote, the questions on a terminal, and steps that fail (about fifteen minutes)
 #     --example NAME   config/examples/NAME.xml, instead: brought online with the software it is about, broken, moved, its node without power;

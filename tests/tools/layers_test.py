@@ -18,6 +18,7 @@ LAYERS = [
     ["clusterd/platform/os"],
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard", "clusterd/platform/daemon"],
     ["clusterd/platform/databases"],
+    ["clusterd/platform/machine"],
     ["clusterd/adapters/" + name for name in ("api", "connections", "gate", "hosts", "link", "metrics", "quorum", "store")]
     + ["clusterd/adapters/files", "agents"],
     ["resources"],

@@ -160,7 +160,7 @@ TEST_F(Schema, HasASimpleTypeForEveryKind) {
 TEST_F(Schema, NestsElementsAsTheParserDoes) {
     using Elements = std::map<std::string, std::string>;
     Elements const in_cluster{
-        {"node", "node"}, {"quorum", "quorum"}, {"timing", "timing"}, {"watchdog", "watchdog"}, {"fence", "fence"}, {"metrics", "metrics"}, {"alert", "alert"}, {"network", "network"}, {"group", "group"}};
+        {"node", "node"}, {"quorum", "quorum"}, {"timing", "timing"}, {"watchdog", "watchdog"}, {"fence", "fence"}, {"expected-difference", "expected-difference"}, {"metrics", "metrics"}, {"alert", "alert"}, {"network", "network"}, {"group", "group"}};
     EXPECT_EQ(elements_of("cluster"), in_cluster);
     EXPECT_EQ(elements_of("node"), (Elements{{"link", "link"}}));
     EXPECT_EQ(elements_of("resource"), (Elements{{"health", "health"}, {"param", "param"}, {"real-server", "real-server"}, {"restart", "restart"}}));

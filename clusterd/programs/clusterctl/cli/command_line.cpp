@@ -1,6 +1,7 @@
 // The whole command line of clusterctl, in one place: it is parsed here, the man page is written from it (packaging/man) and the shells
 // complete by it (complete.cpp).
 #include "clusterd/programs/clusterctl/commands/clients_verb.hpp"
+#include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/importing/import_verb.hpp"
@@ -181,6 +182,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_import(verbs, options, chosen);
     add_rehearse(verbs, options, chosen);
     add_standby(verbs, options, chosen);
+    add_compare(verbs, options, chosen);
     add_metrics(verbs, options, chosen);
     add_alert(verbs, options, chosen);
     add_drill(verbs, options, chosen);

@@ -3,8 +3,9 @@
 #include "clusterd/platform/databases/redis_configuration.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
-#include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
+#include "clusterd/programs/clusterctl/compare/service_files.hpp"
+#include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
 #include "config/parse.hpp"
@@ -30,6 +31,7 @@ struct EditRequest {
     std::vector<std::string> settings;           // NAME=VALUE
     std::string depends;
     bool read_only = false;
+    bool no_files = false;
     std::string removed;
     bool keep_dependents = false;
     bool with_dependents = false;
@@ -87,7 +89,8 @@ int show_dry_run(Options const& options, std::string const& original, Configurat
 
 using EditFunction = std::function<Result<editing::Edit>(std::string const& xml, Spec const& spec)>;
 
-int edit_configuration(Options const& options, EditRequest const& request, EditFunction const& change) {
+int edit_configuration(Options const& options, EditRequest const& request, EditFunction const& change,
+                       ServiceFiles const* files = nullptr) {
     std::string const original = Daemon(options.socket).get("/v1/config");
     ParseResult active = parse_config(original, "the active configuration", Standing::counts);
     if (!active.spec)
@@ -106,7 +109,10 @@ int edit_configuration(Options const& options, EditRequest const& request, EditF
     for (std::string const& note : edit->notes) std::fprintf(stderr, "clusterctl: note: %s\n", printable(note).c_str());
     CheckedFile file = checked_text(edit->xml, "the new configuration");
     if (request.dry_run) return show_dry_run(options, original, {std::move(*active.spec), std::move(active.telling)}, file);
-    return apply_edit(options, original, std::move(file), request.choices);
+    if (files != nullptr) files->before_apply();
+    int const code = apply_edit(options, original, std::move(file), request.choices);
+    if (files != nullptr) files->after_apply();
+    return code;
 }
 
 // Takes the data directory and the port from the configuration of this machine's Redis, unless the command gives them.
@@ -145,8 +151,11 @@ int add_resource(Options const& options, EditRequest const& request) {
         addition.local_subnets = subnets_of_this_machine();
         if (addition.kind == Addition::Kind::database && addition.subject == "redis") complete_from_installed_redis(addition);
     }
-    return edit_configuration(
-        options, request, [&](std::string const& xml, Spec const& spec) { return editing::with_addition(xml, spec, addition); });
+    ServiceFiles files(options, request.choices);
+    auto const change = [&](std::string const& xml, Spec const& spec) {
+        return files.edit(xml, spec, addition, !request.no_files);
+    };
+    return edit_configuration(options, request, change, &files);
 }
 
 int remove_name(Options const& options, EditRequest const& request) {
@@ -174,6 +183,8 @@ Argument add_resource_options(Syntax const& verb, EditRequest& request, Addition
     if (kind != Addition::Kind::address)
         verb.add_option("--address", addition.address, "The virtual IP address that clients use. It is added unless it exists")
             .type_name("ADDRESS");
+    if (kind != Addition::Kind::address)
+        verb.add_flag("--no-files", request.no_files, "Do not copy or change the server's configuration files");
     verb.add_option("--interface", addition.interface, "The address's interface (default: the interface in the same subnet)")
         .type_name("NAME");
     verb.add_option("--group", addition.group, "The group. It is created unless it exists").type_name("NAME");

@@ -1,4 +1,5 @@
 // `clusterctl check-standby`: could each node take over what the other one has, now? Both look again and say what they lack.
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
@@ -94,6 +95,7 @@ bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint
 int check(Options const& options) {
     Daemon daemon(options.socket);
     catch_interrupts();
+    try_duty(daemon, "compare/now");  // Its findings become part of the readiness.
     Readinesses both = fresh(daemon);
     if (accounts_are_unanswered(both)) both = fresh(daemon);
     Status const status = status_of(daemon);

@@ -28,6 +28,7 @@ struct Answers {
     std::string overwrite;
 
     bool yes = false, dry_run = false, join = false, skip_test = false, keep_key = false;
+    bool no_files = false;
 
     ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.

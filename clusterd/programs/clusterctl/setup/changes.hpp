@@ -27,6 +27,9 @@ public:
     // Stops and disables the units. `ran_on_both` says that it is harmless to restart them while the peer may still run them.
     void release_units(std::vector<std::string> const& units, bool ran_on_both);
 
+    // Keeps a copy of a file or tree that clusterd is going to change.
+    void save_files(std::string const& path);
+
     void start_daemon();
     // Does nothing unless start_daemon() was called.
     void stop_daemon();

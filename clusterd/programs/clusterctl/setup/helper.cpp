@@ -8,6 +8,7 @@
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
+#include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
@@ -107,6 +108,8 @@ private:
                 return read_file_to_copy(request.target);
             case Action::find_holder:
                 return {.text = other_holder_of(request.target, request.source)};
+            case Action::find_files:
+                return {.text = find_service_files(request.content)};
             case Action::lock:
                 lock();
                 return {};
@@ -172,6 +175,9 @@ private:
             case Action::release_units:
                 report_(fmt::format("Stopping and disabling {}", fmt::join(request.list, ", ")));
                 changes_.release_units(request.list, request.flag);
+                return {};
+            case Action::save_files:
+                changes_.save_files(request.target);
                 return {};
             case Action::start_daemon:
                 report_("Starting clusterd");

@@ -4,6 +4,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
@@ -229,9 +230,12 @@ void install(Session& session) {
                   {"key", session.facts[0].key_id.empty() ? new_key_text() : value_or_stop(os::read_file(key_path, 4096))});
     write_on_both(session, {"cluster.xml", configuration_of(plan), false});
     release_service(session);
+    save_peer_files(session);
 
     begin_step(session, "start the pair", "Starting clusterd on both nodes");
     for (auto const& node : session.nodes) node->call({.action = Action::start_daemon});
+    wait_until_ready(session);
+    make_first_copy(session);
     Status const status = wait_until_ready(session);
     // The warnings are taken before the test, because a node that was frozen warns about delays for a moment afterwards.
     for (StatusFinding const& finding : diagnosis_of(status).findings)

@@ -29,6 +29,7 @@ enum class Action : std::uint8_t {
     find_unit,       // target -> list, likewise
     find_packages,   // list -> list, likewise
     read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret
+    find_files,      // content -> text; see file_copies.hpp
     lock,            // Fails while another setup uses the machine.
     read_clocks,     // -> numbers: the wall clock and the boot clock, in microseconds
     measure_delays,  // -> numbers: the worst fsync and the worst scheduling delay, in microseconds
@@ -49,6 +50,7 @@ enum class Action : std::uint8_t {
     add_witness,    // target: the witness's address; source: the cluster -> list: the URL, the header and the CA certificate
     init_vote,      // target; source: the cluster; flag: overwrite; list: the members of WitnessSpec -> text: the UUID
     release_units,  // list: units to stop and disable; flag: they may run on both machines at once
+    save_files,     // target: a file or tree that an undo restores
     start_daemon,   //
     start_drill,    // target: the group; flag: --hard
     poll_drill,     // -> numbers, when the drill has ended: the client's downtime and the timeline's length, in milliseconds

@@ -1,6 +1,7 @@
 // The plan for a new pair, and the rules that derive it from the user's answers and the facts about both machines. Pure.
 #pragma once
 
+#include "clusterd/platform/machine/first_copy.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/programs/clusterctl/setup/facts.hpp"
 
@@ -37,7 +38,8 @@ struct Plan {
     IpPrefix address;
     std::array<std::string, 2> interfaces;
     std::vector<std::string> units;
-    int port = 0;  // The first unit is checked on this port. It is 0 if there is no health check.
+    machine::FirstCopy copy;  // The units' configuration files.
+    int port = 0;             // The first unit is checked on this port. It is 0 if there is no health check.
     bool shares_data = false;
     Timing timing;
 

@@ -22,4 +22,7 @@ std::vector<std::string> describe_changes(Plan const& plan, Answers const& answe
 // The units that setup stops and disables on this machine: first the sockets, timers and paths, and then the services.
 std::vector<std::string> units_to_release(MachineFacts const& machine);
 
+// The name of the resource for one of Plan::units.
+std::string service_name(Plan const& plan, std::size_t index);
+
 }  // namespace clusterd::tool::setup

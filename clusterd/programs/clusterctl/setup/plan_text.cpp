@@ -59,6 +59,8 @@ std::vector<PlanRow> describe_plan(Plan const& plan) {
         rows.push_back({"Link", fmt::format("{} ({}) to {} ({})", link.ends[0].address, link.ends[0].interface,
                                             link.ends[1].address, link.ends[1].interface)});
     rows.push_back({"Group", group_description(plan)});
+    for (FilesSpec const& files : plan.copy.sets)
+        rows.push_back({"Files", files.path + (files.validate.empty() ? "" : ", tested with " + files.validate)});
     std::string const permit = "a permit of " + format_duration(plan.timing.permit);
     rows.push_back(
         {"Timing", plan.timing.profile.empty() ? permit : fmt::format("profile {}, with {}", plan.timing.profile, permit)});
@@ -90,10 +92,11 @@ std::vector<std::string> describe_changes(Plan const& plan, Answers const& answe
         if (std::find(units.begin(), units.end(), unit) == units.end()) units.push_back(unit);
     if (!units.empty())
         changes.push_back(
-            fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service. Each node keeps "
-                        "its own copy of the service's files.",
-                        fmt::join(units, ", ")));
+            fmt::format("Stop and disable {} on both nodes, so that only the cluster starts the service.", fmt::join(units, ", ")));
     changes.emplace_back("Enable and start clusterd on both nodes.");
+    if (!plan.copy.sets.empty())
+        changes.push_back(fmt::format("Keep the files above equal on both nodes. {}",
+                                      fmt::join(describe_first_copy(plan.copy, plan.nodes[0], plan.nodes[1]), " ")));
     if (answers.skip_test) return changes;
     changes.push_back(tests_a_takeover(plan)
                           ? fmt::format("Test a failover: freeze clusterd on {} until {} takes over, and move the group back.",

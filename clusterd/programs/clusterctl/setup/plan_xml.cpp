@@ -1,6 +1,9 @@
 // Writes the configuration file of a plan. See plan_output.hpp.
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 
+#include "config/edit/files_element.hpp"
+#include "config/known_servers.hpp"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -104,17 +107,24 @@ std::string group_xml(Plan const& plan) {
            interface_xml(plan) + "/>\n";
     for (std::size_t index = 0; index < plan.units.size(); ++index) {
         std::string const& unit = plan.units[index];
+        KnownServer const* const server = known_server(unit);
         // Without the signal, Debian's nginx.service waits up to 5 s for downloads to finish.
-        xml += "    <service" +
-               xml_attribute("name", index == 0 ? stem + "-server" : fmt::format("{}-server-{}", stem, index + 1)) +
-               xml_attribute("unit", unit) + xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
+        xml += "    <service" + xml_attribute("name", service_name(plan, index)) + xml_attribute("unit", unit) +
+               xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
+               xml_attribute("trial", server != nullptr && server->safe_for_trial ? "yes" : "") +
                xml_attribute("depends", stem + "-ip");
         xml += index == 0 && plan.port != 0 ? ">\n" + health_xml(plan) + "    </service>\n" : "/>\n";
     }
+    if (!plan.copy.sets.empty()) xml += "    <!-- A change to these files on the group's owner is copied to the other node. -->\n";
+    for (FilesSpec const& files : plan.copy.sets) xml += "    " + editing::files_element(files) + "\n";
     return xml + "  </group>\n";
 }
 
 }  // namespace
+
+std::string service_name(Plan const& plan, std::size_t index) {
+    return plan.group.substr(0, longest_name - 12) + (index == 0 ? "-server" : fmt::format("-server-{}", index + 1));
+}
 
 std::string configuration_of(Plan const& plan) {
     return "<!-- Written by 'clusterctl setup'. To change the running cluster, use 'clusterctl edit'. -->\n<cluster" +

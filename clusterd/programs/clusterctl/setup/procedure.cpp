@@ -43,6 +43,16 @@ void print_plan(Session const& session) {
     if (!session.plan.warnings.empty()) dialog.print("\n");
 }
 
+std::string first_copy_json(machine::FirstCopy const& copy) {
+    auto const list = [](std::vector<std::string> const& paths) {
+        std::string text;
+        for (std::string const& path : paths) text += (text.empty() ? "" : ",") + json_text(path);
+        return text;
+    };
+    return fmt::format(R"({{"replaced":[{}],"removed":[{}],"added":[{}]}})", list(copy.replaced), list(copy.removed),
+                       list(copy.added));
+}
+
 std::string result_json(Session const& session) {
     Plan const& plan = session.plan;
     std::string warnings;
@@ -54,10 +64,11 @@ std::string result_json(Session const& session) {
         test = fmt::format(R"({{"kind":"{}","client_ms":{},"timeline_ms":{}}})", tests_a_takeover(plan) ? "failover" : "move",
                            time(session.test->client_ms), time(session.test->timeline_ms));
     return fmt::format(R"({{"changed":{},"dry_run":{},"cluster":{},"nodes":[{},{}],"group":{},"third_vote":"{}","promise":{},)"
-                       R"("permit_ms":{},"test":{},"warnings":[{}],"configuration":{}}})",
+                       R"("permit_ms":{},"test":{},"warnings":[{}],"first_copy":{},"configuration":{}}})",
                        !session.answers.dry_run, session.answers.dry_run, json_text(plan.cluster), json_text(plan.nodes[0]),
                        json_text(plan.nodes[1]), json_text(plan.group), third_vote_word(plan.vote), json_text(promise_of(plan)),
-                       plan.timing.permit / std::chrono::milliseconds(1), test, warnings, json_text(configuration_of(plan)));
+                       plan.timing.permit / std::chrono::milliseconds(1), test, warnings, first_copy_json(plan.copy),
+                       json_text(configuration_of(plan)));
 }
 
 std::string test_summary(DrillOutput const& test, bool takeover) {

@@ -104,6 +104,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
                     "default, fast, ultra, vm, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for each other machine");
+    verb.add_flag("--no-files", answers->no_files, "Do not keep the service's configuration files equal on both nodes");
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");
     verb.add_flag("--keep-key", answers->keep_key, "If setup replaces a reinstalled node: do not rotate the key");
     verb.add_flag("--dry-run", answers->dry_run, "Test the machines and print the plan and the configuration, but change nothing");

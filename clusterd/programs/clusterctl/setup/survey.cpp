@@ -1,5 +1,6 @@
 // Tests the two machines and the network between them, and completes the plan. See session.hpp.
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
@@ -203,6 +204,8 @@ void survey(Session& session) {
     choose_timing(session);
     session.step = "compare the clocks";
     value_or_stop(compare_clocks(first_clocks, sample_clocks(*session.nodes[1]), plan.warnings));
+    session.step = "find the service's files";
+    plan_file_copies(session);
     session.step = "check the configuration";
     check_configuration(plan);
 }

@@ -1,5 +1,6 @@
 // The list of duties. Each is made by a function in its own folder.
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
+#include "clusterd/programs/worker/compare/compare_duty.hpp"
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
@@ -17,6 +18,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
     all.push_back({"self-check", make_self_check_duty});
+    all.push_back({"compare", make_compare_duty});
     return all;
 }
 

@@ -49,7 +49,8 @@ bool has_shared_data(GroupSpec const& group) {
                        [](ResourceSpec const& r) { return r.traits.holds_shared_data(); });
 }
 
-void add_differences_of(Readiness& standby, Readiness const& owner, Spec const& spec, Decision const& decision) {
+void find_differences_of(std::vector<SettingDifference>& found, Readiness const& standby, Readiness const& owner, Spec const& spec,
+                         Decision const& decision) {
     std::set<std::tuple<std::string, std::string, std::string>> reported;
     for (auto const& entry : standby.settings) {
         Setting const& here = entry.setting;
@@ -63,8 +64,8 @@ void add_differences_of(Readiness& standby, Readiness const& owner, Spec const& 
         if (state == decision.groups.end() || name_of(spec, state->second.owner) != owner.node) continue;
         if (!reported.emplace(group->name, here.kind, here.name).second) continue;
         // Without a disk in the group, the numbers matter only if the files are shared in a way that clusterd does not know.
-        auto& list = is_account_setting(here) && !has_shared_data(*group) ? standby.remarks : standby.lacks;
-        list.push_back({entry.resource, describe_difference(here, there->setting.value, owner.node)});
+        bool const breaks = !is_account_setting(here) || has_shared_data(*group);
+        found.push_back({standby.node, owner.node, group->name, entry.resource, here, there->setting.value, breaks});
     }
 }
 
@@ -136,10 +137,20 @@ bool has_settings(ResourceSpec const& resource) {
     return descriptor_of(resource).has_settings || resource.attributes.contains("user");
 }
 
+std::vector<SettingDifference> differing_settings(Readinesses const& both, Spec const& spec, Decision const& decision) {
+    std::vector<SettingDifference> found;
+    if (!both.own || !both.peer) return found;
+    find_differences_of(found, *both.own, *both.peer, spec, decision);
+    find_differences_of(found, *both.peer, *both.own, spec, decision);
+    return found;
+}
+
 void add_differences(Readinesses& both, Spec const& spec, Decision const& decision) {
-    if (!both.own || !both.peer) return;
-    add_differences_of(*both.own, *both.peer, spec, decision);
-    add_differences_of(*both.peer, *both.own, spec, decision);
+    for (SettingDifference const& each : differing_settings(both, spec, decision)) {
+        Readiness& standby = each.standby == both.own->node ? *both.own : *both.peer;
+        auto& list = each.breaks_takeover ? standby.lacks : standby.remarks;
+        list.push_back({each.resource, describe_difference(each.here, each.there, each.owner)});
+    }
 }
 
 void add_placement_limits(Readinesses& both, Spec const& spec, Decision const& decision, std::int64_t wall_ms) {

@@ -10,6 +10,14 @@ namespace clusterd {
 // Whether the owner has to inspect this resource too, so that the nodes' settings can be compared.
 bool has_settings(ResourceSpec const& resource);
 
+struct SettingDifference {
+    std::string standby, owner, group, resource;
+    Setting here;       // On the standby.
+    std::string there;  // The owner's value.
+    bool breaks_takeover = false;
+};
+std::vector<SettingDifference> differing_settings(Readinesses const& both, Spec const& spec, Decision const& decision);
+
 // Adds to each standby the settings in which it differs from the owner.
 void add_differences(Readinesses& both, Spec const& spec, Decision const& decision);
 

@@ -1,0 +1,216 @@
+#include "clusterd/platform/machine/footprint.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/databases/redis_configuration.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "config/attributes.hpp"
+#include "config/file_sets.hpp"
+#include "config/known_servers.hpp"
+#include "config/text/words.hpp"
+
+#include <unistd.h>
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+namespace clusterd::machine {
+namespace {
+
+using Words = std::vector<std::string>;
+
+void add_program(Footprint& found, std::string const& name) {
+    std::string const path = program_path(name);
+    if (!path.empty()) found.programs.insert(path);
+}
+
+void add_arguments(Footprint& found, Words const& words) {
+    static std::set<std::string> const extensions{".conf", ".cfg", ".cnf", ".ini", ".toml",
+                                                  ".yaml", ".yml", ".pem", ".crt", ".key"};
+    for (std::size_t index = 1; index < words.size(); ++index) {
+        std::string const path = words[index].substr(words[index].find('=') + 1);
+        if (path.starts_with(extensions.contains(std::filesystem::path(path).extension()) ? "/" : "/etc/"))
+            found.named.insert(path);
+    }
+}
+
+Words with_variables(Words const& command, Words const& assignments) {
+    std::map<std::string, std::string> variables;
+    for (std::string const& line : assignments) variables[line.substr(0, line.find('='))] = line.substr(line.find('=') + 1);
+    Words expanded;
+    for (std::string const& word : command)
+        for (std::string& part : words_between(word.starts_with('$') ? variables[std::string(trim(word, "${}"))] : word, " \"'"))
+            expanded.push_back(std::move(part));
+    return expanded;
+}
+
+// The test has to read the same files as `command`.
+void add_known_server(Footprint& found, KnownServer const& server, Words const& command) {
+    found.is_known = true;
+    for (std::string_view const path : server.paths) found.configuration.emplace(path);
+    for (std::string_view const name : server.local) found.local.insert(std::filesystem::path(server.paths.front()) / name);
+    Words test = words_between(server.test, " ");
+    Words files;
+    for (std::size_t index = 1; index + 1 < command.size(); ++index)
+        if (command[index] == server.file_option) files.insert(files.end(), {command[index], command[index + 1]});
+    if (test.empty() || ::access(test[0].c_str(), X_OK) != 0) return;
+    add_program(found, test[0]);
+    if (!files.empty()) test.erase(std::ranges::find(test, server.file_option), test.end());
+    test.insert(test.end(), files.begin(), files.end());
+    found.validate = join_words(test);
+}
+
+// systemd prints a command as "{ path=/bin/a ; argv[]=/bin/a b ; ... }".
+Words command_in(std::string const& property) {
+    std::size_t const start = property.find("argv[]=");
+    if (start == std::string::npos) return {};
+    return words_between(property.substr(start + 7, property.find(" ; ", start) - start - 7), " ");
+}
+
+void add_unit(Footprint& found, std::string const& unit) {
+    auto const shown =
+        output_of({"systemctl", "show", "-p",
+                   "FragmentPath,DropInPaths,ExecStart,Environment,EnvironmentFiles,User,DynamicUser,CanReload", "--", unit});
+    if (!shown) {
+        found.is_complete = false;
+        return;
+    }
+    std::map<std::string, std::string> properties;
+    for (std::string const& line : words_between(*shown, "\n")) {
+        std::string& value = properties[line.substr(0, line.find('='))];
+        value += (value.empty() ? "" : " ") + line.substr(line.find('=') + 1);
+    }
+    found.units.insert(unit);
+    // A drop-in that systemd has not loaded yet takes effect with the next reload.
+    Words files = paths_matching("/etc/systemd/system/" + unit + ".d/*.conf");
+    for (std::string& file : words_between(properties["FragmentPath"] + " " + properties["DropInPaths"], " "))
+        files.push_back(std::move(file));
+    for (std::string const& file : files)
+        if (file.find("/zzz-clusterd") == std::string::npos) found.unit_files.insert(file);
+    if (properties["DynamicUser"] != "yes") found.users.insert(properties["User"]);
+    found.reloads = properties["CanReload"] == "yes";
+    auto const environment = split_words(properties["Environment"]);
+    Words assignments = environment ? *environment : Words();
+    for (std::string const& file : words_between(properties["EnvironmentFiles"], " ")) {
+        if (!file.starts_with('/')) continue;
+        found.named.insert(file);
+        for (std::string& line : effective_lines(file, text_of_file(file))) assignments.push_back(std::move(line));
+    }
+    Words const command = with_variables(command_in(properties["ExecStart"]), assignments);
+    if (!command.empty()) add_program(found, command[0]);
+    add_arguments(found, command);
+    if (KnownServer const* const server = known_server(unit)) add_known_server(found, *server, command);
+}
+
+void add_postgres(Footprint& found, Attributes const& attributes) {
+    std::string const cluster = attributes.text("cluster");
+    std::string const directory = "/etc/postgresql/" + cluster;
+    std::string data = attributes.text("data", "/var/lib/postgresql/" + cluster);
+    for (std::string const& line : effective_lines("", text_of_file(directory + "/postgresql.conf")))
+        if (Words const words = words_between(line, " \t='"); words.size() > 1 && words[0] == "data_directory") data = words[1];
+    std::string version(trim(text_of_file(data + "/PG_VERSION")));
+    // A replica has no files in its data directory before the first base backup.
+    if (!version.empty()) found.named.insert(data + "/postgresql.auto.conf");
+    if (!version.empty() && cluster.empty())
+        found.named.insert({data + "/postgresql.conf", data + "/pg_hba.conf", data + "/pg_ident.conf"});
+    if (!cluster.empty()) version = cluster.substr(0, cluster.find('/'));
+    found.is_complete = !version.empty();
+    std::string const program = attributes.text("programs", "/usr/lib/postgresql/" + version + "/bin") + "/postgres";
+    add_program(found, program);
+    found.extensions = "postgresql-" + version + "-";
+    found.reloads = true;
+    if (cluster.empty()) return;
+    found.configuration.insert(directory);
+    found.local.insert(directory + "/start.conf");
+    // -C as the first option also works for root.
+    found.validate = join_words({program, "-C", "port", "-D", directory});
+}
+
+void add_share(Footprint& found, Attributes const& attributes) {
+    if (attributes.text("protocol") == "smb") {
+        add_program(found, "smbd");
+        add_known_server(found, *known_server("smbd"), {});
+        if (!lies_within(samba_configuration(), "/etc/samba")) found.configuration = {samba_configuration()};
+        return;
+    }
+    bool const kernel = attributes.text("server") == "kernel";
+    add_program(found, kernel ? "exportfs" : "ganesha.nfsd");
+    found.configuration = {kernel ? "/etc/nfs.conf" : "/etc/ganesha", "/etc/idmapd.conf"};
+}
+
+void add_commands(Footprint& found, Attributes const& attributes) {
+    for (char const* const name : {"command", "start", "stop", "status"}) {
+        auto const words = split_words(attributes.text(name));
+        if (!words || words->empty()) continue;
+        add_program(found, words->front());
+        add_arguments(found, *words);
+        KnownServer const* const server = known_server(std::filesystem::path(words->front()).filename().string());
+        if (server != nullptr && found.named.empty()) add_known_server(found, *server, *words);
+    }
+}
+
+void add_default_configuration(Footprint& found, std::string const& type, Attributes const& attributes) {
+    if (type == "mariadb") {
+        found.configuration = {"/etc/mysql", "/etc/my.cnf", "/etc/my.cnf.d"};
+        found.local = {"/etc/mysql/debian.cnf"};
+        found.extensions = "mariadb-plugin-";
+    }
+    if (type == "print-queue") add_known_server(found, *known_server("cups"), {});
+    if (type != "redis") return;
+    for (RedisConfiguration const& each : installed_redis_configurations())
+        if (found.named.empty() && each.value("dir") == attributes.text("data")) found.named.insert(each.path);
+}
+
+}  // namespace
+
+std::string samba_configuration() {
+    char const* const for_tests = std::getenv("CLUSTERD_SMB_CONF");
+    return for_tests != nullptr ? for_tests : "/etc/samba/smb.conf";
+}
+
+Footprint footprint_of(ResourceSpec const& resource) {
+    static std::map<std::string, std::string> const tools{{"mariadb", "mariadbd"}, {"mirror", "drbdadm"}, {"lvm", "lvm"},
+                                                          {"luks", "cryptsetup"},  {"zfs", "zpool"},      {"vm", "libvirtd"}};
+    Attributes const attributes(resource.attributes);
+    std::string const& type = resource.type;
+    Footprint found;
+    if (type == "service") {
+        std::string const unit = attributes.text("unit");
+        if (!unit.ends_with(".service")) add_unit(found, unit.substr(0, unit.rfind('.')) + ".service");
+        add_unit(found, unit);
+    }
+    if (type == "postgres") add_postgres(found, attributes);
+    if (type == "file-share") add_share(found, attributes);
+    if (type == "process" || type == "script") add_commands(found, attributes);
+    if (type == "filesystem") add_program(found, "fsck." + attributes.text("type"));
+    if (Words const agent = words_between(attributes.text("agent"), ":"); type == "ocf" && agent.size() > 1)
+        add_program(found, "/usr/lib/ocf/resource.d/" + agent[agent.size() - 2] + "/" + agent.back());
+    add_program(found, tools.contains(type) ? tools.at(type) : attributes.text("program", attributes.text("engine")));
+    if (attributes.text("config").empty()) add_default_configuration(found, type, attributes);
+    found.named.insert({attributes.text("config"), attributes.text("ppd")});
+    found.named.erase("");
+    found.users.insert(attributes.text("user"));
+    found.users.erase("");
+    return found;
+}
+
+void add_packaged_configuration(Footprint& footprint, std::map<std::string, std::string> const& packages) {
+    if (footprint.is_known) return;
+    for (std::string const& file : footprint.unit_files) {
+        // The package's configuration would also include that of a template's other instances.
+        if (!file.ends_with(".service") || file.ends_with("@.service")) continue;
+        std::string const unit = std::filesystem::path(file).stem();
+        footprint.configuration.insert({"/etc/" + unit, "/etc/" + unit + ".conf"});
+        auto const package = packages.find(file);
+        if (package == packages.end()) continue;
+        // A package also puts files into other programs' directories, such as /etc/logrotate.d.
+        for (std::string const& path : configuration_of_package(package->second)) {
+            std::string const entry = path.substr(5, path.find('/', 5) - 5);
+            std::string const stem = entry.substr(0, entry.find('.'));
+            if (!stem.empty() && (unit.starts_with(stem) || package->second.starts_with(stem)))
+                footprint.configuration.insert("/etc/" + entry);
+        }
+    }
+}
+
+}  // namespace clusterd::machine

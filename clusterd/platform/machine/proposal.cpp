@@ -1,0 +1,139 @@
+#include "clusterd/platform/machine/proposal.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "config/file_sets.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <algorithm>
+
+namespace clusterd::machine {
+namespace {
+
+constexpr std::size_t most_proposed_sets = 16;
+
+bool lacks_samba_include() {
+    Footprint samba;
+    samba.configuration = {samba_configuration()};
+    auto const files = walk_configuration(samba, {}).files;
+    for (auto const& entry : files)
+        for (std::string const& line : effective_lines("", text_of_file(entry.first)))
+            if (line.ends_with("/clusterd.conf")) return false;
+    return !files.empty() && ::access(samba_configuration().c_str(), F_OK) == 0;
+}
+
+std::set<std::string> paths_to_copy(ConfigurationWalk const& walk, std::vector<std::string>& notes) {
+    std::set<std::string> paths;
+    for (auto const& [path, file] : walk.files) {
+        std::error_code error;
+        if (!file.is_root || file.origin == Origin::mentioned || path.ends_with("/postgresql.auto.conf")) continue;
+        std::string const real = std::filesystem::canonical(path, error);
+        if (error || comes_from_a_package(real) || objection_to_path(real)) continue;
+        if (is_snakeoil(real) && real.ends_with(".pem"))
+            notes.push_back(real + " is each machine's own test certificate, so it is not copied.");
+        // A renewal adds files to archive/ and changes the links in live/, and the next owner needs the account to renew.
+        if (!is_snakeoil(real)) paths.insert(lies_within(real, "/etc/letsencrypt") ? "/etc/letsencrypt" : real);
+    }
+    return paths;
+}
+
+// A test runs as root only for a set that root alone can write. PostgreSQL's test must not run as root, and reads no certificate.
+// The other servers' tests would always fail without root.
+bool can_be_tested(std::string const& path, std::string const& type, ConfigurationWalk const& walk) {
+    if (type == "postgres") return path.starts_with("/etc/postgresql/");
+    auto const others_can_write = [](std::string const& file) {
+        struct stat status{};
+        return ::stat(file.c_str(), &status) == 0 &&
+               (status.st_uid != 0 || (status.st_mode & (status.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) != 0);
+    };
+    for (std::filesystem::path above = path; above.has_relative_path(); above = above.parent_path())
+        if (others_can_write(above)) return false;
+    return std::ranges::none_of(walk.files,
+                                [&](auto const& file) { return lies_within(file.first, path) && others_can_write(file.first); });
+}
+
+std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::string>& notes) {
+    ResourceSpec resource;
+    resource.type = order.type;
+    resource.attributes = {{"unit", order.subject}, {"cluster", order.subject}, {"protocol", "smb"}};
+    Footprint footprint = footprint_of(resource);
+    if (!footprint.is_known)
+        if (auto const packages = packages_of_files(footprint.unit_files)) add_packaged_configuration(footprint, *packages);
+    ConfigurationWalk const walk = walk_configuration(footprint, order.mounts);
+    footprint.local.insert({"/etc/letsencrypt/.certbot.lock", "/etc/ssl/private/ssl-cert-snakeoil.key"});
+    std::vector<ProposedSet> sets;
+    for (std::string const& path : paths_to_copy(walk, notes)) {
+        if (std::ranges::any_of(sets, [&](ProposedSet const& set) { return lies_within(path, set.path); })) continue;
+        sets.push_back({.path = path,
+                        .validate = can_be_tested(path, order.type, walk) ? footprint.validate : "",
+                        .reloads = footprint.reloads});
+        for (std::string const& local : footprint.local)
+            if (local.starts_with(path + "/")) sets.back().excluded.push_back(local.substr(path.size() + 1));
+    }
+    std::stable_partition(sets.begin(), sets.end(),
+                          [&](ProposedSet const& set) { return footprint.configuration.contains(set.path); });
+    if (sets.size() > most_proposed_sets) {
+        notes.push_back(fmt::format("{} more files, such as {}, are not copied. Add a <files> element for their directory.",
+                                    sets.size() - most_proposed_sets, sets.back().path));
+        sets.resize(most_proposed_sets);
+    }
+    return sets;
+}
+
+void list_files(ProposedSet const& set, std::string const& path, std::vector<std::string> const& addresses,
+                std::vector<ListedFile>& files) {
+    struct stat status{};
+    auto const is_it = [&](std::string const& name) { return path == set.path + "/" + name; };
+    if (files.size() > most_files || std::ranges::any_of(set.excluded, is_it) || ::lstat(path.c_str(), &status) != 0) return;
+    if (S_ISDIR(status.st_mode)) {
+        for (auto const& entry : unit_files::entries_of_directory(path)) list_files(set, entry, addresses, files);
+        return;
+    }
+    std::error_code error;
+    auto const read = S_ISLNK(status.st_mode) ? Result<std::string>(std::filesystem::read_symlink(path, error).string())
+                                              : os::read_file(path, 256U << 20U);
+    if (!read) return;
+    auto const has_address = [&](std::string const& line) { return without_words(line, addresses) != line; };
+    files.push_back({path, digest_of(std::to_string(status.st_mode) + " " + *read),
+                     std::ranges::any_of(effective_lines(path, std::string_view(*read).substr(0, longest_text)), has_address)});
+}
+
+}  // namespace
+
+Proposal propose_files(ProposalOrder const& order) {
+    Proposal proposal;
+    proposal.lacks_samba_include = order.type == "file-share" && lacks_samba_include();
+    for (ProposedSet const& set : order.sets.empty() ? find_sets(order, proposal.notes) : order.sets) {
+        std::size_t const before = proposal.files.size();
+        list_files(set, set.path, own_addresses(), proposal.files);
+        if (proposal.files.size() <= most_files) {
+            proposal.sets.push_back(set);
+            continue;
+        }
+        proposal.files.resize(before);
+        proposal.notes.push_back(
+            set.path + " has too many files to preview, so it is not copied. Add its <files> element with 'clusterctl edit'.");
+    }
+    return proposal;
+}
+
+Result<Done> include_cluster_shares() {
+    if (!lacks_samba_include()) return Done{};
+    std::string const path = samba_configuration();
+    UniqueFd const file(::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC));
+    if (file && os::write_all(file.get(), fmt::format("\n# The shares of clusterd.\n[global]\n   {}\n", samba_include_line)) &&
+        ::fsync(file.get()) == 0)
+        return Done{};
+    return Error{
+        fmt::format("cannot write {}: {}. Add the line \"{}\" to its section [global]", path, errno_text(), samba_include_line)};
+}
+
+}  // namespace clusterd::machine

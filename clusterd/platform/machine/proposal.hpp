@@ -1,0 +1,15 @@
+// Finds the files that a new resource needs on both nodes. All functions block.
+#pragma once
+
+#include "clusterd/wire/machine_facts.hpp"
+
+namespace clusterd::machine {
+
+Proposal propose_files(ProposalOrder const& order);
+
+inline constexpr char const* samba_include_line = "include = /run/samba/clusterd.conf";
+
+// Adds that line to smb.conf, unless Samba's configuration has it.
+Result<Done> include_cluster_shares();
+
+}  // namespace clusterd::machine

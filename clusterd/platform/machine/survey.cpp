@@ -1,0 +1,243 @@
+#include "clusterd/platform/machine/survey.hpp"
+
+#include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/stamp.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "config/file_sets.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <grp.h>
+#include <pwd.h>
+#include <algorithm>
+#include <filesystem>
+#include <tuple>
+
+namespace clusterd::machine {
+namespace {
+
+// The worker parses and compares the facts between two heartbeats.
+constexpr std::size_t most_facts = 2000;
+
+Fact user_fact(std::string const& name) {
+    Fact fact{.kind = FactKind::user, .name = name, .need = Need::all_words, .paired = true};
+    passwd const* const user = ::getpwnam(name.c_str());
+    if (user == nullptr) return fact;
+    std::vector<gid_t> numbers(256);
+    int count = static_cast<int>(numbers.size());
+    ::getgrouplist(name.c_str(), user->pw_gid, numbers.data(), &count);
+    numbers.resize(std::min(numbers.size(), static_cast<std::size_t>(count)));
+    std::set<std::string> groups;
+    for (gid_t const number : numbers)
+        if (group const* const entry = ::getgrgid(number)) groups.insert(entry->gr_name);
+    fact.essence = fmt::format("{}", fmt::join(groups, " "));
+    fact.value = fmt::format("uid {}, groups {}", user->pw_uid, fact.essence);
+    return fact;
+}
+
+// "10.11" for "1:10.11.6-0+deb12u1".
+std::string release_series(std::string const& version) {
+    auto const parts = words_between(version.substr(version.find(':') + 1), ".-+~");
+    return parts.size() < 2 ? version : parts[0] + "." + parts[1];
+}
+
+class Surveyor {
+public:
+    Surveyor(Spec const& spec, std::string const& node) : spec_(spec), own_words_(own_addresses()) {
+        own_words_.push_back(node);
+        for (GroupSpec const& group : spec.groups) {
+            for (std::string const& address : floating_addresses(group))
+                std::erase(own_words_, address.substr(0, address.find('/')));
+            sets_.insert(sets_.end(), group.files.begin(), group.files.end());
+        }
+        mounts_ = mount_points(spec);
+    }
+
+    Survey run() {
+        for (char const* const path :
+             {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/etc/passwd", "/etc/group", "/etc/systemd/system"})
+            watch_path(survey_, path);
+        survey_network(spec_, survey_);
+        std::vector<Subject> subjects = find_subjects();
+        find_packages(subjects);
+        for (Subject& subject : subjects) {
+            subject_ = &subject;
+            add_packaged_configuration(subject.footprint, owners_);
+            add_software();
+            add_configuration();
+        }
+        survey_.unknown.insert(survey_.unknown.end(), unknown_.begin(), unknown_.end());
+        return std::move(survey_);
+    }
+
+private:
+    struct Subject {
+        GroupSpec const* group;
+        ResourceSpec const* resource;
+        Footprint footprint;
+    };
+
+    std::vector<Subject> find_subjects() {
+        std::vector<Subject> subjects;
+        for (GroupSpec const& group : spec_.groups)
+            for (ResourceSpec const& resource : group.resources) {
+                if (!group.possible[0] || !group.possible[1] || !resource.possible[0] || !resource.possible[1]) continue;
+                subjects.push_back({&group, &resource, footprint_of(resource)});
+                Footprint& footprint = subjects.back().footprint;
+                if (!footprint.is_complete) unknown_.insert({FactKind::package, FactKind::unit, FactKind::file});
+                for (std::string const& mount : mounts_)
+                    std::erase_if(footprint.programs, [&](std::string const& path) { return lies_within(path, mount); });
+            }
+        return subjects;
+    }
+
+    void find_packages(std::vector<Subject> const& subjects) {
+        std::set<std::string> paths;
+        for (Subject const& subject : subjects) {
+            paths.insert(subject.footprint.programs.begin(), subject.footprint.programs.end());
+            paths.insert(subject.footprint.unit_files.begin(), subject.footprint.unit_files.end());
+        }
+        if (paths.empty()) return;
+        auto const owners = packages_of_files(paths);
+        if (owners) owners_ = *owners;
+        packages_ = installed_packages();
+        if (!owners || packages_.empty()) unknown_.insert({FactKind::package, FactKind::file});
+    }
+
+    void add(Fact fact) {
+        fact.group = subject_->group->name;
+        fact.resource = subject_->resource->name;
+        if (!listed_.emplace(fact.kind, fact.name, fact.paired && fact.need == Need::nothing ? "" : fact.group).second) return;
+        if (survey_.facts.size() < most_facts)
+            survey_.facts.push_back(std::move(fact));
+        else
+            unknown_.insert(fact.kind);
+    }
+
+    void add_package(std::string const& name) {
+        auto const main = packages_.find(name);
+        if (main == packages_.end()) return;
+        // These servers cannot replicate from a newer release series.
+        bool const replicates = subject_->resource->type == "mariadb" || subject_->resource->type == "redis";
+        add({FactKind::package, name, main->second.version, replicates ? Need::not_older : Need::nothing,
+             release_series(main->second.version)});
+        std::string const& extensions = subject_->footprint.extensions;
+        for (auto const& [other, package] : packages_) {
+            if (!extensions.empty() && other.starts_with(extensions) && !other.ends_with("-dbgsym") && !other.ends_with("-doc"))
+                add({FactKind::package, other, package.version, Need::all_words, "installed"});
+            else if (other.starts_with("lib" + main->second.source + "-mod-"))
+                add({FactKind::package, other, package.version});
+            else if (other != name &&
+                     (package.source == main->second.source || std::ranges::count(main->second.depends, other) > 0))
+                add({.kind = FactKind::package, .name = other, .value = package.version, .paired = true});
+        }
+    }
+
+    void add_software() {
+        Footprint const& footprint = subject_->footprint;
+        for (std::string const& program : footprint.programs) {
+            if (owners_.contains(program))
+                add_package(owners_.at(program));
+            else
+                add_file({.kind = FactKind::program, .name = program, .paired = true});
+        }
+        for (std::string const& unit : footprint.units) watch_path(survey_, "/etc/systemd/system/" + unit + ".d");
+        for (std::string const& file : footprint.unit_files) {
+            watch_path(survey_, file);
+            bool const packaged = owners_.contains(file);
+            if (packaged) add_package(owners_.at(file));
+            // Generators adapt units to the machine.
+            bool const own = !packaged && !file.starts_with("/run/systemd/generator");
+            add_file({.kind = FactKind::unit, .name = file, .need = own ? Need::equal : Need::nothing, .paired = packaged});
+        }
+    }
+
+    void add_configuration() {
+        ConfigurationWalk walk = walk_configuration(subject_->footprint, mounts_);
+        if (!walk.is_complete) unknown_.insert(FactKind::file);
+        for (auto const& [path, file] : walk.files) {
+            if (watched_.size() < most_files && watched_.insert(path).second) {
+                survey_.watched.push_back(path);
+                survey_.stamp += walk.stamps[path];
+            }
+            Need need = is_dormant(path) || is_snakeoil(path) ? Need::nothing : Need::equal;
+            if (comes_from_a_package(path)) need = Need::all_words;
+            if (!file.is_directory) add_file({.name = path, .need = need, .paired = file.is_root && file.origin != Origin::usual});
+        }
+        walk.users.insert(subject_->footprint.users.begin(), subject_->footprint.users.end());
+        for (std::string const& user : walk.users)
+            if (user != "root") add(user_fact(user));
+    }
+
+    void add_file(Fact fact) {
+        if (std::ranges::any_of(sets_, [&](FilesSpec const& set) { return covers(set, fact.name); })) return;
+        std::error_code error;
+        auto const size = std::filesystem::file_size(fact.name, error);
+        if (error) return add(std::move(fact));
+        auto const read = os::read_file(fact.name, 64U << 20U);
+        std::string text = read ? *read : std::to_string(size);
+        bool const is_text = size <= longest_text && text.find('\0') == std::string::npos;
+        auto lines = effective_lines(fact.name, is_text ? text : "");
+        fact.value = digest_of(is_text ? fmt::format("{}", fmt::join(lines, "\n")) : text);
+        if (fact.kind == FactKind::unit)
+            std::erase_if(lines, [](std::string const& line) {
+                return line.starts_with('[') || line.starts_with("Description=") || line.starts_with("Documentation=");
+            });
+        if (is_text) text = without_words(fmt::format("{}", fmt::join(lines, "\n")), own_words_);
+        // A server misses even an empty file if its configuration names that file.
+        if (!text.empty() || fact.paired) fact.essence = fact.need == Need::all_words ? "present" : digest_of(text);
+        add(std::move(fact));
+    }
+
+    Spec const& spec_;
+    std::vector<std::string> own_words_;  // This machine's name and addresses.
+    std::vector<std::string> mounts_;
+    std::vector<FilesSpec> sets_;
+    std::map<std::string, std::string> owners_;
+    std::map<std::string, Package> packages_;
+    Subject const* subject_ = nullptr;
+    std::set<std::tuple<FactKind, std::string, std::string>> listed_;
+    std::set<std::string> watched_;
+    std::set<FactKind> unknown_;
+    Survey survey_;
+};
+
+}  // namespace
+
+void watch_path(Survey& survey, std::string const& path) {
+    survey.watched.push_back(path);
+    survey.stamp += stamp_of(path);
+}
+
+std::vector<std::string> mount_points(Spec const& spec) {
+    std::vector<std::string> mounts;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources)
+            if (auto const mount = resource.attributes.find("mount");
+                mount != resource.attributes.end() && mount->second.starts_with('/'))
+                mounts.push_back(mount->second);
+    return mounts;
+}
+
+Survey survey_machine(Spec const& spec, std::string const& node) {
+    return Surveyor(spec, node).run();
+}
+
+Contents read_contents(Contents wanted) {
+    std::size_t room = 256U << 10U;
+    for (FileLines& file : wanted.files) {
+        std::error_code error;
+        auto const text =
+            std::filesystem::exists(file.path, error) ? os::read_file(file.path, room) : Result<std::string>(std::string());
+        file.shown = text && text->find('\0') == std::string::npos && text->find("-----BEGIN ") == std::string::npos &&
+                     !file.path.ends_with(".key");
+        if (!file.shown) continue;
+        file.lines = effective_lines(file.path, *text);
+        room -= text->size();
+    }
+    return wanted;
+}
+
+}  // namespace clusterd::machine

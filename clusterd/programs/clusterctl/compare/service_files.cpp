@@ -1,0 +1,133 @@
+#include "clusterd/programs/clusterctl/compare/service_files.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/diagnosis/status.hpp"
+#include "clusterd/platform/machine/proposal.hpp"
+#include "clusterd/platform/machine/survey.hpp"
+#include "clusterd/platform/os/run_child.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
+#include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
+#include "clusterd/programs/clusterctl/setup/dialog.hpp"
+#include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "config/file_sets.hpp"
+#include "config/known_servers.hpp"
+#include "config/parse.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <unistd.h>
+#include <algorithm>
+
+namespace clusterd::tool {
+namespace {
+
+machine::ProposalOrder proposal_order_for(editing::Addition const& addition) {
+    using AdditionKind = editing::Addition::Kind;
+    std::map<std::string, std::string> given(addition.attributes.begin(), addition.attributes.end());
+    if (addition.kind == AdditionKind::service) return {"service", editing::unit_name(addition.subject)};
+    if (addition.kind == AdditionKind::share && given["protocol"] == "smb") return {"file-share"};
+    if (addition.kind == AdditionKind::database && !given["cluster"].empty()) return {"postgres", given["cluster"]};
+    return {};
+}
+
+// Returns why it failed, or an empty text.
+std::string push_first_copy(Options const& options, FilesSpec const& files, std::string const& source, std::string const& target) {
+    auto const result = os::run_child({.argv = {setup::own_program(), "--json", "--socket", options.socket, "files", "push",
+                                                files.name, "--from", source, "--yes"}},
+                                      {.timeout = options.timeout, .errors = os::ErrorOutput::separate});
+    if (!result) return result.error();
+    if (!result->success())
+        return std::string(trim_end(setup::clusterctl_failure(result->errors, "the copy failed").message, ". "));
+    if (!options.json) fmt::print("Copied {} to {}.\n", printable(files.path), target);
+    return {};
+}
+
+}  // namespace
+
+void ServiceFiles::propose(Spec const& spec, machine::ProposalOrder order) {
+    if (!is_root_on_a_node(options_))
+        return copy_.notes.push_back("No <files> element is proposed, because that needs root on a node.");
+    Daemon daemon(options_.socket);
+    order.mounts = machine::mount_points(spec);
+    Reply const own = try_duty(daemon, "compare/propose", to_json(order));
+    auto const source = machine::from_json<machine::Proposal>(own.body);
+    if (own.status == 404) return;
+    if (!source) return copy_.notes.push_back("No <files> element is proposed: " + failure_of(own).message);
+    NodeIndex const self = setup::value_or_stop(parse_status(daemon.get("/v1/status"))).self;
+    source_ = spec.nodes[at(self)].name;
+    target_ = spec.nodes[at(other(self))].name;
+    order.sets = source->sets;
+    Reply const peer = try_duty(daemon, "compare/propose", to_json(order), target_);
+    auto const target = machine::from_json<machine::Proposal>(peer.body);
+    if (!target) return copy_.notes.push_back("No <files> element is proposed: " + failure_of(peer).message);
+    nodes_respond_ = true;
+    std::vector<FilesSpec> existing;
+    for (FileSet const& set : file_sets(spec)) existing.push_back(set.files);
+    copy_ = plan_first_copy(*source, source->sets.empty() ? machine::Proposal() : *target, existing);
+    if (source->lacks_samba_include) lacking_include_.push_back(source_);
+    if (target->lacks_samba_include) lacking_include_.push_back(target_);
+}
+
+Result<editing::Edit> ServiceFiles::edit(std::string const& xml, Spec const& spec, editing::Addition addition, bool with_files) {
+    auto edit = editing::with_addition(xml, spec, addition);
+    machine::ProposalOrder const order = proposal_order_for(addition);
+    if (!edit || edit->xml == xml || order.type.empty()) return edit;
+    propose(spec, order);
+    if (!with_files) {
+        copy_ = {};
+        lacking_include_.clear();
+    }
+    // An older peer would refuse the attribute.
+    KnownServer const* const server = nodes_respond_ ? known_server(order.subject) : nullptr;
+    auto const decides_trial = [](auto const& attribute) { return attribute.first == "trial" || attribute.first == "runs"; };
+    if (server != nullptr && server->safe_for_trial && std::ranges::none_of(addition.attributes, decides_trial))
+        addition.attributes.emplace_back("trial", "yes");
+    addition.files = copy_.sets;
+    if (!copy_.sets.empty()) addition.preferred = source_;
+    edit = editing::with_addition(xml, spec, addition);
+    if (!edit) return edit;
+    std::ranges::copy(describe_first_copy(copy_, source_, target_), std::back_inserter(edit->notes));
+    std::ranges::copy(copy_.notes, std::back_inserter(edit->notes));
+    if (!lacking_include_.empty())
+        edit->notes.push_back(fmt::format("The line \"{}\" will be added to smb.conf on {}.", machine::samba_include_line,
+                                          fmt::join(lacking_include_, " and ")));
+    return edit;
+}
+
+void ServiceFiles::before_apply() const {
+    if (lacking_include_.empty()) return;
+    setup::Dialog const dialog(options_.json, choices_.yes);
+    if (dialog.asks() && !dialog.ask_yes_or_no("Add that line to smb.conf?")) return;
+    Daemon daemon(options_.socket);
+    for (std::string const& node : lacking_include_) ask_duty(daemon, "compare/include-shares", "{}", node);
+}
+
+void ServiceFiles::after_apply() const {
+    if (copy_.sets.empty()) return;
+    Daemon daemon(options_.socket);
+    Status const status = setup::value_or_stop(parse_status(daemon.get("/v1/status")));
+    ParseResult const active = parse_config(daemon.get("/v1/config"), "the active configuration", Standing::counts);
+    // A rollback of the configuration would not bring replaced files back.
+    bool const agreed = (choices_.yes || ::isatty(STDIN_FILENO) == 1) && choices_.confirm.empty();
+    std::vector<FileSet> sets = active.spec ? file_sets(*active.spec) : std::vector<FileSet>();
+    std::ranges::reverse(sets);  // Certificates arrive before the configuration that names them.
+    for (FileSet const& set : sets) {
+        if (std::ranges::count(copy_.sets, set.files.path, &FilesSpec::path) == 0) continue;
+        auto const in_set = [&](std::string const& path) { return covers(set.files, path); };
+        auto const group = std::ranges::find(status.groups, set.group, &GroupStatus::name);
+        bool const runs_here = group != status.groups.end() && group->owner == status.self && group->state == GroupState::online;
+        bool const overwrites = std::ranges::any_of(copy_.replaced, in_set) || std::ranges::any_of(copy_.removed, in_set);
+        if (!overwrites && std::ranges::none_of(copy_.added, in_set)) continue;
+        std::string obstacle = runs_here ? "that needs --yes without --confirm" : "the group is not online on " + source_;
+        if (runs_here && (agreed || !overwrites)) obstacle = push_first_copy(options_, set.files, source_, target_);
+        if (obstacle.empty()) continue;
+        std::fflush(stdout);
+        fmt::print(stderr,
+                   "clusterctl: warning: {0} was not copied to {1}: {2}. See 'clusterctl files diff {3}', and then run 'clusterctl "
+                   "files push {3} --from NODE'.\n",
+                   printable(set.files.path), target_, printable(obstacle), set.files.name);
+    }
+}
+
+}  // namespace clusterd::tool

@@ -1,0 +1,122 @@
+#include "clusterd/programs/clusterctl/setup/file_copies.hpp"
+
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/proposal.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/programs/clusterctl/setup/changes.hpp"
+#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "config/edit/files_element.hpp"
+#include "config/file_sets.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+namespace clusterd::tool::setup {
+namespace {
+
+machine::Proposal proposal_of(Machine& node, machine::ProposalOrder const& order) {
+    return value_or_stop(
+        machine::from_json<machine::Proposal>(node.call({.action = Action::find_files, .content = to_json(order)}).text));
+}
+
+void append_texts(std::vector<std::string>& list, std::vector<std::string> const& more) {
+    list.insert(list.end(), more.begin(), more.end());
+}
+
+// The sets in which the first copy changes something.
+std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy) {
+    std::vector<std::string> paths = copy.replaced;
+    append_texts(paths, copy.added);
+    append_texts(paths, copy.removed);
+    std::vector<FilesSpec> sets;
+    for (FilesSpec const& set : copy.sets)
+        if (std::ranges::any_of(paths, [&](std::string const& path) { return covers(set, path); })) sets.push_back(set);
+    return sets;
+}
+
+// A copy of a file or tree. It is deleted with the object, unless restoring it has failed.
+class SavedTree {
+public:
+    explicit SavedTree(std::string path) : path_(std::move(path)) {
+        if (::mkdtemp(directory_.data()) == nullptr)
+            throw Stop{exit_failed, "cannot create a directory in /var/tmp: " + errno_text()};
+    }
+    SavedTree(SavedTree const&) = delete;
+    SavedTree& operator=(SavedTree const&) = delete;
+    ~SavedTree() {
+        std::error_code ignored;
+        if (!needed_) std::filesystem::remove_all(directory_, ignored);
+    }
+
+    void save() const { copy(path_, directory_ + "/saved"); }
+
+    void restore() {
+        needed_ = true;
+        std::error_code ignored;
+        std::filesystem::remove_all(path_, ignored);
+        copy(directory_ + "/saved", path_);
+        needed_ = false;
+    }
+
+private:
+    static void copy(std::string const& from, std::string const& to) {
+        if (std::filesystem::exists(std::filesystem::symlink_status(from)) && !machine::output_of({"cp", "-aT", "--", from, to}))
+            throw Stop{exit_failed, "cannot copy " + from + " to " + to};
+    }
+
+    std::string path_;
+    std::string directory_ = "/var/tmp/clusterd-setup-XXXXXX";
+    bool needed_ = false;
+};
+
+}  // namespace
+
+void plan_file_copies(Session& session) {
+    Plan& plan = session.plan;
+    for (std::size_t index = 0; index < plan.units.size() && !session.answers.no_files; ++index) {
+        machine::Proposal const source = proposal_of(*session.nodes[0], {"service", plan.units[index]});
+        machine::Proposal const target =
+            source.sets.empty() ? machine::Proposal() : proposal_of(*session.nodes[1], {.sets = source.sets});
+        machine::FirstCopy const copy = plan_first_copy(source, target, plan.copy.sets);
+        for (FilesSpec set : copy.sets) {
+            std::string const name = set.name = editing::files_name(plan.group, set.path);
+            for (int number = 2; std::ranges::count(plan.copy.sets, set.name, &FilesSpec::name) > 0; ++number)
+                set.name = name + "-" + std::to_string(number);
+            if (!set.reload.empty()) set.reload = service_name(plan, index);
+            plan.copy.sets.push_back(std::move(set));
+        }
+        append_texts(plan.copy.replaced, copy.replaced);
+        append_texts(plan.copy.added, copy.added);
+        append_texts(plan.copy.removed, copy.removed);
+        append_texts(plan.warnings, copy.notes);
+    }
+}
+
+void save_peer_files(Session& session) {
+    for (FilesSpec const& set : unequal_sets(session.plan.copy)) {
+        session.step = "save the service's files";
+        session.nodes[1]->call({.action = Action::save_files, .target = set.path});
+    }
+}
+
+void make_first_copy(Session& session) {
+    for (FilesSpec const& set : unequal_sets(session.plan.copy)) {
+        session.step = "copy the service's files";
+        session.dialog.say("Copying " + set.path + " to " + session.plan.nodes[1]);
+        run_clusterctl({"files", "push", set.name, "--from", session.plan.nodes[0], "--yes"});
+    }
+}
+
+std::string find_service_files(std::string const& json) {
+    return to_json(machine::propose_files(value_or_stop(machine::from_json<machine::ProposalOrder>(json))));
+}
+
+void Changes::save_files(std::string const& path) {
+    auto const saved = std::make_shared<SavedTree>(path);
+    saved->save();
+    undo_steps_.emplace_back([saved] { saved->restore(); });
+}
+
+}  // namespace clusterd::tool::setup

@@ -1,0 +1,254 @@
+#include "clusterd/programs/worker/compare/compare_duty.hpp"
+
+#include "clusterd/core/model/cause.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/core/node/node.hpp"
+#include "clusterd/diagnosis/machine_differences.hpp"
+#include "clusterd/platform/loop/io_thread.hpp"
+#include "clusterd/platform/machine/stamp.hpp"
+#include "clusterd/programs/worker/standby/standby.hpp"
+#include "clusterd/programs/worker/standby/takeover_rules.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <list>
+#include <map>
+#include <utility>
+
+namespace clusterd {
+namespace {
+
+constexpr Duration stamp_interval = std::chrono::seconds(15);
+constexpr Duration survey_interval = std::chrono::hours(1);
+constexpr Duration survey_timeout = std::chrono::minutes(1);
+// It is longer than `stamp_interval`, so that a change that is made on both nodes at once is never reported.
+constexpr Duration difference_delay = std::chrono::seconds(25);
+
+DutyFinding finding_of_differences(std::vector<machine::Difference> const& differences, Spec const& spec, NodeIndex standby) {
+    machine::Difference const& first = differences.front();
+    std::string const& here = first.values[at(standby)];
+    std::string const& there = first.values[at(other(standby))];
+    std::string const& owner = spec.nodes[at(other(standby))].name;
+    bool const is_file = machine::has_content(first.kind);
+    std::string text =
+        is_file || first.kind == machine::FactKind::kernel ? first.name : "the " + kind_word(first.kind) + " " + first.name;
+    if (here.empty() || there.empty())
+        text += " exists only on " + (here.empty() ? owner : first.standby);
+    else if (is_file)
+        text += " differs between the nodes";
+    else
+        text += fmt::format(" has \"{}\" on {}, but \"{}\" on {}", there, owner, here, first.standby);
+    if (differences.size() > 1) text += fmt::format(" (the first of {} differences)", differences.size());
+    return {Cause::machines_differ,
+            fmt::format("{} would not run {} as {} does: {}", first.standby, first.group, owner, text),
+            first.next + " 'clusterctl compare' shows the details, and can acknowledge an intended difference.",
+            first.group,
+            first.resource,
+            standby};
+}
+
+class CompareDuty final : public Duty {
+public:
+    CompareDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post) { check_after(stamp_interval); }
+
+    void follow() override {
+        if (!post_.has_peer()) peer_.reset();
+        if (own_ && !survey_job_ && own_->configuration != configuration()) check_after(Duration{0});
+        judge_after(std::chrono::milliseconds(500));
+    }
+
+    void peer_connected() override {
+        if (own_) post_.tell_peer(machine::to_json(*own_));
+    }
+
+    void from_peer(std::string_view payload) override {
+        auto survey = machine::from_json<machine::Survey>(payload);
+        peer_ = survey ? std::optional(std::move(*survey)) : std::nullopt;
+        judge_after(Duration{0});
+    }
+
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        if (verb == "now") return api::Access::look;
+        if (verb == "contents" || verb == "propose" || verb == "include-shares") return api::Access::all;
+        return std::nullopt;
+    }
+
+    void answer(DutyRequest const& request, DutyReply const& reply) override {
+        if (request.verb == "now") {
+            if (!post_.has_peer())
+                return reply(
+                    Error{"the other node is not connected, or has an older version of clusterd. See 'clusterctl status'"});
+            waiting_.emplace_back([this, reply](Result<std::string> const& own) { own ? survey_peer(reply) : reply(own); });
+        } else if (request.verb == "survey") {
+            waiting_.emplace_back([this, reply](Result<std::string> const& own) {
+                judge(true);
+                reply(own);
+            });
+        } else {
+            return forward_to_job(request, reply);
+        }
+        survey();
+    }
+
+private:
+    std::string configuration() const { return hex_text(context_.node.config()->hash); }
+    Instant now() const { return context_.loop.now().mono; }
+    void check_after(Duration delay) {
+        check_timer_ = context_.loop.at(now() + delay, [this] { check_for_changes(); });
+    }
+    void judge_after(Duration delay) {
+        judge_timer_ = context_.loop.at(now() + delay, [this] { judge(false); });
+    }
+
+    void forward_to_job(DutyRequest const& request, DutyReply const& reply) {
+        std::string line = request.verb + " " + request.body;
+        std::ranges::replace(line, '\n', ' ');
+        auto const place = other_jobs_.emplace(other_jobs_.end());
+        *place = context_.jobs.run("compare", line, survey_timeout, [this, place, reply](Result<std::string> const& result) {
+            reply(!result || result->starts_with('{') ? result : Error{*result});
+            other_jobs_.erase(place);
+        });
+    }
+
+    void check_for_changes() {
+        check_after(stamp_interval);
+        if (!post_.has_peer()) return;
+        if (now() >= next_survey_ || (own_ && own_->configuration != configuration())) return survey();
+        if (thread_ || !own_) return;
+        thread_ = std::make_unique<IoThread>("compare", context_.loop, Duration{0});
+        thread_->run([this, back = thread_->back(), paths = watched_] {
+            std::uint32_t stamp = 0;
+            for (std::string const& path : *paths) stamp += machine::stamp_of(path);
+            back->post([this, stamp] {
+                thread_.reset();
+                if (own_ && own_->stamp != stamp) survey();
+            });
+        });
+    }
+
+    // A survey that is in progress may have missed a change, so a request waits for the next one.
+    void survey() {
+        if (survey_job_) return;
+        ConfigPtr const config = context_.node.config();
+        served_ = std::exchange(waiting_, {});
+        surveyed_ = configuration();
+        std::string const order = machine::to_json(machine::SurveyOrder{config->xml, config->spec.nodes[at(context_.self)].name});
+        survey_job_ = context_.jobs.run("compare", "survey " + order, survey_timeout, [this](Result<std::string> const& line) {
+            take_survey(line ? machine::from_json<machine::Survey>(*line) : line.failure());
+        });
+    }
+
+    void take_survey(Result<machine::Survey> result) {
+        survey_job_.reset();
+        own_.reset();
+        next_survey_ = now() + (result ? survey_interval : survey_timeout);
+        Result<std::string> outcome = std::string("{}");
+        if (result) {
+            own_ = std::move(*result);
+            own_->configuration = surveyed_;
+            watched_ = std::make_shared<std::vector<std::string>>(std::exchange(own_->watched, {}));
+            post_.tell_peer(machine::to_json(*own_));
+        } else {
+            outcome =
+                Error{context_.node.config()->spec.nodes[at(context_.self)].name + " could not be inspected: " + result.error()};
+        }
+        judge_after(Duration{0});
+        for (DutyReply const& reply : std::exchange(served_, {})) reply(outcome);
+        if (!waiting_.empty()) survey();
+    }
+
+    void survey_peer(DutyReply const& reply) {
+        post_.ask(other(context_.self), {"compare", "survey", "{}"}, 2 * survey_timeout,
+                  [this, reply](Result<std::string> const& done) {
+                      if (!done) return reply(done);
+                      auto found = judge(true);
+                      if (!found) return reply(Error{"the nodes do not have the same configuration yet. Run the command again"});
+                      add_settings(*found);
+                      reply(machine::to_json(*found));
+                  });
+    }
+
+    // The readiness checks find and report these differences.
+    void add_settings(machine::Comparison& comparison) const {
+        static std::map<std::string, machine::FactKind> const kinds{{Setting::user, machine::FactKind::user},
+                                                                    {Setting::group, machine::FactKind::group},
+                                                                    {Setting::filesystem, machine::FactKind::disk}};
+        for (SettingDifference const& each :
+             differing_settings(context_.standby.both(), context_.node.config()->spec, *context_.node.decision())) {
+            machine::FactKind const kind = kinds.contains(each.here.kind) ? kinds.at(each.here.kind) : machine::FactKind::setting;
+            machine::Difference found{kind_word(kind) + ":" + each.here.name,
+                                      kind,
+                                      each.here.name,
+                                      each.group,
+                                      each.resource,
+                                      each.standby,
+                                      {each.here.value, each.there},
+                                      each.breaks_takeover};
+            if (each.standby != comparison.nodes[0]) std::swap(found.values[0], found.values[1]);
+            if (each.breaks_takeover) found.next = "'clusterctl check-standby' shows the remedy.";
+            auto const same = std::ranges::find(comparison.differences, found.id, &machine::Difference::id);
+            if (same == comparison.differences.end())
+                comparison.differences.push_back(std::move(found));
+            else if (each.breaks_takeover)
+                *same = std::move(found);
+        }
+    }
+
+    // While a survey is out of date, the findings stay as they are.
+    std::optional<machine::Comparison> judge(bool without_delay) {
+        DecisionPtr const decision = context_.node.decision();
+        if (!peer_ || !decision) {
+            report({}, false);
+            return std::nullopt;
+        }
+        if (!own_ || own_->configuration != configuration() || peer_->configuration != configuration()) return std::nullopt;
+        bool const first = at(context_.self) == 0;
+        auto found =
+            machine::compare_surveys(first ? *own_ : *peer_, first ? *peer_ : *own_, context_.node.config()->spec, *decision);
+        report(found.differences, without_delay);
+        return found;
+    }
+
+    void report(std::vector<machine::Difference> const& differences, bool without_delay) {
+        ConfigPtr const config = context_.node.config();
+        auto earlier = std::exchange(due_, {});
+        std::map<std::string, std::vector<machine::Difference>> by_group;
+        Instant next = forever;
+        for (machine::Difference const& each : differences) {
+            if (!needs_attention(each)) continue;
+            Instant const due = without_delay ? now() : earlier.emplace(each.id, now() + difference_delay).first->second;
+            due_[each.id] = due;
+            if (due > now())
+                next = std::min(next, due);
+            else if (each.standby == config->spec.nodes[at(context_.self)].name)
+                by_group[each.group].push_back(each);
+        }
+        if (next != forever) judge_after(next - now());
+        std::vector<DutyFinding> findings;
+        for (auto const& entry : by_group)
+            if (findings.size() < 10) findings.push_back(finding_of_differences(entry.second, config->spec, context_.self));
+        post_.report(std::move(findings));
+    }
+
+    DutyContext context_;
+    DutyPost& post_;
+    std::optional<machine::Survey> own_, peer_;
+    std::shared_ptr<std::vector<std::string> const> watched_;
+    std::map<std::string, Instant> due_;  // When each difference is reported.
+    Instant next_survey_ = long_ago;
+    std::string surveyed_;                     // The configuration of the survey in progress.
+    std::vector<DutyReply> served_, waiting_;  // They wait for the survey in progress, and for the next one.
+    std::unique_ptr<Job> survey_job_;
+    std::list<std::unique_ptr<Job>> other_jobs_;
+    std::unique_ptr<IoThread> thread_;
+    Loop::HandlePtr check_timer_, judge_timer_;
+};
+
+}  // namespace
+
+std::unique_ptr<Duty> make_compare_duty(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<CompareDuty>(context, post);
+}
+
+}  // namespace clusterd
