@@ -1,0 +1,174 @@
+// See attempt.hpp.
+#include "clusterd/programs/agent/trial/attempt.hpp"
+
+#include "agents/agent.hpp"
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/programs/agent/trial/excuses.hpp"
+#include "clusterd/programs/agent/trial/sandbox_guard.hpp"
+#include "clusterd/programs/agent/trial/sandbox_systemd.hpp"
+#include "config/attributes.hpp"
+#include "config/text/words.hpp"
+#include "resources/commands/unit_condition.hpp"
+#include "resources/common/one_shot.hpp"
+#include "resources/driver.hpp"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <stdexcept>
+#include <thread>
+
+namespace clusterd::trial {
+namespace {
+
+constexpr Duration least_time_alive = std::chrono::seconds(1);
+constexpr Duration check_patience = std::chrono::seconds(10);  // For known servers, and at least for all others.
+constexpr Duration excused_check_patience = std::chrono::seconds(2);
+
+struct Surroundings {
+    SandboxGuard& guard;
+    std::unique_ptr<SystemdManager> systemd;
+    std::vector<std::string> const& hidden;
+};
+
+class Attempt {
+public:
+    // `missing` lists the resources that the candidate needs and that do not run in the sandbox.
+    Attempt(Surroundings& around, Candidate const& candidate, std::string missing)
+        : around_(around), candidate_(candidate), resource_(candidate.resource), unit_(Attributes(resource_.attributes).text("unit")), missing_(std::move(missing)) {}
+
+    TrialStatus run() {
+        if (!missing_.empty() && !candidate_.test.empty()) return test_configuration();
+        if (auto const failure = unit_.empty() ? start_process() : start_unit()) return *failure;
+        std::this_thread::sleep_for(least_time_alive);
+        TrialStatus result = missing_.empty() ? status(trial_outcome::passed, "") : status(trial_outcome::started, "the sandbox lacks " + missing_);
+        for (HealthSpec const& check : resource_.health)
+            if (missing_.empty() && result.outcome != trial_outcome::failed) result = run_check(check).value_or(result);
+        std::string const how = how_it_ended();
+        return how.empty() ? result : start_failure(how);
+    }
+
+private:
+    TrialStatus status(char const* outcome, std::string message) const { return {resource_.name, outcome, std::move(message)}; }
+
+    TrialStatus judge(std::string const& message, std::string const& excuse, char const* if_excused) const {
+        if (excuse.empty()) return status(trial_outcome::failed, message);
+        return status(if_excused, fmt::format("the sandbox lacks {}, which may explain this: {}", excuse, message));
+    }
+
+    Symptoms symptoms(std::string const& text) const { return {text, undelivered_attempts() > undelivered_before_, candidate_.is_known_server}; }
+
+    TrialStatus test_configuration() {
+        auto const settings = command_settings(resource_.name, resource_.attributes);
+        if (!settings) return status(trial_outcome::failed, settings.error());
+        OneShotResult const result = OneShot(around_.guard, around_.guard.events()).run(resource_.name, "status", candidate_.test, *settings, boot_now() + std::chrono::minutes(1));
+        std::string const command = join_words(candidate_.test);
+        if (result.succeeded())
+            return status(trial_outcome::tested, fmt::format("the sandbox lacks {}, so only '{}' was run, which is weaker than a start", missing_, command));
+        if (result.end != OneShotResult::End::exited) return status(trial_outcome::inconclusive, fmt::format("'{}' did not finish", command));
+        // A test may warn about the missing data and then fail for another reason.
+        std::string errors;
+        for (std::string_view const line : split_lines(result.output))
+            if (line.find("skipping missing") == std::string_view::npos && line.find("Warning") == std::string_view::npos) errors.append(line).append("\n");
+        return judge(fmt::format("'{}' failed: {}", command, last_words(errors)), excuse_for_start(symptoms(errors), around_.hidden), trial_outcome::inconclusive);
+    }
+
+    TrialStatus start_failure(std::string const& how) const {
+        std::string said = unit_.empty() ? SandboxGuard::output_of(resource_.name) : new_journal_output();
+        std::string const warnings = unit_.empty() ? "" : warnings_about_unit(unit_);
+        if (said.empty() || warnings.find("Failed at step") != std::string::npos) said = warnings;
+        std::string const message = said.empty() ? how : fmt::format("{} ({})", last_words(said), how);
+        return judge(message, missing_.empty() ? excuse_for_start(symptoms(message), around_.hidden) : missing_, trial_outcome::inconclusive);
+    }
+
+    std::optional<TrialStatus> start_process() {
+        driver_ = make_driver(resource_, {.guard = around_.guard, .events = around_.guard.events(), .changed = [](DriverOutcome const&) {}});
+        DriverOutcome const outcome = driver_->start(boot_now() + resource_.online_timeout);
+        if (outcome.state == ResourceState::online) return std::nullopt;
+        return start_failure(outcome.message);
+    }
+
+    std::optional<TrialStatus> start_unit() {
+        if (auto const allowed = UnitCondition(resource_.name, unit_).allow_start(); !allowed) throw std::runtime_error(allowed.error());
+        new_journal_output();
+        around_.systemd->deadline(boot_now() + resource_.online_timeout);
+        auto const started = around_.systemd->start(unit_);
+        UnitState const state = state_of(unit_);
+        (void)around_.guard.own_cgroup(resource_.name, state.cgroup, true);
+        if (started) return std::nullopt;
+        if (started.error().ends_with(": dependency") || (state.job && state.active == "inactive"))
+            return status(trial_outcome::inconclusive, fmt::format("{} needs another unit, which did not start in the sandbox", unit_));
+        return start_failure(state.active == "failed" ? how_it_ended() : started.error());
+    }
+
+    UnitState state_of(std::string const& unit) const {
+        around_.systemd->deadline(boot_now() + std::chrono::seconds(30));
+        auto const state = around_.systemd->state(unit);
+        if (!state) throw std::runtime_error(state.error());
+        return *state;
+    }
+
+    // Empty while it runs.
+    std::string how_it_ended() const {
+        if (driver_) {
+            DriverOutcome const outcome = driver_->probe(boot_now() + std::chrono::seconds(10));
+            return outcome.state == ResourceState::online ? "" : outcome.message;
+        }
+        UnitState const state = state_of(unit_);
+        if (state.active == "inactive" && state.type != "oneshot") return unit_ + " exited, or one of its conditions is not met";
+        if (!state.runs() && state.result != "success") return fmt::format("{} failed with the result '{}'", unit_, state.result);
+        for (std::string const& part : around_.systemd->relations(unit_).consists_of)
+            if (state_of(part).active == "failed") return part + " failed";
+        return {};
+    }
+
+    // Returns nothing if the check passes.
+    std::optional<TrialStatus> run_check(HealthSpec const& check) {
+        AgentPtr const agent = make_agent(check, resource_, around_.guard, around_.guard.events());
+        bool const starts_quickly = candidate_.is_known_server && check.start_period_adapts;
+        Duration const patience = starts_quickly ? check_patience : std::max(check.start_period, check_patience);
+        bool always_left_sandbox = true;
+        for (Instant const began = boot_now();; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
+            std::uint64_t const unrouted = unrouted_attempts();
+            CheckOutcome const outcome = agent->check(boot_now() + std::max<Duration>(check.timeout, std::chrono::seconds(2)));
+            if (outcome.result == Health::ok || outcome.result == Health::degraded) return std::nullopt;
+            always_left_sandbox = always_left_sandbox && unrouted_attempts() > unrouted;
+            Symptoms seen = symptoms(outcome.message);
+            seen.check_left_sandbox = always_left_sandbox;
+            std::string const excuse = excuse_for_check(seen, around_.hidden);
+            bool const is_failure = excuse.empty() && outcome.result == Health::failed;
+            if (boot_now() - began < (is_failure ? patience : excused_check_patience) && how_it_ended().empty()) continue;
+            if (outcome.result != Health::failed)
+                return status(trial_outcome::started, fmt::format("its {} check could not be run: {}", check.type, outcome.message));
+            return judge(fmt::format("its {} check failed: {}", check.type, outcome.message), excuse, trial_outcome::started);
+        }
+    }
+
+    Surroundings& around_;
+    Candidate const& candidate_;
+    ResourceSpec const& resource_;
+    std::string const unit_;  // Empty for a process.
+    std::string const missing_;
+    std::uint64_t const undelivered_before_ = undelivered_attempts();
+    DriverPtr driver_;
+};
+
+}  // namespace
+
+std::vector<TrialStatus> attempt_starts(TrialPlan const& plan, std::vector<std::string> const& hidden) {
+    auto systemd = plan.sandbox.with_systemd ? await_systemd() : nullptr;
+    static SandboxGuard guard;
+    Surroundings around{guard, std::move(systemd), hidden};
+    std::set<std::string> running;
+    std::vector<TrialStatus> results;
+    for (Candidate const& candidate : plan.candidates) {
+        std::set<std::string> missing = candidate.needs;
+        for (std::string const& name : running) missing.erase(name);
+        results.push_back(Attempt(around, candidate, listed(missing)).run());
+        if (results.back().outcome == trial_outcome::passed) running.insert(candidate.resource.name);
+    }
+    return results;
+}
+
+}  // namespace clusterd::trial

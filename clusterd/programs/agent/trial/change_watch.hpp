@@ -1,0 +1,35 @@
+// Finds the files whose change calls for another trial, and adds them to the worker's inotify instance. No process has to stay.
+#pragma once
+
+#include "clusterd/platform/os/unique_fd.hpp"
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace clusterd::trial {
+
+class ChangeWatch {
+public:
+    explicit ChangeWatch(int inotify_fd);
+
+    // /etc, the units and the package database.
+    void add_system_files();
+    void add_tree(std::string const& path);
+    // Called in the sandbox. Without fanotify, only the files above are watched.
+    void observe_reads(std::vector<std::string> const& overlays) const;
+    // Called outside, while the sandbox exists.
+    void add_files_that_were_read();
+
+private:
+    bool add(std::string const& path, unsigned events);
+    void add_file(std::string const& path);
+
+    int inotify_fd_;
+    UniqueFd reads_;
+    std::set<std::pair<std::string, unsigned>> added_;
+};
+
+bool packages_are_being_installed();
+
+}  // namespace clusterd::trial

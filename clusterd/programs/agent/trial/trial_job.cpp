@@ -1,0 +1,51 @@
+// See trial_job.hpp.
+#include "clusterd/programs/agent/trial/trial_job.hpp"
+
+#include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/agent/trial/attempt.hpp"
+#include "clusterd/programs/agent/trial/steps.hpp"
+#include "config/parse.hpp"
+
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace clusterd {
+namespace {
+
+std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
+    auto const not_run = [&order](std::string const& why) { return trial_report_json(uniform_report(order, trial_outcome::not_run, why)); };
+    if (trial::packages_are_being_installed()) return trial_report_json({.postponed = true});
+    ParseResult const parsed = parse_config(order.xml, "cluster.xml", Standing::counts);
+    GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, order.group) : nullptr;
+    if (group == nullptr) return not_run("cluster-agent cannot read the configuration; run 'systemctl reload clusterd'");
+    trial::ChangeWatch watch(job_shared_descriptor);
+    watch.add_system_files();
+    for (FilesSpec const& files : group->files) watch.add_tree(files.path);
+    trial::TrialPlan const plan = trial::plan_trial(*parsed.spec, *group, order);
+    auto const work = [&](std::vector<std::string> const& hidden) {
+        return trial_report_json({.groups = {{order.group, trial::attempt_starts(plan, hidden)}}});
+    };
+    auto const report = trial::run_in_sandbox(plan.sandbox, work, cancel_fd, watch);
+    if (trial::packages_are_being_installed()) return trial_report_json({.postponed = true});
+    return report ? *report : not_run(report.error());
+}
+
+}  // namespace
+
+// The worker ends a job by closing the channel and killing its process group. The supervisor leaves that group, so that it can
+// remove the sandbox's cgroup.
+void run_trial_job(JobChannel& channel) {
+    auto const order = read_trial_order(channel.receive());
+    if (!order) throw std::runtime_error(order.error());
+    pid_t const supervisor = ::fork();
+    trial::must(supervisor >= 0, "start a process");
+    if (supervisor > 0) {
+        ::waitpid(supervisor, nullptr, 0);
+        return;
+    }
+    ::setsid();
+    channel.send(conduct_trial(*order, channel.fd()));
+    ::_exit(0);
+}
+
+}  // namespace clusterd

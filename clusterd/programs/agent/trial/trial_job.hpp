@@ -1,0 +1,10 @@
+// The job `trial`: reads one TrialOrder and answers with a TrialReport. Its shared descriptor is the worker's inotify instance.
+#pragma once
+
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
+
+namespace clusterd {
+
+void run_trial_job(JobChannel& channel);
+
+}  // namespace clusterd

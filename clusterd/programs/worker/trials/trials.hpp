@@ -1,0 +1,12 @@
+// The duty `trials`: decides when this node tries the start of the peer's groups, and keeps the results (docs/trials.md).
+//
+// The verb `run` tries all services and processes now, and answers with a TrialReport.
+#pragma once
+
+#include "clusterd/programs/worker/duties/duty.hpp"
+
+namespace clusterd {
+
+std::unique_ptr<Duty> make_trials(DutyContext const& context, DutyPost& post);
+
+}  // namespace clusterd
