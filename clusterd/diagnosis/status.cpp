@@ -5,6 +5,7 @@
 #include "clusterd/diagnosis/diagnosis_json.hpp"
 #include "clusterd/diagnosis/group_checks_json.hpp"
 #include "clusterd/wire/json_fields.hpp"
+#include "clusterd/wire/trial.hpp"
 #include "clusterd/diagnosis/replication_json.hpp"
 
 #include <fmt/format.h>
@@ -226,6 +227,7 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     out.field(",\"shared_disk\":", g.shared_disk);
     if (!g.with.empty()) out.field(",\"with\":", g.with);
     if (!g.checks.empty()) out.raw(",\"checks\":"), out.raw(group_checks_json(s, g));
+    if (!g.trials.empty()) out.raw(",\"trials\":"), out.raw(trials_json(g.trials));
     out.raw(",\"resources\":[");
     for (auto const& r : g.resources) {
         if (&r != &g.resources.front()) out.raw(",");
@@ -353,6 +355,7 @@ GroupStatus read_group(Status& s, Fields const& in) {
     g.note = in.text_or_null("note");
     g.with = in.text_or_null("with");
     if (in.has("checks")) in.each("checks", [&](Fields const& check) { g.checks.push_back(read_group_check(s, check)); });
+    if (in.has("trials")) in.each("trials", [&](Fields const& trial) { g.trials.push_back(read_trial_status(trial)); });
     if (in.has("failovers_in_window")) g.failovers_in_window = in.small("failovers_in_window");
     g.failovers_until = times_of(in, "failovers_count_until");
     if (in.has("failover_limit")) g.failover_limit = in.small("failover_limit");

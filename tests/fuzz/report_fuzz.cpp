@@ -1,10 +1,13 @@
 // libFuzzer: bytes from the peer as a report. What is taken must come back the same.
 #include "clusterd/wire/report.hpp"
+#include "clusterd/wire/trial.hpp"
 
 #include <cstdlib>
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
     using namespace clusterd;
+    auto const trials = read_trial_report({reinterpret_cast<char const*>(data), size});
+    if (trials && !read_trial_report(trial_report_json(*trials))) std::abort();
     auto const report = decode_report({reinterpret_cast<char const*>(data), size});
     if (!report) return 0;
     auto const again = decode_report(encode_report(*report));

@@ -448,6 +448,7 @@ def main():
     parser.add_argument("--logs")
     parser.add_argument("--services", action="store_true", help="resources that are systemd units (services.py), not clusterd's own unit")
     parser.add_argument("--units", action="store_true", help="reboots, package upgrades, timers and sockets (shutdown.py, upgrades.py, triggers.py)")
+    parser.add_argument("--trials", action="store_true", help="trial starts of Debian's servers (trials.py)")
     parser.add_argument("--databases", action="store_true", help="adopting databases whose units are enabled (databases.py)")
     parser.add_argument("--fileserver", action="store_true", help="shares of Samba and nfs-ganesha (fileserver.py)")
     parser.add_argument("--console", action="store_true", help="the units of the web console, with PAM (web_console.py)")
@@ -484,6 +485,9 @@ def main():
         import triggers
         import upgrades
         world, steps = shutdown.UnitWorld(options.bin), shutdown.STEPS + upgrades.STEPS + triggers.STEPS + busy_socket.STEPS + cloned_units.STEPS
+    if options.trials:
+        import trials
+        world, steps = trials.TrialWorld(options.bin), trials.STEPS
     if options.databases:
         import databases
         world, steps = databases.DatabaseWorld(options.bin), databases.STEPS

@@ -5,6 +5,7 @@
 #   sudo tests/system/containers.sh [--services | --units | --databases | --fileserver | --guests | --package | --setup [SCENARIO...] | --example NAME | --examples] [--bin DIR] [--logs DIR]
 #     --services   resources that are systemd units, instead: start, move, failures, power cut, and the guard's hold on them
 #     --units      reboots, package upgrades, timers and sockets, with MariaDB, nginx and Samba (about ten minutes)
+#     --trials     trial starts of nginx, HAProxy, Apache, dnsmasq and Postfix; it downloads their packages
 #     --databases  PostgreSQL, MariaDB and Redis with their units enabled: adoption, reboots, package upgrades and removal
 #     --fileserver shares of Samba and nfs-ganesha, instead: clients read during moves, faults and a power cut
 #     --console    the web console under systemd, instead: a login with a password, actions and the fleet

@@ -5,6 +5,7 @@
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
+#include "clusterd/programs/agent/trial/trial_job.hpp"
 
 namespace clusterd {
 
@@ -16,6 +17,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"preflight", run_preflight_job});
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
+    all.push_back({"trial", run_trial_job});
     return all;
 }
 

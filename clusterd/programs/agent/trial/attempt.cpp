@@ -36,13 +36,18 @@ class Attempt {
 public:
     // `missing` lists the resources that the candidate needs and that do not run in the sandbox.
     Attempt(Surroundings& around, Candidate const& candidate, std::string missing)
-        : around_(around), candidate_(candidate), resource_(candidate.resource), unit_(Attributes(resource_.attributes).text("unit")), missing_(std::move(missing)) {}
+        : around_(around),
+          candidate_(candidate),
+          resource_(candidate.resource),
+          unit_(Attributes(resource_.attributes).text("unit")),
+          missing_(std::move(missing)) {}
 
     TrialStatus run() {
         if (!missing_.empty() && !candidate_.test.empty()) return test_configuration();
         if (auto const failure = unit_.empty() ? start_process() : start_unit()) return *failure;
         std::this_thread::sleep_for(least_time_alive);
-        TrialStatus result = missing_.empty() ? status(trial_outcome::passed, "") : status(trial_outcome::started, "the sandbox lacks " + missing_);
+        TrialStatus result =
+            missing_.empty() ? status(trial_outcome::passed, "") : status(trial_outcome::started, "the sandbox lacks " + missing_);
         for (HealthSpec const& check : resource_.health)
             if (missing_.empty() && result.outcome != trial_outcome::failed) result = run_check(check).value_or(result);
         std::string const how = how_it_ended();
@@ -57,21 +62,30 @@ private:
         return status(if_excused, fmt::format("the sandbox lacks {}, which may explain this: {}", excuse, message));
     }
 
-    Symptoms symptoms(std::string const& text) const { return {text, undelivered_attempts() > undelivered_before_, candidate_.is_known_server}; }
+    Symptoms symptoms(std::string const& text) const {
+        return {text, undelivered_attempts() > undelivered_before_, candidate_.is_known_server};
+    }
 
     TrialStatus test_configuration() {
         auto const settings = command_settings(resource_.name, resource_.attributes);
         if (!settings) return status(trial_outcome::failed, settings.error());
-        OneShotResult const result = OneShot(around_.guard, around_.guard.events()).run(resource_.name, "status", candidate_.test, *settings, boot_now() + std::chrono::minutes(1));
+        OneShotResult const result =
+            OneShot(around_.guard, around_.guard.events())
+                .run(resource_.name, "status", candidate_.test, *settings, boot_now() + std::chrono::minutes(1));
         std::string const command = join_words(candidate_.test);
         if (result.succeeded())
-            return status(trial_outcome::tested, fmt::format("the sandbox lacks {}, so only '{}' was run, which is weaker than a start", missing_, command));
-        if (result.end != OneShotResult::End::exited) return status(trial_outcome::inconclusive, fmt::format("'{}' did not finish", command));
+            return status(
+                trial_outcome::tested,
+                fmt::format("the sandbox lacks {}, so only '{}' was run, which is weaker than a start", missing_, command));
+        if (result.end != OneShotResult::End::exited)
+            return status(trial_outcome::inconclusive, fmt::format("'{}' did not finish", command));
         // A test may warn about the missing data and then fail for another reason.
         std::string errors;
         for (std::string_view const line : split_lines(result.output))
-            if (line.find("skipping missing") == std::string_view::npos && line.find("Warning") == std::string_view::npos) errors.append(line).append("\n");
-        return judge(fmt::format("'{}' failed: {}", command, last_words(errors)), excuse_for_start(symptoms(errors), around_.hidden), trial_outcome::inconclusive);
+            if (line.find("skipping missing") == std::string_view::npos && line.find("Warning") == std::string_view::npos)
+                errors.append(line).append("\n");
+        return judge(fmt::format("'{}' failed: {}", command, last_words(errors)),
+                     excuse_for_start(symptoms(errors), around_.hidden), trial_outcome::inconclusive);
     }
 
     TrialStatus start_failure(std::string const& how) const {
@@ -79,18 +93,21 @@ private:
         std::string const warnings = unit_.empty() ? "" : warnings_about_unit(unit_);
         if (said.empty() || warnings.find("Failed at step") != std::string::npos) said = warnings;
         std::string const message = said.empty() ? how : fmt::format("{} ({})", last_words(said), how);
-        return judge(message, missing_.empty() ? excuse_for_start(symptoms(message), around_.hidden) : missing_, trial_outcome::inconclusive);
+        return judge(message, missing_.empty() ? excuse_for_start(symptoms(message), around_.hidden) : missing_,
+                     trial_outcome::inconclusive);
     }
 
     std::optional<TrialStatus> start_process() {
-        driver_ = make_driver(resource_, {.guard = around_.guard, .events = around_.guard.events(), .changed = [](DriverOutcome const&) {}});
+        driver_ = make_driver(resource_,
+                              {.guard = around_.guard, .events = around_.guard.events(), .changed = [](DriverOutcome const&) {}});
         DriverOutcome const outcome = driver_->start(boot_now() + resource_.online_timeout);
         if (outcome.state == ResourceState::online) return std::nullopt;
         return start_failure(outcome.message);
     }
 
     std::optional<TrialStatus> start_unit() {
-        if (auto const allowed = UnitCondition(resource_.name, unit_).allow_start(); !allowed) throw std::runtime_error(allowed.error());
+        if (auto const allowed = UnitCondition(resource_.name, unit_).allow_start(); !allowed)
+            throw std::runtime_error(allowed.error());
         new_journal_output();
         around_.systemd->deadline(boot_now() + resource_.online_timeout);
         auto const started = around_.systemd->start(unit_);
@@ -98,7 +115,8 @@ private:
         (void)around_.guard.own_cgroup(resource_.name, state.cgroup, true);
         if (started) return std::nullopt;
         if (started.error().ends_with(": dependency") || (state.job && state.active == "inactive"))
-            return status(trial_outcome::inconclusive, fmt::format("{} needs another unit, which did not start in the sandbox", unit_));
+            return status(trial_outcome::inconclusive,
+                          fmt::format("{} needs another unit, which did not start in the sandbox", unit_));
         return start_failure(state.active == "failed" ? how_it_ended() : started.error());
     }
 
@@ -140,7 +158,8 @@ private:
             bool const is_failure = excuse.empty() && outcome.result == Health::failed;
             if (boot_now() - began < (is_failure ? patience : excused_check_patience) && how_it_ended().empty()) continue;
             if (outcome.result != Health::failed)
-                return status(trial_outcome::started, fmt::format("its {} check could not be run: {}", check.type, outcome.message));
+                return status(trial_outcome::started,
+                              fmt::format("its {} check could not be run: {}", check.type, outcome.message));
             return judge(fmt::format("its {} check failed: {}", check.type, outcome.message), excuse, trial_outcome::started);
         }
     }

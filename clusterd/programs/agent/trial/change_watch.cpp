@@ -17,7 +17,8 @@ constexpr unsigned content_events = entry_events | IN_MODIFY;
 }  // namespace
 
 ChangeWatch::ChangeWatch(int inotify_fd)
-    : inotify_fd_(inotify_fd), reads_(::fanotify_init(FAN_CLASS_NOTIF | FAN_CLOEXEC | FAN_NONBLOCK, O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
+    : inotify_fd_(inotify_fd),
+      reads_(::fanotify_init(FAN_CLASS_NOTIF | FAN_CLOEXEC | FAN_NONBLOCK, O_RDONLY | O_CLOEXEC | O_NONBLOCK)) {}
 
 bool ChangeWatch::add(std::string const& path, unsigned events) {
     if (added_.size() >= most_change_watches || !added_.emplace(path, events).second) return false;
@@ -25,7 +26,8 @@ bool ChangeWatch::add(std::string const& path, unsigned events) {
 }
 
 void ChangeWatch::add_system_files() {
-    for (char const* path : {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/lib/systemd/system", "/run/systemd/system", "/etc"})
+    for (char const* path :
+         {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/lib/systemd/system", "/run/systemd/system", "/etc"})
         add_tree(path);
 }
 
@@ -61,7 +63,7 @@ void ChangeWatch::add_files_that_were_read() {
 bool packages_are_being_installed() {
     for (char const* path : {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"}) {
         UniqueFd const file(::open(path, O_RDONLY | O_CLOEXEC));
-        struct flock lock {};
+        struct flock lock{};
         lock.l_type = F_RDLCK;
         if (file && ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) return true;
     }

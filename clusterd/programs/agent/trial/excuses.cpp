@@ -18,7 +18,9 @@ bool says_any(std::string text, std::initializer_list<std::string_view> phrases)
 }
 
 bool names_path(std::string const& text, std::string const& path) {
-    auto const continues_name = [](char letter) { return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_'; };
+    auto const continues_name = [](char letter) {
+        return std::isalnum(static_cast<unsigned char>(letter)) != 0 || letter == '-' || letter == '_';
+    };
     for (std::size_t place = text.find(path); place != std::string::npos; place = text.find(path, place + 1))
         if ((place == 0 || !continues_name(text[place - 1])) && !continues_name(text[place + path.size()])) return true;
     return false;
@@ -28,7 +30,8 @@ std::string local_excuse(std::string const& text, std::vector<std::string> const
     for (std::string const& path : hidden)
         if (names_path(text, path) || (path.starts_with("/run/") && names_path(text, "/var" + path))) return path;
     if (says_any(text, {"no space left", "cannot allocate memory"})) return "the machine's memory and disk space";
-    if (says_any(text, {"operation not permitted", "/proc/sys", " /sys/", "sysctl:", "modprobe:"})) return "privileges over the machine";
+    if (says_any(text, {"operation not permitted", "/proc/sys", " /sys/", "sysctl:", "modprobe:"}))
+        return "privileges over the machine";
     return {};
 }
 
@@ -40,8 +43,9 @@ bool says_refused(std::string const& text) {
 
 std::string excuse_for_start(Symptoms const& symptoms, std::vector<std::string> const& hidden) {
     if (std::string excuse = local_excuse(symptoms.text, hidden); !excuse.empty()) return excuse;
-    bool const names_network = says_any(symptoms.text, {"host not found", "not resolve", "to resolve", "name resolution", "unreachable",
-                                                        "service not known", "invalid address", "unknown interface"});
+    bool const names_network =
+        says_any(symptoms.text, {"host not found", "not resolve", "to resolve", "name resolution", "unreachable",
+                                 "service not known", "invalid address", "unknown interface"});
     if (says_refused(symptoms.text) || (symptoms.reached_out && (names_network || !symptoms.explains_itself))) return other_servers;
     return {};
 }

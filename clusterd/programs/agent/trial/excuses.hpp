@@ -8,9 +8,9 @@
 namespace clusterd::trial {
 
 struct Symptoms {
-    std::string text = {};     // What the program or the check said.
-    bool reached_out = false;  // Something has tried to reach a server that the sandbox lacks.
-    bool explains_itself = false;  // It is a known server, which says so if it fails for lack of the network.
+    std::string text = {};            // What the program or the check said.
+    bool reached_out = false;         // Something has tried to reach a server that the sandbox lacks.
+    bool explains_itself = false;     // It is a known server, which says so if it fails for lack of the network.
     bool check_left_sandbox = false;  // The check itself may have been aimed at another host.
 };
 

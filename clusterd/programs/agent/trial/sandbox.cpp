@@ -30,16 +30,21 @@ namespace {
 // The first character of each line that the sandbox sends to its supervisor.
 constexpr char wants_id_maps = 'M', has_result = 'R', has_error = 'E';
 
-void tell_supervisor(int link, char kind, std::string const& text = {}) { (void)os::write_all(link, kind + text + "\n"); }
+void tell_supervisor(int link, char kind, std::string const& text = {}) {
+    (void)os::write_all(link, kind + text + "\n");
+}
 
-std::uint64_t available_memory() { return number_after(file_text("/proc/meminfo"), "MemAvailable:") * 1024; }
+std::uint64_t available_memory() {
+    return number_after(file_text("/proc/meminfo"), "MemAvailable:") * 1024;
+}
 
 // Each id that exists here stands for itself.
 void map_ids_of(pid_t pid) {
     for (std::string const file : {"uid_map", "gid_map"}) {
         std::istringstream own(file_text("/proc/self/" + file));
         std::string map;
-        for (std::uint64_t first = 0, outer = 0, count = 0; own >> first >> outer >> count;) map += fmt::format("{0} {0} {1}\n", first, count);
+        for (std::uint64_t first = 0, outer = 0, count = 0; own >> first >> outer >> count;)
+            map += fmt::format("{0} {0} {1}\n", first, count);
         put_file(fmt::format("/proc/{}/{}", pid, file), map);
     }
 }
@@ -61,7 +66,8 @@ void forget_inheritance(int link) {
     int const null = ::open("/dev/null", O_RDWR);
     for (int fd = 0; fd < 3; ++fd) must(::dup2(null, fd) == fd, "open /dev/null");
     std::vector<int> open_descriptors;
-    for (auto const& entry : std::filesystem::directory_iterator("/proc/self/fd")) open_descriptors.push_back(std::stoi(entry.path().filename()));
+    for (auto const& entry : std::filesystem::directory_iterator("/proc/self/fd"))
+        open_descriptors.push_back(std::stoi(entry.path().filename()));
     for (int const fd : open_descriptors)
         if (fd > 2 && fd != link) ::close(fd);
     ::syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, nullptr);
@@ -123,7 +129,8 @@ private:
     std::optional<Result<std::string>> receive() {
         std::array<char, 32768> piece{};
         ssize_t const count = ::read(link_.get(), piece.data(), piece.size());
-        if (count <= 0 || !lines_.add({piece.data(), static_cast<std::size_t>(count)})) return Error{"the sandbox ended unexpectedly"};
+        if (count <= 0 || !lines_.add({piece.data(), static_cast<std::size_t>(count)}))
+            return Error{"the sandbox ended unexpectedly"};
         auto const line = lines_.next();
         if (!line) return std::nullopt;
         if (line->starts_with(has_result)) return line->substr(1);

@@ -43,7 +43,9 @@ SandboxCgroup::SandboxCgroup() : path_(own_cgroup_directory() + "/clusterd-trial
     must(::mkdtemp(path_.data()) != nullptr && ::chmod(path_.c_str(), 0755) == 0, "create a cgroup");
 }
 
-SandboxCgroup::~SandboxCgroup() { remove_cgroup_tree(path_); }
+SandboxCgroup::~SandboxCgroup() {
+    remove_cgroup_tree(path_);
+}
 
 bool SandboxCgroup::uses_more_than(std::uint64_t bytes) const {
     constexpr std::uint64_t least_kib_of_process = 512;  // This also limits the number of processes.
@@ -60,7 +62,9 @@ bool SandboxCgroup::uses_more_than(std::uint64_t bytes) const {
     return exceeds("status", "RssAnon:", "RssShmem:") && exceeds("smaps_rollup", "Pss_Anon:", "Pss_Shmem:");
 }
 
-void join_cgroup(std::string const& path) { put_file(path + "/cgroup.procs", "0"); }
+void join_cgroup(std::string const& path) {
+    put_file(path + "/cgroup.procs", "0");
+}
 
 std::vector<pid_t> processes_in(std::string const& path) {
     std::vector<pid_t> all;

@@ -16,9 +16,13 @@ namespace clusterd::trial {
 namespace {
 
 // The layout is the guard's, in which the driver looks for a process that went into the background.
-std::string resource_cgroup(std::string const& resource) { return "/sys/fs/cgroup/trial/res-" + resource; }
+std::string resource_cgroup(std::string const& resource) {
+    return "/sys/fs/cgroup/trial/res-" + resource;
+}
 
-std::string output_path(std::string const& resource) { return "/run/trial-output-" + resource; }
+std::string output_path(std::string const& resource) {
+    return "/run/trial-output-" + resource;
+}
 
 void become_user(std::string const& user) {
     passwd const* entry = ::getpwnam(user.c_str());
@@ -42,7 +46,8 @@ void become_user(std::string const& user) {
         ::setenv("HOME", "/root", 1);
         if (!request.user.empty()) become_user(request.user);
         for (std::string& variable : request.env) ::putenv(variable.data());
-        if (!request.working_directory.empty()) must(::chdir(request.working_directory.c_str()) == 0, "enter " + request.working_directory);
+        if (!request.working_directory.empty())
+            must(::chdir(request.working_directory.c_str()) == 0, "enter " + request.working_directory);
         std::vector<char*> arguments;
         for (std::string& word : request.argv) arguments.push_back(word.data());
         arguments.push_back(nullptr);
@@ -56,7 +61,9 @@ void become_user(std::string const& user) {
 
 }  // namespace
 
-SandboxGuard::SandboxGuard() { join_cgroup("/sys/fs/cgroup/trial/host-trial"); }
+SandboxGuard::SandboxGuard() {
+    join_cgroup("/sys/fs/cgroup/trial/host-trial");
+}
 
 std::string SandboxGuard::output_of(std::string const& resource) {
     constexpr off_t kept = 16384;

@@ -57,7 +57,8 @@ SandboxNetwork plan_network(std::vector<FloatingAddress> const& floating) {
         if (!prefix) continue;
         std::string interface = each.interface;
         for (net::AddressOnLink const& other : *own)
-            if (interface.empty() && in_subnet(prefix->address, {other.address, other.prefix})) interface = net::link_name(other.link);
+            if (interface.empty() && in_subnet(prefix->address, {other.address, other.prefix}))
+                interface = net::link_name(other.link);
         network.addresses[interface.empty() ? "trial0" : interface].insert(each.address);
     }
     for (std::string const name :

@@ -98,7 +98,7 @@ private:
     bool overlay(os::MountEntry const& entry) {
         std::string const target = inside(entry.mount_point);
         UniqueFd const lower(::open(entry.mount_point.c_str(), O_PATH | O_CLOEXEC));
-        struct stat status {};
+        struct stat status{};
         if (!lower || ::fstat(lower.get(), &status) != 0 || ::access(target.c_str(), F_OK) != 0) return false;
         if (!S_ISDIR(status.st_mode)) return copy_mounted_file(entry.mount_point, status);
         std::string const upper = scratch_directory();
@@ -129,7 +129,7 @@ private:
             if (is_managers_state(path)) continue;
             auto const mounted = mounts_.find(path);
             if (mounted != mounts_.end() && !is_local_filesystem(mounted->second.type)) continue;
-            struct stat status {};
+            struct stat status{};
             if (::lstat(path.c_str(), &status) != 0) continue;
             if (S_ISDIR(status.st_mode)) {
                 fs::create_directory(inside(path));
@@ -146,8 +146,8 @@ private:
         copy_directories("/run", 4);
         fs::create_directories(inside("/run/systemd"));
         std::error_code without_systemd;
-        fs::copy("/run/systemd/system", inside("/run/systemd/system"), fs::copy_options::recursive | fs::copy_options::copy_symlinks,
-                 without_systemd);
+        fs::copy("/run/systemd/system", inside("/run/systemd/system"),
+                 fs::copy_options::recursive | fs::copy_options::copy_symlinks, without_systemd);
     }
 
     void make_dev() {
@@ -156,7 +156,8 @@ private:
         std::map<std::string, dev_t> const devices{{"null", makedev(1, 3)},   {"zero", makedev(1, 5)},    {"full", makedev(1, 7)},
                                                    {"random", makedev(1, 8)}, {"urandom", makedev(1, 9)}, {"tty", makedev(5, 0)}};
         for (auto const& [name, number] : devices)
-            must(::mknod((dev + name).c_str(), S_IFCHR, number) == 0 && ::chmod((dev + name).c_str(), 0666) == 0, "create /dev/" + name);
+            must(::mknod((dev + name).c_str(), S_IFCHR, number) == 0 && ::chmod((dev + name).c_str(), 0666) == 0,
+                 "create /dev/" + name);
         std::map<std::string, std::string> const links{
             {"fd", "/proc/self/fd"}, {"stdin", "fd/0"}, {"stdout", "fd/1"}, {"stderr", "fd/2"}, {"ptmx", "pts/ptmx"}};
         for (auto const& [name, target] : links) fs::create_symlink(target, dev + name);
@@ -177,7 +178,8 @@ private:
             if (entry.is_symlink() || entry.path().filename() == "1") continue;
             if (!entry.is_directory() && (entry.status().permissions() & fs::perms::owner_write) == fs::perms::none) continue;
             bind_mount(entry.path(), entry.path());
-            must(::mount(nullptr, entry.path().c_str(), nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY | kernel_mount_flags, nullptr) == 0,
+            must(::mount(nullptr, entry.path().c_str(), nullptr, MS_REMOUNT | MS_BIND | MS_RDONLY | kernel_mount_flags, nullptr) ==
+                     0,
                  "make /proc read-only");
         }
     }

@@ -69,8 +69,12 @@ std::unique_ptr<SystemdManager> await_systemd() {
 }
 
 // The journal cannot tell the unit of a process that has already exited, so this does not select by unit.
-std::string new_journal_output() { return journal_text({"--cursor-file=/run/trial-cursor", "_TRANSPORT=stdout", "_TRANSPORT=syslog"}); }
+std::string new_journal_output() {
+    return journal_text({"--cursor-file=/run/trial-cursor", "_TRANSPORT=stdout", "_TRANSPORT=syslog"});
+}
 
-std::string warnings_about_unit(std::string const& unit) { return journal_text({"--priority=warning", "UNIT=" + unit}); }
+std::string warnings_about_unit(std::string const& unit) {
+    return journal_text({"--priority=warning", "UNIT=" + unit});
+}
 
 }  // namespace clusterd::trial

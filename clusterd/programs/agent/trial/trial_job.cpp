@@ -13,7 +13,9 @@ namespace clusterd {
 namespace {
 
 std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
-    auto const not_run = [&order](std::string const& why) { return trial_report_json(uniform_report(order, trial_outcome::not_run, why)); };
+    auto const not_run = [&order](std::string const& why) {
+        return trial_report_json(uniform_report(order, trial_outcome::not_run, why));
+    };
     if (trial::packages_are_being_installed()) return trial_report_json({.postponed = true});
     ParseResult const parsed = parse_config(order.xml, "cluster.xml", Standing::counts);
     GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, order.group) : nullptr;

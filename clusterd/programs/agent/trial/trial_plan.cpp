@@ -25,7 +25,7 @@ std::vector<std::string> command_words(std::string_view command) {
 
 bool only_root_can_write(std::filesystem::path const& tree) {
     auto const is_roots = [](std::filesystem::path const& path) {
-        struct stat status {};
+        struct stat status{};
         return ::stat(path.c_str(), &status) == 0 && status.st_uid == 0 && (status.st_mode & 022) == 0;
     };
     std::error_code error;
@@ -43,11 +43,13 @@ std::vector<std::string> test_of_unit(std::string const& unit) {
     if (!name.starts_with(postgres) || dash == std::string::npos) return {};
     std::string const version = name.substr(postgres.size(), dash - postgres.size());
     // To print one setting, the server has to read them all.
-    return {"/usr/lib/postgresql/" + version + "/bin/postgres", "-C", "port", "-D", "/etc/postgresql/" + version + "/" + name.substr(dash + 1)};
+    return {"/usr/lib/postgresql/" + version + "/bin/postgres", "-C", "port", "-D",
+            "/etc/postgresql/" + version + "/" + name.substr(dash + 1)};
 }
 
 std::vector<std::string> test_of_command(std::string const& command) {
-    std::map<std::string, std::string> const options{{"nginx", "-t"}, {"apache2", "-t"}, {"httpd", "-t"}, {"haproxy", "-c"}, {"dnsmasq", "--test"}};
+    std::map<std::string, std::string> const options{
+        {"nginx", "-t"}, {"apache2", "-t"}, {"httpd", "-t"}, {"haproxy", "-c"}, {"dnsmasq", "--test"}};
     std::vector<std::string> words = command_words(command);
     auto const option = words.empty() ? options.end() : options.find(std::filesystem::path(words[0]).filename());
     if (option == options.end()) return {};
@@ -61,15 +63,18 @@ Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, st
     candidate.test = descriptor_of(resource).names_unit ? test_of_unit(given.text("unit")) : test_of_command(given.text("command"));
     candidate.is_known_server = !candidate.test.empty();
     for (FilesSpec const& files : group.files)
-        if (files.reload == resource.name && !files.validate.empty() && only_root_can_write(files.path)) candidate.test = command_words(files.validate);
+        if (files.reload == resource.name && !files.validate.empty() && only_root_can_write(files.path))
+            candidate.test = command_words(files.validate);
     for (ResourceSpec const& other : group.resources) {
         if (&other == &resource || other.traits.leads_clients_here || other.type == "dummy") candidate.needs.erase(other.name);
         if (other.traits.floating_address)
-            candidate.resource.attributes["group-addresses"] += without_prefix_lengths(addresses_on(other.attributes.at("address"), node)) + " ";
+            candidate.resource.attributes["group-addresses"] +=
+                without_prefix_lengths(addresses_on(other.attributes.at("address"), node)) + " ";
     }
     // These look at the machine or its neighbours, not at the service.
     std::erase_if(candidate.resource.health, [](HealthSpec const& check) {
-        return descriptor_of(check).checks_the_node || descriptor_of(check).names_unit || check.type == "ping" || check.type == "arp";
+        return descriptor_of(check).checks_the_node || descriptor_of(check).names_unit || check.type == "ping" ||
+               check.type == "arp";
     });
     return candidate;
 }
@@ -77,7 +82,8 @@ Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, st
 // A node that takes over from a lost peer has the addresses of all groups.
 void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::string const& node) {
     Attributes const given(resource.attributes);
-    if (resource.traits.floating_address) sandbox.addresses.push_back({addresses_on(given.text("address"), node), interface_on(given.text("interface"), node)});
+    if (resource.traits.floating_address)
+        sandbox.addresses.push_back({addresses_on(given.text("address"), node), interface_on(given.text("interface"), node)});
     if (descriptor_of(resource).mounts) sandbox.shared_mounts.push_back(given.text("mount"));
     if (resource.type == "zfs")
         if (auto const mounts = os::read_mount_table())

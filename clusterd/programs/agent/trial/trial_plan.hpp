@@ -12,8 +12,8 @@
 namespace clusterd::trial {
 
 struct Candidate {
-    ResourceSpec resource = {};        // With the attributes that its driver would get on this node.
-    std::set<std::string> needs = {};  // The resources that it depends on, apart from addresses, routes and names.
+    ResourceSpec resource = {};          // With the attributes that its driver would get on this node.
+    std::set<std::string> needs = {};    // The resources that it depends on, apart from addresses, routes and names.
     std::vector<std::string> test = {};  // Its configuration test, if it has one.
     bool is_known_server = false;
 };

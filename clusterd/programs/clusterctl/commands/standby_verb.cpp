@@ -2,10 +2,12 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/client/fresh_readiness.hpp"
+#include "clusterd/programs/clusterctl/commands/trial_run.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/readiness.hpp"
+#include "clusterd/wire/trial.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
 #include <fmt/format.h>
@@ -14,6 +16,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <memory>
 
 namespace clusterd::tool {
 namespace {
@@ -92,10 +95,11 @@ bool print_node(NodeStatus const& node, std::optional<Readiness> const& r, Paint
     return r->lacks.empty();
 }
 
-int check(Options const& options) {
+int check(Options const& options, bool with_trials) {
     Daemon daemon(options.socket);
     catch_interrupts();
     try_duty(daemon, "compare/now");  // Its findings become part of the readiness.
+    auto const trials = with_trials ? run_trials(daemon, status_of(daemon), options.json) : std::vector<TrialStatus>();
     Readinesses both = fresh(daemon);
     if (accounts_are_unanswered(both)) both = fresh(daemon);
     Status const status = status_of(daemon);
@@ -104,7 +108,9 @@ int check(Options const& options) {
     NodeStatus const &own = status.nodes[at(status.self)], &peer = status.nodes[at(other(status.self))];
     bool ready = false;
     if (options.json) {
-        std::printf("%s\n", readinesses_json(both).c_str());
+        std::string json = readinesses_json(both);
+        if (with_trials) json.insert(json.rfind('}'), ",\"trials\":" + trials_json(trials));
+        std::printf("%s\n", json.c_str());
         ready = is_member(own) && is_member(peer) && both.own && both.own->lacks.empty() && both.peer && both.peer->lacks.empty();
     } else {
         Paint const paint = stdout_paint();
@@ -118,7 +124,9 @@ int check(Options const& options) {
 
 void add_standby(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const verb = app.add_subcommand("check-standby", "Check that each node could take over now. The command checks the node's programs, accounts, units, servers, devices, mount points, interfaces, ports and quorum disk");
-    verb.callback([&options, &chosen] { chosen = [&options] { return check(options); }; });
+    auto const trial = std::make_shared<bool>();
+    verb.add_flag("--trial", *trial, "Also start the services and processes in a sandbox on their standby, and run their health checks. Requires root");
+    verb.callback([&options, &chosen, trial] { chosen = [&options, trial] { return check(options, *trial); }; });
 }
 
 }  // namespace clusterd::tool

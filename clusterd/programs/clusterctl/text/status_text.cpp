@@ -1,6 +1,7 @@
 // Lays the status out in 80 columns.
 #include "clusterd/programs/clusterctl/text/status_text.hpp"
 #include "clusterd/programs/clusterctl/text/group_checks_text.hpp"
+#include "clusterd/programs/clusterctl/text/trials_text.hpp"
 
 #include "clusterd/core/model/third_vote.hpp"
 #include "clusterd/programs/clusterctl/text/watch.hpp"
@@ -199,7 +200,7 @@ std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms
     std::string const leads = s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader";
     std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
     std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms) + promise_text(s, paint);
-    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms);
+    std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms) + trials_text(s, paint, now_ms);
     std::string root, others;
     for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);
     auto const paragraph = [](std::string const& text) { return text.empty() ? text : "\n" + text; };

@@ -26,7 +26,9 @@ std::string trials_text(std::string const& group, std::vector<TrialStatus> const
         std::int64_t const age = now_ms - parse_rfc3339(trial.at).value_or(now_ms);
         std::string const when = age < 10'000 ? "just now" : for_people(age) + " ago";
         bool const explained = !trial.message.empty() && trial.outcome != trial_outcome::failed;
-        resources_by_result[{fmt::format("{} {} {}", trial.node, trial_phrase(trial.outcome), when), explained ? ": " + trial.message : "."}].push_back(trial.resource);
+        resources_by_result[{fmt::format("{} {} {}", trial.node, trial_phrase(trial.outcome), when),
+                             explained ? ": " + trial.message : "."}]
+            .push_back(trial.resource);
     }
     std::string text;
     for (auto const& [result, resources] : resources_by_result)

@@ -6,6 +6,7 @@
 #include "clusterd/programs/worker/files/files_duty.hpp"
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
+#include "clusterd/programs/worker/trials/trials.hpp"
 
 namespace clusterd {
 
@@ -19,6 +20,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"preflight", make_preflight_duty});
     all.push_back({"self-check", make_self_check_duty});
     all.push_back({"compare", make_compare_duty});
+    all.push_back({"trials", make_trials});
     return all;
 }
 

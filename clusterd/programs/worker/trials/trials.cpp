@@ -36,7 +36,8 @@ struct TriedGroup {
 
 class Trials final : public Duty {
 public:
-    Trials(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post), changes_(context_.loop, [this] { files_changed(); }) {}
+    Trials(DutyContext context, DutyPost& post)
+        : context_(std::move(context)), post_(post), changes_(context_.loop, [this] { files_changed(); }) {}
 
     void follow() override {
         ConfigPtr const previous = std::exchange(config_, context_.node.config());
@@ -76,14 +77,17 @@ public:
             for (GroupTrial& group : report->groups) peer_results_[group.group] = std::move(group.trials);
     }
 
-    std::optional<api::Access> needs(std::string_view verb) const override { return verb == "run" ? std::optional(api::Access::all) : std::nullopt; }
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        return verb == "run" ? std::optional(api::Access::all) : std::nullopt;
+    }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
         if (request.verb != "run") return Duty::answer(request, reply);
         follow();
         interrupt();  // A trial in progress may have read the files before the administrator's last change.
         for (GroupSpec const& group : config_->spec.groups)
-            if (is_standby_for(group) && !resources_to_try(group, {.requested = true}).empty()) groups_[group.name].requested = true;
+            if (is_standby_for(group) && !resources_to_try(group, {.requested = true}).empty())
+                groups_[group.name].requested = true;
         waiting_.push_back(reply);
         not_before_ = now();
         schedule();
@@ -108,7 +112,8 @@ private:
 
     bool is_standby_for(GroupSpec const& group) const {
         GroupDecision const* const decision = decided(group);
-        return decision != nullptr && group.possible[at(context_.self)] && decision->owner != context_.self && !decision->draining_to;
+        return decision != nullptr && group.possible[at(context_.self)] && decision->owner != context_.self &&
+               !decision->draining_to;
     }
 
     // A failed trial is repeated with the same resources, even if an administrator had asked for it.
@@ -116,7 +121,8 @@ private:
         std::vector<std::string> names;
         for (ResourceSpec const& resource : group.resources) {
             if ((resource.type != "service" && resource.type != "process") || !resource.possible[at(context_.self)]) continue;
-            bool const repeated = state.failures > 0 && std::ranges::count(state.results, resource.name, &TrialStatus::resource) > 0;
+            bool const repeated =
+                state.failures > 0 && std::ranges::count(state.results, resource.name, &TrialStatus::resource) > 0;
             if (state.requested || repeated || is_automatic(group, resource)) names.push_back(resource.name);
         }
         return names;
@@ -163,7 +169,8 @@ private:
             reply_to_all(Error{"the other node is not connected, or runs an older version"});
         }
         if (next == groups_.end() || due_of(*next) == forever) return changes_.ignore();
-        if (post_.has_peer()) timer_ = context_.loop.at(std::max(due_of(*next), not_before_), [this, name = next->first] { begin(name); });
+        if (post_.has_peer())
+            timer_ = context_.loop.at(std::max(due_of(*next), not_before_), [this, name = next->first] { begin(name); });
     }
 
     void reply_to_all(Result<std::string> const& result) {
@@ -174,12 +181,15 @@ private:
     void begin(std::string const& name) {
         TriedGroup& state = groups_.at(name);
         state.due = forever;
-        order_ = {.node = name_of(config_->spec, context_.self), .group = name, .resources = resources_to_try(*find_group(config_->spec, name), state)};
+        order_ = {.node = name_of(config_->spec, context_.self),
+                  .group = name,
+                  .resources = resources_to_try(*find_group(config_->spec, name), state)};
         if (order_.resources.empty()) {
             state.requested = false;
             return schedule();
         }
-        if (std::exchange(first_change_, forever) != forever) credit_used_until_ = std::max(credit_used_until_, now()) + trial_round_cost;
+        if (std::exchange(first_change_, forever) != forever)
+            credit_used_until_ = std::max(credit_used_until_, now()) + trial_round_cost;
         TrialOrder whole = order_;
         whole.xml = config_->xml;
         auto const done = [this](Result<std::string> const& line) { finish(line ? read_trial_report(*line) : line.failure()); };
@@ -202,7 +212,8 @@ private:
 
     // Only one failure in a row is set aside, so that files that never stop changing do not hide a fault.
     bool may_have_seen_half_a_change(TriedGroup& state, std::vector<TrialStatus> const& results) const {
-        return first_change_ != forever && !state.requested && any_trial_is(results, trial_outcome::failed) && state.failures++ == 0;
+        return first_change_ != forever && !state.requested && any_trial_is(results, trial_outcome::failed) &&
+               state.failures++ == 0;
     }
 
     void record(TriedGroup& state, std::vector<TrialStatus> results) {
@@ -213,7 +224,8 @@ private:
             bool const had_failed = last != state.results.end() && last->outcome == trial_outcome::failed;
             if (had_failed && result.outcome == trial_outcome::not_run) result = *last;
             if (result.outcome == trial_outcome::passed && (state.changed || state.requested || had_failed))
-                post_.ask(context_.self, {"starts", "passed", fmt::format(R"({{"resource":"{}"}})", result.resource)}, std::chrono::seconds(5), [](Result<std::string> const&) {});
+                post_.ask(context_.self, {"starts", "passed", fmt::format(R"({{"resource":"{}"}})", result.resource)},
+                          std::chrono::seconds(5), [](Result<std::string> const&) {});
         }
         state.failures = any_trial_is(results, trial_outcome::failed) ? state.failures + 1 : 0;
         Duration pause = std::chrono::hours(any_trial_is(results, trial_outcome::not_run) ? 1 : 24);
@@ -241,8 +253,11 @@ private:
             for (TrialStatus const& result : state.results)
                 if (result.outcome == trial_outcome::failed)
                     findings.push_back({.cause = Cause::trial_failed,
-                                        .message = fmt::format("A trial start of {} failed on {}: {}", result.resource, result.node, result.message),
-                                        .next = fmt::format("Fix the cause on {}. The trial is repeated automatically, or at once with: clusterctl check-standby --trial", result.node),
+                                        .message = fmt::format("A trial start of {} failed on {}: {}", result.resource, result.node,
+                                                               result.message),
+                                        .next = fmt::format("Fix the cause on {}. The trial is repeated automatically, or at once "
+                                                            "with: clusterctl check-standby --trial",
+                                                            result.node),
                                         .group = name,
                                         .resource = result.resource,
                                         .hinders = context_.self});
@@ -267,6 +282,8 @@ private:
 
 }  // namespace
 
-std::unique_ptr<Duty> make_trials(DutyContext const& context, DutyPost& post) { return std::make_unique<Trials>(context, post); }
+std::unique_ptr<Duty> make_trials(DutyContext const& context, DutyPost& post) {
+    return std::make_unique<Trials>(context, post);
+}
 
 }  // namespace clusterd
