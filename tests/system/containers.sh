@@ -48,6 +48,11 @@ if [[ " $* " == *" --setup "* ]]; then
     command -v "$program" >/dev/null || { echo "containers: SKIPPED: $program is missing: run 'sudo packaging/install-deps --system'." >&2; exit 77; }
   done
 fi
+if [[ " $* " == *" --trials "* ]]; then  # These are installed only in the containers, which cannot reach a mirror.
+  mkdir -p /var/cache/clusterd-trial-packages/partial
+  apt-get -qq -o Dir::Cache::archives=/var/cache/clusterd-trial-packages install --download-only --no-install-recommends \
+    apache2 dnsmasq postfix
+fi
 if [[ " $* " == *" --guests "* ]]; then
   for program in podman runc dockerd libvirtd virsh qemu-system-x86_64 iptables busybox; do
     command -v "$program" >/dev/null || {

@@ -1,7 +1,6 @@
 """Trial starts of Debian's servers on the standby, and the properties of their sandbox."""
 import contextlib
 import json
-import os
 import time
 
 from containers import ADDRESS, NET, World, say, settled
@@ -9,6 +8,7 @@ from probe import expect
 from tools import run, wait_for
 
 PACKAGES = ["apache2", "dnsmasq", "postfix"]
+DOWNLOADS = "/var/cache/clusterd-trial-packages"  # containers.sh fills it.
 NGINX, HAPROXY = "/etc/nginx/nginx.conf", "/etc/haproxy/haproxy.cfg"
 SERVERS = {  # The unit, its health check, a configuration file, and a line that breaks it.
     "nginx": ("nginx", f'type="http" url="http://{ADDRESS}/"', NGINX, "mistyped on;"),
@@ -110,13 +110,10 @@ def snapshot(node):
 
 
 def install(world):
-    options = ["install", "-y", "--no-install-recommends", *PACKAGES]
+    options = ["-o", f"Dir::Cache::archives={DOWNLOADS}", "install", "-y", "--no-install-recommends", *PACKAGES]
     for node in world.nodes.values():
         node.system_calls += ["fanotify_init", "fanotify_mark"]
         node.boot()
-        # Our parent is in the machine's network namespace.
-        run(["nsenter", "-t", os.getppid(), "-n", "apt-get", "--download-only", "-o", "Debug::NoLocking=1",
-             "-o", f"Dir::Cache::archives={node.root}/var/cache/apt/archives", *options], timeout=600)
         node.write("/usr/sbin/policy-rc.d", "#!/bin/sh\nexit 101\n", 0o755)
         node.write("/etc/hosts", f"127.0.0.1 localhost\n{node.address} {node.name}.test {node.name}\n")
         shell(node, "rm -f /var/lib/man-db/auto-update; DEBIAN_FRONTEND=noninteractive apt-get --no-download " + " ".join(options))
@@ -195,7 +192,7 @@ def takeover(world):
 
 
 def storage(point):
-    return f'<filesystem name="data" device="server.test:/data" type="nfs" mount="{point}"/>'
+    return f'<filesystem name="data" device="server.test:/data" type="nfs" mount="{point}" protection="permit"/>'
 
 
 def properties(world):
