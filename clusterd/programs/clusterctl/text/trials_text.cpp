@@ -1,11 +1,13 @@
 // See trials_text.hpp.
 #include "clusterd/programs/clusterctl/text/trials_text.hpp"
 
-#include "clusterd/core/model/names.hpp"
 #include "clusterd/wire/rfc3339.hpp"
 #include "clusterd/wire/trial.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <map>
 
 namespace clusterd::tool {
 namespace {
@@ -32,7 +34,9 @@ std::string trials_text(std::string const& group, std::vector<TrialStatus> const
     }
     std::string text;
     for (auto const& [result, resources] : resources_by_result)
-        text += wrapped(fmt::format("{}: {} ({}){}", group, result.first, listed(resources), result.second), paint.width, 2) + "\n";
+        text +=
+            wrapped(fmt::format("{}: {} ({}){}", group, result.first, fmt::join(resources, ", "), result.second), paint.width, 2) +
+            "\n";
     return text;
 }
 

@@ -1,6 +1,7 @@
 // See trials.hpp.
 #include "clusterd/programs/worker/trials/trials.hpp"
 
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/trials/file_changes.hpp"
@@ -12,6 +13,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace clusterd {
 namespace {
