@@ -40,12 +40,16 @@ std::vector<Lack> problems_of_trigger(SystemdManager& systemd, std::string const
 }  // namespace
 
 bool unit_is_enabled(UnitState const& state) {
+    // Debian's generator always attaches Postfix's instances to postfix.service, so they start at boot only if that unit does.
+    if (std::error_code error; state.file == "enabled-runtime" && state.id.starts_with("postfix@"))
+        return std::filesystem::exists("/etc/systemd/system/multi-user.target.wants/postfix.service", error);
     return state.file == "enabled" || state.file == "enabled-runtime";
 }
 
 std::string how_to_disable_unit(UnitState const& state) {
     if (state.file != "enabled-runtime") return "systemctl disable " + state.id;
     // Debian's generator enables these again at each reload of systemd.
+    if (state.id.starts_with("postfix@")) return "systemctl disable postfix.service";
     if (state.id.starts_with("postgresql@"))
         return "echo manual >/etc/postgresql/VERSION/CLUSTER/start.conf; systemctl daemon-reload";
     return "systemctl disable --runtime " + state.id;
