@@ -141,7 +141,8 @@ def without_counters(files):
 
 def files_of(node):
     """Without the worker's ears for strangers: there is one while its interface has a carrier, so they come and go."""
-    return {kind_of(each): [file for file in without_counters(open_files(each.pid)) if file != "packet socket"] for each in node.ours() if each.name != "cluster-job"}
+    varying = ("packet socket", "anon_inode:inotify")  # The second is opened at the first trial start.
+    return {kind_of(each): [file for file in without_counters(open_files(each.pid)) if file not in varying] for each in node.ours() if each.name != "cluster-job"}
 
 
 def take_baseline(run, owner):
