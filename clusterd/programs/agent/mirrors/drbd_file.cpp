@@ -33,7 +33,7 @@ resource "{name}" {{
   device /dev/drbd{number};
   disk "{disk}";
   meta-disk internal;
-  disk {{ c-fill-target 1M;{disk_fencing} }}
+  disk {{{disk_fencing} }}
   net {{
     protocol C;{net_fencing}
     ping-int 1;

@@ -39,7 +39,8 @@ Result<std::string> try_tool(std::vector<std::string> const& argv) {
     if (done->success()) return done->output;
     // drbdadm repeats a failed command line, and the message may appear in status.
     std::string const output = done->output.substr(0, done->output.find("Command '"));
-    return Error{fmt::format("'{}' failed: {}", fmt::join(argv, " "), fmt::join(split_lines(trim(output).substr(0, 600)), " "))};
+    return Error{fmt::format("'{}' exited with status {}. {}", fmt::join(argv, " "), done->status.code,
+                             fmt::join(split_lines(trim(output).substr(0, 600)), " "))};
 }
 
 void run_tool(std::vector<std::string> const& argv) {

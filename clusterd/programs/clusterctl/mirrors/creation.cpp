@@ -1,6 +1,7 @@
 // `clusterctl add mirror`: checks both disks, builds the mirror, and adds it to the configuration.
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
 #include "clusterd/programs/clusterctl/commands/config_file.hpp"
@@ -19,6 +20,8 @@
 #include <filesystem>
 #include <memory>
 #include <random>
+#include <set>
+#include <thread>
 
 namespace clusterd::tool {
 namespace {
@@ -66,7 +69,7 @@ public:
         }
         if (pair_.may_proceed()) build_or_undo();
         return pair_.finish(
-            fmt::format("Added {} on {}. The group {} can fail over when the first synchronisation has finished; 'clusterctl "
+            fmt::format("{} is mounted on {}. The group {} can fail over when the first synchronisation has finished; 'clusterctl "
                         "status' shows the progress.",
                         record_.mount, pair_.name(source_), group_));
     }
@@ -198,8 +201,15 @@ private:
         GroupSpec const* const group = group_of_mirror(file.spec, record_.name);
         if (group == nullptr) throw mirror_refusal("the cluster already has a filesystem on " + record_.mount);
         group_ = group->name;
-        for (GroupStatus const& running : pair_.status().groups)
-            if (running.name == group_) source_ = running.owner.value_or(self_);
+        for (ResourceSpec const& resource : group->resources) added_.insert(resource.name);
+        for (GroupStatus const& running : pair_.status().groups) {
+            if (running.name != group_) continue;
+            if (!running.wanted_online || running.maintenance_until != 0)
+                throw mirror_refusal(
+                    fmt::format("the group {} is offline or in maintenance. Change that, or choose another --group", group_));
+            source_ = running.owner.value_or(self_);
+            for (ResourceStatus const& resource : running.resources) added_.erase(resource.name);
+        }
         if (wishes_.keep_data && source_ != self_)
             throw mirror_refusal(fmt::format("the data is on {0}, but the group {1} is not. First run 'clusterctl move {1} {0}'",
                                              pair_.name(self_), group_));
@@ -266,6 +276,35 @@ private:
         pair_.perform(source_, {.step = MirrorStep::make_source, .record = record_of(source_)});
         submitted_ = true;
         apply(pair_.xml(), edit_.xml);
+        await_mount();
+    }
+
+    // Whatever the user writes to the mount point before the mount would be hidden, and not mirrored.
+    void await_mount() {
+        pair_.say("Mounting " + record_.mount);
+        auto const deadline = std::chrono::steady_clock::now() + options_.timeout;
+        while (!is_mounted()) {
+            if (std::chrono::steady_clock::now() > deadline)
+                throw Stop{exit_timed_out, "the mirror was added, but is not mounted yet. See 'clusterctl status'"};
+            std::this_thread::sleep_for(std::chrono::milliseconds(300));
+        }
+    }
+
+    bool is_mounted() {
+        auto const status = parse_status(Daemon(options_.socket).get("/v1/status"));
+        if (!status) return false;
+        auto const group = std::ranges::find(status->groups, group_, &GroupStatus::name);
+        if (group == status->groups.end()) return false;
+        std::size_t online = 0;
+        for (ResourceStatus const& resource : group->resources) {
+            if (!added_.contains(resource.name)) continue;
+            if (resource.report.state == ResourceState::failed)
+                throw Stop{exit_failed, fmt::format("{} has failed to start: {}", resource.name, resource.report.message)};
+            if (resource.report.state == ResourceState::online) ++online;
+        }
+        if (online < added_.size()) return false;
+        source_ = group->owner.value_or(source_);
+        return true;
     }
 
     void build_or_undo() {
@@ -318,6 +357,7 @@ private:
     std::int64_t bytes_ = 0;
     editing::Edit edit_;
     std::string group_;
+    std::set<std::string> added_;
     std::vector<NodeIndex> touched_;  // In the order of the undo.
     bool submitted_ = false;
 };
