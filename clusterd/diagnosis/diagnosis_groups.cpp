@@ -142,7 +142,9 @@ private:
         } else if (report.state == ResourceState::unknown && group_.wanted_online) {
             add(Cause::resource_unknown, name + " is in an unknown state", why, {}, &resource);
         } else if (report.health != Health::ok && report.health != Health::none) {
-            add(Cause::resource_unhealthy, fmt::format("{}'s health is {}", name, spell(report.health)), why, {}, &resource);
+            char const* const next =
+                resource.type == "mirror" ? "A synchronisation needs no action. Otherwise, see 'clusterctl check-standby'." : "";
+            add(Cause::resource_unhealthy, fmt::format("{}'s health is {}", name, spell(report.health)), why, next, &resource);
         } else if (!report.message.empty()) {
             add(Cause::resource_message, name, why, {}, &resource);
         }
