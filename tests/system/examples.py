@@ -374,7 +374,7 @@ class Ocf(PostgreSQL):
         client = Client(self.question)
         done = node.run(["clusterctl", "move", "web"], check=False)
         online(world, "web", web_owner)
-        said = [str(each["MESSAGE"]) for each in there.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server" and "is not executable on this node; run: chmod +x" in str(each["MESSAGE"])]
+        said = [str(each["MESSAGE"]) for each in there.journal_objects() if each.get("CLUSTER_RESOURCE") == "web-server" and "is not executable; run: chmod +x" in str(each["MESSAGE"])]
         expect(said, "the journal says that the agent can't be run there", there.journal("-n", "20"))
         say(f"{said[-1]}; {(done.stdout + done.stderr).strip().splitlines()[-1]}; back on {web_owner}, the client waited {client.stop()} ms")
         there.run(["chmod", "+x", "/usr/lib/ocf/resource.d/heartbeat/nginx"])

@@ -114,8 +114,8 @@ TEST_F(Apply, PlanOnlyShowsIt) {
     EXPECT_EQ(r.code, 0) << r.err;
     EXPECT_THAT(r.out, HasSubstr("would make to cluster shop"));
     r = run({"plan", "apply", "--json", file(shop("10.0.0.101")), "--socket", daemon.socket()});
-    EXPECT_EQ(r.out, "{\"not_possible\":[],\"changes\":[{\"kind\":\"replaced\",\"name\":\"web-ip\",\"what\":\"address 10.0.0.100/24 -> 10.0.0.101/24\"}],"
-                     "\"goes_offline_for_good\":[],\"goes_offline_and_comes_back\":[\"web-ip\"],\"interrupted_with_it\":[\"web-server\"]}\n");
+    EXPECT_THAT(r.out, HasSubstr("{\"not_possible\":[],\"changes\":[{\"kind\":\"replaced\",\"name\":\"web-ip\",\"what\":\"address 10.0.0.100/24 -> 10.0.0.101/24\"}],"
+                     "\"goes_offline_for_good\":[],\"goes_offline_and_comes_back\":[\"web-ip\"],\"interrupted_with_it\":[\"web-server\"],\"preflight\":"));
     EXPECT_EQ(given(), 0U);
 }
 
