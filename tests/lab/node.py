@@ -13,7 +13,7 @@ from tools import LabError, alive, boot_ms, children, end_process, environment, 
 OURS = ("clusterd", "clusterd-worker", "clusterd-disk", "cluster-agent", "cluster-job")
 # For Node.start(under=...): runs the clean-up when clusterd has ended, as the systemd unit's ExecStopPost= does.
 WITH_CLEAN_UP = ("sh", "-c", '"$@"; exec "$@" --clean-up', "unit")
-DAEMONS = [*OURS, "clusterctl"]
+DAEMONS = [each for each in OURS if each != "cluster-job"] + ["clusterctl"]
 # PID 1 of a node: sleeps, and reaps what it inherits, because a child of who ignores SIGCHLD leaves no zombie.
 INIT = "import os, signal; signal.signal(signal.SIGCHLD, signal.SIG_IGN); os.execvp('sleep', ['lab-init', 'infinity'])"
 
