@@ -99,6 +99,13 @@ TEST_F(DutiesTest, AStopOrAnEmergencyCancelsAHeldStart) {
     EXPECT_THAT(results, testing::ElementsAre("wanted"));
 }
 
+TEST_F(DutiesTest, ADatabaseServerWaitsTooButItsCallIsNeverLost) {
+    EXPECT_TRUE(act(ActionKind::start_copy, "db"));
+    EXPECT_THAT(results, testing::IsEmpty());
+    EXPECT_FALSE(act(ActionKind::stop, "db"));
+    EXPECT_THAT(results, testing::ElementsAre("db"));
+}
+
 TEST_F(DutiesTest, APeerWithoutDutiesGetsNoConfigurationThatNeedsThem) {
     MixedVersions versions(NodeIndex::a, alpha.peer);
     versions.peer_reads_second_format();

@@ -102,8 +102,15 @@ bool Duties::is_held(effect::ResourceAction const& start) const {
 
 bool Duties::holds_back(effect::ResourceAction const& action, std::function<void(effect::ResourceAction const&)> perform) {
     if (action.kind == ActionKind::prepare) return false;
-    std::erase_if(held_, [&action](HeldStart const& held) { return held.action.resource == action.resource; });
-    if (action.kind != ActionKind::start || !is_held(action)) return false;
+    auto const earlier =
+        std::ranges::find_if(held_, [&action](HeldStart const& held) { return held.action.resource == action.resource; });
+    if (earlier != held_.end()) {
+        HeldStart const overtaken = std::move(*earlier);
+        held_.erase(earlier);
+        // The core waits for the end of a call to a database's server, whatever it orders next.
+        if (is_copy_call(overtaken.action.kind)) overtaken.perform(overtaken.action);
+    }
+    if ((action.kind != ActionKind::start && action.kind != ActionKind::start_copy) || !is_held(action)) return false;
     held_.push_back({action, std::move(perform)});
     return true;
 }

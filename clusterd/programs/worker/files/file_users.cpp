@@ -64,8 +64,10 @@ void FileUsers::stop_waiting() {
 
 void FileUsers::see(Event const& event) {
     auto const* const changed = std::get_if<event::ResourceChanged>(&event);
-    if (changed == nullptr) return;
-    auto const has_started = [&](std::string const& set) { return main_user(set) == changed->resource; };
+    auto const* const called = std::get_if<event::CopyCallEnded>(&event);
+    if (changed == nullptr && called == nullptr) return;
+    std::string const& resource = changed != nullptr ? changed->resource : called->resource;
+    auto const has_started = [&](std::string const& set) { return main_user(set) == resource; };
     if (std::erase_if(starting_, has_started) == 0 || reloads_due_.empty()) return;
     reload_timer_ = context_.loop.at(context_.loop.now().mono + std::chrono::seconds(1), [this] {
         for (std::string const& set : std::exchange(reloads_due_, {})) reload(set);

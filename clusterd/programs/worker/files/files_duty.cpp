@@ -119,12 +119,12 @@ private:
     void end_job() {
         job_.reset();
         roles_.reset();
-        users_.release_all();
         for (auto const& [id, reply] : std::exchange(replies_, {})) reply(not_ready());
     }
 
     void start_job() {
         end_job();
+        users_.release_all();
         if (sets_.empty()) return;
         job_ = context_.jobs.start(
             "files", {[this](std::string const& line) { take(line); }, [this](std::string const& why) { job_ended(why); }});
@@ -146,6 +146,8 @@ private:
             follow();
         });
         end_job();
+        // After a single failure, the next job begins at once and completes an interrupted change.
+        if (repeats) users_.release_all();
     }
 
     void take(std::string_view line) {
