@@ -38,9 +38,17 @@ std::vector<MachinePaths> machine_paths() {
     };
 }
 
+// These exist only while an editor, dpkg or certbot is at work on this machine.
+bool is_working_file(char const* name) {
+    std::string_view const text = name;
+    if (name[0] == '.' && (::fnmatch(".*.sw[a-px]", name, 0) == 0 || name[1] == '#')) return true;
+    return (text.starts_with('#') && text.ends_with('#')) || text == ".certbot.lock" || text.ends_with(".dpkg-new") ||
+           text.ends_with(".dpkg-tmp");
+}
+
 bool matches_exclusion(FilesSpec const& files, std::string const& path) {
     char const* const name = path.c_str() + (path.rfind('/') + 1);
-    if (name[0] == '.' && (::fnmatch(".*.sw[a-px]", name, 0) == 0 || name[1] == '#')) return true;
+    if (is_working_file(name)) return true;
     return std::ranges::any_of(files.exclude, [&](std::string const& pattern) {
         return ::fnmatch(pattern.c_str(), pattern.find('/') == std::string::npos ? name : path.c_str(), FNM_PATHNAME) == 0;
     });

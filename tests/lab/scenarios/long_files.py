@@ -2,6 +2,7 @@
 import os
 import pathlib
 import signal
+import time
 
 import config
 from file_sets import arrives, become_equal, copying_job, on, page, serves, shows, start_site, with_files, write
@@ -52,8 +53,12 @@ def files_keep_their_metadata(run):
     run.lab.write_config(with_files())
     run.start_both()
     arrives(run.beta, "site/key", "key")
+    os.chown(on(run.alpha, "site/key"), 4001, -1)
+    wait_for("a time stamp that scans trust", lambda: time.time() > on(run.alpha, "site/key").stat().st_ctime + 2.1)
+    run.expect("has no name" in run.alpha.ctl("files", "diff").stderr, "an owner without a name is no error")
     add_account(run.alpha, 4001)
-    run.alpha.run(["sh", "-ec", "cd /run/lab/site; chown shop key; setfacl -m u:shop:r key; setfacl -d -m u:shop:rx ."])
+    run.expect("no user shop" in run.alpha.ctl("files", "diff").stderr, "the owner's new name was not noticed")
+    run.alpha.run(["sh", "-ec", "cd /run/lab/site; setfacl -m u:shop:r key; setfacl -d -m u:shop:rx ."])
     os.setxattr(on(run.alpha, "site/key"), "trusted.note", b"\0kept")
     shows(run.alpha, "on beta, there is no user shop")
     add_account(run.beta, 4002)
@@ -71,10 +76,8 @@ def files_keep_their_metadata(run):
         node.run(["umount", "--lazy", "/etc/passwd"])
 
 
-@scenario(disk="file", fresh=True, **config.PATIENT)
-def files_are_completed_before_a_start(run):
-    """Both nodes lose power while the standby writes a change of 1,000 files. It returns alone, and has all of them before its
-    service starts."""
+def interrupt_a_change(run):
+    """Freezes the standby's job while it writes 1,000 files, and returns its process id."""
     counter = '<process name="count" command="/bin/sh -c \'ls /run/lab/site/new | wc -l >>/run/lab/count; exec sleep 999\'"/>'
     write(run.alpha, "site/first", "first")
     run.lab.write_config(with_files().replace("<files", counter + "<files"))
@@ -86,15 +89,38 @@ def files_are_completed_before_a_start(run):
     on(run.alpha, "new").rename(on(run.alpha, "site/new"))
     wait_for("the first file", on(run.beta, "site/new/0").exists, 120, every=0.001)
     signal_process(job, signal.SIGSTOP)
-    run.beta.power_cut()
-    run.alpha.power_cut()
-    run.step(f"beta has {len(list(on(run.beta, 'site/new').glob('[0-9]*')))} files")
-    run.beta.power_on()
+    return job
+
+
+def starts_with_all_files(run):
     arrives(run.beta, "count", "1000\n")
     run.alpha.power_on()
     run.settled()
     become_equal(run)
     run.beta.ctl("remove", "count", "--yes", check=True)
+
+
+@scenario(disk="file", fresh=True, **config.PATIENT)
+def files_are_completed_before_a_start(run):
+    """Both nodes lose power while the standby writes a change of 1,000 files. It returns alone, and has all of them before its
+    service starts."""
+    interrupt_a_change(run)
+    run.beta.power_cut()
+    run.alpha.power_cut()
+    run.step(f"beta has {len(list(on(run.beta, 'site/new').glob('[0-9]*')))} files")
+    run.beta.power_on()
+    starts_with_all_files(run)
+
+
+@scenario(disk="file", fresh=True, **config.PATIENT)
+def files_are_completed_by_the_next_job(run):
+    """The process that writes a change dies while a takeover waits for it. The service still starts with all files."""
+    job = interrupt_a_change(run)
+    run.alpha.power_cut()
+    wait_for("the takeover", lambda: "online_pending" in run.beta.ctl("--json", "status").stdout.replace("-", "_")
+             or on(run.beta, "count").exists(), 60, every=0.2)
+    signal_process(job, signal.SIGKILL)
+    starts_with_all_files(run)
 
 
 @scenario(disk="file", fresh=True, **config.PATIENT)

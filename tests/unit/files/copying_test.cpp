@@ -1,5 +1,7 @@
 // What is copied between two replicas, and what is not.
 #include "clusterd/adapters/files/running/programs.hpp"
+#include "clusterd/adapters/files/running/watcher.hpp"
+#include "clusterd/platform/os/clock.hpp"
 #include "tests/unit/files/file_pair.hpp"
 
 #include <gmock/gmock.h>
@@ -31,6 +33,40 @@ TEST_F(Copying, LeavesExcludedFilesAlone) {
     put(1, ".first.swp", "an open editor");
     EXPECT_EQ(exchange(), Conflicts());
     EXPECT_EQ(listing(1)["local/own"], "beta");
+}
+
+TEST_F(Copying, IgnoresTheWorkingFilesOfDpkgCertbotAndEmacs) {
+    for (char const* name : {"first.dpkg-new", "first.dpkg-tmp", ".certbot.lock", "#first#"}) put(1, name, "in use");
+    EXPECT_EQ(exchange(), Conflicts());
+}
+
+// tar does this to each directory and link that it unpacks.
+TEST_F(Copying, SettingATimeStampIsNoUnfinishedWrite) {
+    fs::create_symlink("first", tree(0) / "link");
+    Watcher watcher({.path = tree(0)});
+    watcher.scan_begins();
+    watcher.watch_directory(open_real_directory(tree(0)).get(), "");
+    std::array<timespec, 2> const times{{{0, UTIME_OMIT}, {1, 0}}};
+    for (char const* name : {".", "link"})
+        ASSERT_EQ(::utimensat(AT_FDCWD, (tree(0) / name).c_str(), times.data(), AT_SYMLINK_NOFOLLOW), 0);
+    watcher.read_events();
+    Instant const soon = boot_now() + std::chrono::seconds(1);
+    EXPECT_TRUE(watcher.scan_due() < soon);
+
+    watcher.scan_begins();
+    std::ofstream unfinished(tree(0) / "first");
+    watcher.read_events();
+    EXPECT_TRUE(watcher.scan_due() > soon);
+}
+
+TEST_F(Copying, ATreeWithOnlyItsHiddenFilesLeftIsEmptied) {
+    put(0, ".git/HEAD", "main");
+    exchange();
+    fs::remove(tree(0) / "first");
+    EXPECT_EQ(exchange(), (Conflicts{{"first", Obstruction::tree_gone}}));
+    push({}, true);
+    fs::remove(tree(0) / ".git/HEAD");
+    EXPECT_EQ(exchange(), (Conflicts{{".git/HEAD", Obstruction::tree_gone}}));
 }
 
 TEST_F(Copying, AConflictHoldsUpOnlyItsOwnPathAndOutlastsAFailover) {
@@ -122,6 +158,14 @@ TEST_F(Copying, ValidatesAsRootOnlyWhatRootAloneCanWrite) {
     fs::create_symlink(tree(1) / "first", tree(0) / "included");
     fs::permissions(tree(1), fs::perms::all);
     EXPECT_EQ(user(), "65534");
+}
+
+TEST_F(Copying, FindsOtherUsersFilesInsideTheWordsOfTheValidateCommand) {
+    if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+    std::string const file = tree(1) / "first";
+    ASSERT_EQ(::chown(file.c_str(), 1, 1), 0);
+    for (std::string const& command : {"sh -c 'id -u; exit 1' --config=" + file, "sh -c 'id -u; : " + file + "; exit 1'"})
+        EXPECT_EQ(run_validation({.path = tree(0), .validate = command}).output, "1") << command;
 }
 
 }  // namespace

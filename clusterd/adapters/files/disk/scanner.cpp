@@ -14,6 +14,20 @@ bool is_mount_point(int fd) {
     return ::statx(fd, "", AT_EMPTY_PATH, 0, &status) == 0 && (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
+Stamp stamp_of_inode(struct stat const& status) {
+    return {status.st_dev, status.st_ino, static_cast<std::uint64_t>(status.st_ctim.tv_sec),
+            static_cast<std::uint64_t>(status.st_ctim.tv_nsec)};
+}
+
+Stamp stamp_of_path(char const* path) {
+    struct stat status{};
+    return ::stat(path, &status) == 0 ? stamp_of_inode(status) : Stamp{};
+}
+
+bool is_archived(Entry const& entry, Archive const& archive) {
+    return entry.kind == EntryKind::link || archive.has(entry.content);
+}
+
 }  // namespace
 
 struct Scanner::Walk {
@@ -47,6 +61,9 @@ Scan Scanner::scan() {
             throw Failure(files_.path + " leads to " + tree.real_path() + ", and " + *objection);
     Place const root = tree.place("");
     if (!root.directory) return {};
+    // An account that is created or renamed changes the names of owners, but no inode.
+    std::array<Stamp, 2> const accounts{stamp_of_path("/etc/passwd"), stamp_of_path("/etc/group")};
+    if (std::exchange(accounts_, accounts) != accounts) forget();
     Walk walk;
     for (std::string const& path : tree.parents()) {
         UniqueFd const parent = open_real_directory(path);
@@ -77,10 +94,9 @@ void Scanner::visit(Walk& walk, int directory, std::string const& name, std::str
     if (S_ISDIR(status.st_mode)) return visit_directory(walk, directory, name, path);
     if (name == "pg_control" || name == "ibdata1")
         throw Failure(joined(files_.path, path) + " is a part of a database's data, which must not be copied; exclude that data");
-    Known const now{.stamp = {status.st_dev, status.st_ino, static_cast<std::uint64_t>(status.st_ctim.tv_sec),
-                              static_cast<std::uint64_t>(status.st_ctim.tv_nsec)}};
+    Known const now{.stamp = stamp_of_inode(status)};
     auto const known = known_.find(path);
-    if (known != known_.end() && known->second.stamp == now.stamp && archive_.has(known->second.entry.content)) {
+    if (known != known_.end() && known->second.stamp == now.stamp && is_archived(known->second.entry, archive_)) {
         walk.found.manifest[path] = known->second.entry;
         return;
     }

@@ -20,6 +20,9 @@ struct Scan {
 // Called for each directory before it is listed.
 using DirectoryVisitor = std::function<void(int fd, std::string const& path)>;
 
+// It changes with each change of an inode.
+using Stamp = std::array<std::uint64_t, 4>;
+
 class Scanner {
 public:
     Scanner(FilesSpec files, Archive& archive, DirectoryVisitor visitor);
@@ -28,7 +31,7 @@ public:
 
 private:
     struct Known {
-        std::array<std::uint64_t, 4> stamp = {};
+        Stamp stamp = {};
         Entry entry = {};
     };
     struct Walk;
@@ -39,6 +42,7 @@ private:
     Archive& archive_;
     DirectoryVisitor visitor_;
     std::unordered_map<std::string, Known> known_;
+    std::array<Stamp, 2> accounts_{};
 };
 
 // What is at this place now. A file's content is added to the archive.

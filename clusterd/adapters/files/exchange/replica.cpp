@@ -9,8 +9,17 @@
 namespace clusterd::files {
 namespace {
 
-bool has_any_content(Manifest const& manifest) {
-    return std::ranges::any_of(manifest, [](auto const& each) { return each.second.size > 0 || !each.second.target.empty(); });
+// `rm -r *` empties a tree although it leaves the hidden names.
+enum class Fullness : std::uint8_t { empty, only_hidden, filled };
+
+Fullness fullness_of(Manifest const& manifest) {
+    Fullness found = Fullness::empty;
+    for (auto const& [path, entry] : manifest) {
+        if (entry.size == 0 && entry.target.empty()) continue;
+        if (!path.starts_with('.')) return Fullness::filled;
+        found = Fullness::only_hidden;
+    }
+    return found;
 }
 
 }  // namespace
@@ -119,7 +128,7 @@ void Replica::revert(Changes const& changes, std::string const& origin) {
 TreeState Replica::tree_state() const {
     if (ledger_.current.empty()) return ledger_.versions.empty() ? TreeState::whole : TreeState::missing;
     if (!std::ranges::includes(mounts_, ledger_.mounts)) return TreeState::unmounted;
-    return !has_any_content(ledger_.current) && has_any_content(ledger_.common) ? TreeState::emptied : TreeState::whole;
+    return fullness_of(ledger_.current) < fullness_of(ledger_.common) ? TreeState::emptied : TreeState::whole;
 }
 
 std::string Replica::serve(std::string_view request) {

@@ -24,11 +24,23 @@ Result<os::RunResult> run_program(std::vector<std::string> argv, std::map<int, i
                          {.timeout = std::chrono::seconds(30), .kill_leftovers = true});
 }
 
+// A path may be a part of an argument, as in --config=/etc/app.conf or in a shell's command.
+Paths paths_in_argument(std::string const& word) {
+    Paths paths;
+    for (std::size_t start = word.find('/'); start != std::string::npos;) {
+        std::size_t const end = word.find_first_of(" \t\n'\";&|<>),:", start);
+        paths.insert({word.substr(start), word.substr(start, end - start)});
+        start = word.find('/', end);
+    }
+    return paths;
+}
+
 // Returns the explanation for a message.
 std::string drop_validation_rights(std::vector<std::string>& argv, std::vector<std::string> paths) {
     std::error_code error;
     for (std::string const& word : argv)
-        if (word.starts_with('/') && std::filesystem::is_regular_file(word, error)) paths.push_back(word);
+        for (std::string const& path : paths_in_argument(word))
+            if (std::filesystem::is_regular_file(path, error)) paths.push_back(path);
     auto const writers = find_other_writers(paths);
     if (!writers) return {};
     constexpr uid_t nobody = 65534;

@@ -4,7 +4,9 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "config/file_sets.hpp"
 
+#include <fcntl.h>
 #include <sys/inotify.h>
+#include <sys/stat.h>
 #include <algorithm>
 #include <array>
 
@@ -15,6 +17,13 @@ constexpr Duration quiet_time = std::chrono::milliseconds(300);
 constexpr Duration longest_series = std::chrono::seconds(10);
 constexpr Duration scan_period = std::chrono::minutes(1);
 constexpr Duration poll_period = std::chrono::milliseconds(1500);
+
+// Setting the time of a directory or a link, as tar does, also raises IN_MODIFY, and no IN_CLOSE_WRITE follows.
+bool can_be_open_for_writing(std::string const& root, std::string const& path) {
+    struct stat status{};
+    return ::fstatat(AT_FDCWD, joined(root, path).c_str(), &status, path.empty() ? 0 : AT_SYMLINK_NOFOLLOW) == 0 &&
+           S_ISREG(status.st_mode);
+}
 
 }  // namespace
 
@@ -41,7 +50,7 @@ void Watcher::take(inotify_event const& event) {
     last_event_ = boot_now();
     first_event_ = std::min(first_event_, last_event_);
     if ((event.mask & IN_DELETE) != 0) last_removal_ = last_event_;
-    if ((event.mask & IN_MODIFY) != 0) being_written_.insert(path);
+    if ((event.mask & IN_MODIFY) != 0 && can_be_open_for_writing(files_.path, path)) being_written_.insert(path);
     if ((event.mask & (IN_CLOSE_WRITE | IN_DELETE | IN_MOVE)) != 0) being_written_.erase(path);
     if ((event.mask & IN_Q_OVERFLOW) != 0) being_written_.clear();
 }
