@@ -70,6 +70,8 @@ std::vector<CredentialFile> credential_files(Spec const& spec, Telling const& te
     for (AlertSpec const& alert : telling.alerts) {
         list.add(alert.webhook_file);
         list.add(alert.header_file);
+        list.add(alert.mail.password_file);
+        list.add(alert.mail.ca_file, true);
     }
     for (FenceSpec const& fence : spec.fences) list.add_attributes(descriptor_of(fence.device), fence.device.attributes);
     for (GroupSpec const& group : spec.groups)

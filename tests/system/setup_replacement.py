@@ -220,6 +220,12 @@ def replace_with_data(world):
     world.setup([*QUICK, "--quorum-disk", QUORUM, "--no-test"])
     alpha, secret = world["alpha"], "/etc/clusterd/secrets/pg"
     alpha.write(secret, "first-password\n", 0o600)
+    alpha.write("/etc/clusterd/own", "NAME=alpha\n", 0o600)
+    files = "" if "<files" in read(alpha, CONFIGURATION) else '<files name="site" path="/etc/nginx"/>'
+    apply_change(world, "</group>",
+                 files + '<process name="idle" command="/bin/sleep infinity" environment-file="/etc/clusterd/own"/></group>')
+    expect(read(world["beta"], "/etc/clusterd/own") == "NAME=alpha\n", "the environment file on beta", "another")
+    world["beta"].write("/etc/clusterd/own", "NAME=beta\n", 0o600)
     cluster = os.listdir("/etc/postgresql")[0] + "/main"
     world.setup(["clusterctl", "add", "database", "postgres", "--cluster", cluster, "--password-file", secret, "--address",
                  "10.0.0.102", "--yes"])
@@ -227,6 +233,8 @@ def replace_with_data(world):
     wait_until_ready()
     world["beta"].write(secret, "second-password\n", 0o600)
     wait_for("the new password on alpha", lambda: read(alpha, secret) == "second-password\n", every=0.5)
+    expect(read(alpha, "/etc/clusterd/own") == "NAME=alpha\n", "alpha's own environment file", "that of beta")
+    expect("/etc/clusterd/own" not in str(alpha.status()), "no finding about that file", alpha.status())
     lose(world, "beta")
     wait_for("the database on alpha", lambda: sql(alpha, "create table kept as select 42"), limit=60, every=1)
     alpha.run(["sed", "-i", "s|^http {|& add_header X-Edited yes;|", "/etc/nginx/nginx.conf"])

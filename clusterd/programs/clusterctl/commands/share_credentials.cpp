@@ -3,18 +3,24 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/wire/api.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
+#include <map>
 
 namespace clusterd::tool {
 
 void share_credentials(Options const& options, std::vector<CredentialFile> const& files,
                        std::vector<CredentialFile> const& except) {
-    std::string paths;
+    std::map<std::string, std::vector<std::string>> paths;
     for (CredentialFile const& file : files)
-        if (std::ranges::count(except, file) == 0) paths += (paths.empty() ? "" : ",") + json_text(file.path);
-    if (paths.empty()) return;
-    Daemon daemon(options.socket);
-    try_duty(daemon, "files/offer", "{\"paths\":[" + paths + "]}");
+        if (std::ranges::count(except, file) == 0)
+            paths[file.may_differ ? "files/seed" : "files/offer"].push_back(json_text(file.path));
+    for (auto const& [request, list] : paths) {
+        Daemon daemon(options.socket);
+        try_duty(daemon, request, fmt::format(R"({{"paths":[{}]}})", fmt::join(list, ",")));
+    }
 }
 
 }  // namespace clusterd::tool

@@ -34,6 +34,7 @@ public:
         for (SetSetup const& set : sets_) {
             auto const group = decision->groups.find(set.group);
             if (group == decision->groups.end() && !set.group.empty()) return;
+            if (seeded_.contains(set.name)) continue;
             if (set.group.empty() || group->second.owner == context_.self) roles.owned.push_back(set.name);
         }
         if (std::exchange(roles_, roles) != roles) job_->send(tag::roles + json_of(roles));
@@ -54,7 +55,7 @@ public:
 
     std::optional<api::Access> needs(std::string_view verb) const override {
         if (verb == "list" || verb == "log") return api::Access::look;
-        if (verb == "diff" || verb == "push" || verb == "revert" || verb == "offer") return api::Access::all;
+        if (verb == "diff" || verb == "push" || verb == "revert" || verb == "offer" || verb == "seed") return api::Access::all;
         return std::nullopt;
     }
 
@@ -63,7 +64,8 @@ public:
         if (!order) return reply(order.failure());
         follow();
         if (request.verb == "list") return reply(list());
-        if (request.verb == "offer" || request.verb == "expect") return offer(request, *order, reply);
+        if (request.verb == "offer" || request.verb == "seed" || request.verb == "expect" || request.verb == "expect-seed")
+            return offer(request, *order, reply);
         if (!needs(request.verb)) return Duty::answer(request, reply);
         if (!order->from) order->from = node_name(context_.self);
         if (order->from != node_name(NodeIndex::a) && order->from != node_name(NodeIndex::b))
@@ -184,28 +186,32 @@ private:
 
     void report() {
         std::vector<DutyFinding> all;
-        for (auto const& [name, list] : findings_) all.insert(all.end(), list.begin(), list.end());
+        for (auto const& [name, list] : findings_)
+            if (!seeded_.contains(name)) all.insert(all.end(), list.begin(), list.end());
         post_.report(std::move(all));
     }
 
     // A new configuration needs its secret files on both nodes before it is applied. For a minute, both treat them as sets.
+    // With `seed`, neither node owns them, so only a missing file is copied, and each node may then change its own.
     void offer(DutyRequest const& request, Order const& order, DutyReply const& reply) {
         std::vector<std::string> paths = order.paths.value_or(std::vector<std::string>());
         if (paths.size() + offered_.size() > most_offered_secrets) return reply(Error{"too many secret files at once"});
         for (std::string& path : paths) path = plain_path(path);
         std::erase_if(paths, [](std::string const& path) { return !path.starts_with('/') || objection_to_path(path); });
         if (paths.empty() || !post_.has_peer()) return reply(std::string("{}"));
+        if (request.verb.ends_with("seed")) seeded_.insert(paths.begin(), paths.end());
         offered_.insert(paths.begin(), paths.end());
         configure();
         follow();
         offer_end_ = context_.loop.at(in(std::chrono::minutes(1)), [this] {
             offered_.clear();
+            seeded_.clear();
             configure();
             follow();
         });
-        if (request.verb == "expect") return reply(std::string("{}"));
+        if (request.verb.starts_with("expect")) return reply(std::string("{}"));
         std::erase_if(paths, [this](std::string const& path) { return find_set(path) == nullptr; });
-        post_.ask(other(context_.self), {request.duty, "expect", request.body}, seconds(5),
+        post_.ask(other(context_.self), {request.duty, request.verb == "seed" ? "expect-seed" : "expect", request.body}, seconds(5),
                   [this, paths, reply](Result<std::string> const&) { await_comparisons(paths, in(seconds(5)), reply); });
     }
 
@@ -227,7 +233,7 @@ private:
     DutyPost& post_;
     FileUsers users_;
     ConfigPtr config_;
-    std::set<std::string> offered_;
+    std::set<std::string> offered_, seeded_;
     std::vector<SetSetup> sets_;
     std::unique_ptr<Job> job_;
     std::optional<JobRoles> roles_;
