@@ -19,7 +19,11 @@ void share_credentials(Options const& options, std::vector<CredentialFile> const
             paths[file.may_differ ? "files/seed" : "files/offer"].push_back(json_text(file.path));
     for (auto const& [request, list] : paths) {
         Daemon daemon(options.socket);
-        try_duty(daemon, request, fmt::format(R"({{"paths":[{}]}})", fmt::join(list, ",")));
+        try {
+            try_duty(daemon, request, fmt::format(R"({{"paths":[{}]}})", fmt::join(list, ",")));
+        } catch (Stop const& stop) {
+            if (stop.code == exit_interrupted) throw;
+        }
     }
 }
 

@@ -85,9 +85,9 @@ public:
             restored_ = show({"mirror", "restore", "--yes"});
         }
         begin("check the new node", "Checking whether " + new_.name + " could take over");
+        bool able = could_take_over();
         // Replicas and the first checks of a node need a moment.
         Instant const deadline = boot_now() + std::chrono::seconds(plan_.missing_packages.empty() ? 15 : 0);
-        bool able = could_take_over();
         while (!able && boot_now() < deadline) {
             std::this_thread::sleep_for(std::chrono::seconds(1));
             able = could_take_over();
@@ -226,6 +226,8 @@ private:
         if (!succeeded(command)) throw clusterctl_failure(command.text, command.text);
         rotated_ = true;
         while (key_is_changing(new_) && boot_now() < deadline) std::this_thread::sleep_for(std::chrono::milliseconds(100));
+        // The nodes now reconnect, and a request to the peer that is lost meanwhile costs its whole timeout.
+        std::this_thread::sleep_for(std::chrono::seconds(1));
     }
 
     Session& session_;
