@@ -72,7 +72,7 @@ private:
                 if (auto const read = r_.type == "luks" ? check_key_file(value) : read_secret_file(value); !read) lack(where + read.error(), "the file must exist on both nodes, owned by root with mode 0600");
             }
             if (a.name == "working-directory") check_.require_directory(value, where + "the working directory");
-            if (a.name == "ca-file" && access(value.c_str(), R_OK) != 0) lack(fmt::format("{}{} can't be read: {}", where, value, std::strerror(errno)), "copy the file from the other node");
+            if (a.name == "ca-file" && access(value.c_str(), R_OK) != 0) lack(fmt::format("{}{} can't be read: {}", where, value, std::strerror(errno)), "let a <files> element copy the file");
             if (a.name == "user" && a.needs_root && !add_user_setting(value, found_)) lack(fmt::format("{}there is no user {}", where, value), "create the user as on the other node");
         }
     }
@@ -96,7 +96,7 @@ private:
         if (!interpreter.empty() && !comes_with_it(interpreter) && find_program(interpreter).empty())
             lack(fmt::format("{}{} needs the interpreter {}, which is not installed", where, path, interpreter), "install the interpreter as on the other node");
         if (std::string const file = interpreted_script(words); !file.empty() && !comes_with_it(file) && access(file.c_str(), F_OK) != 0)
-            lack(fmt::format("{}{} does not exist", where, file), "copy the file from the other node");
+            lack(fmt::format("{}{} does not exist", where, file), "let a <files> element copy the file");
     }
 
     void interface(std::string const& name) {

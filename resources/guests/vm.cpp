@@ -31,7 +31,7 @@ Result<bool> libvirt_lists(ToolRunner const& tool, std::string const& domain, ch
 // The guard finds the machine by its name, so a file must not start a machine of another name.
 std::optional<Lack> domain_file_problem(std::string const& path, std::string const& domain) {
     auto const text = read_inspected_file(path);
-    if (!text) return Lack{path + " can't be read", "copy the file from the other node"};
+    if (!text) return Lack{path + " can't be read", "let a <files> element copy the file"};
     tinyxml2::XMLDocument document;
     document.Parse(text->data(), text->size());
     auto const* const name = tinyxml2::XMLConstHandle(document).FirstChildElement("domain").FirstChildElement("name").ToElement();

@@ -60,7 +60,7 @@ void inspect_print_server(ResourceSpec const& resource, InspectionRequest const&
         found.lacks.push_back({"CUPS is not running: nothing listens on " + socket, "systemctl enable --now cups"});
     if (std::string const ppd = attributes.text("ppd");
         !ppd.empty() && !comes_with_group(ppd, request) && access(ppd.c_str(), R_OK) != 0)
-        found.lacks.push_back({ppd + " cannot be read", "copy the file from the other node"});
+        found.lacks.push_back({ppd + " cannot be read", "let a <files> element copy the file"});
     // A cupsd with another socket has its configuration in an unknown place.
     std::string const file = path_for_tests_or("CLUSTERD_CUPSD_CONF", socket == usual_cups_socket ? "/etc/cups/cupsd.conf" : "");
     if (attributes.yes("shared", true) && !(request.addresses.empty() && request.dns_names.empty()))

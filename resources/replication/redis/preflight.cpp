@@ -64,7 +64,7 @@ std::optional<Obstacle> installation_obstacle(Settings const& settings) {
     if (!account) return Obstacle{"there is no user " + settings.user, "create the user, or set the attribute 'user'"};
     if (!settings.config.empty() && access(settings.config.c_str(), R_OK) != 0)
         return Obstacle{fmt::format("cannot read {}: {}", settings.config, std::strerror(errno)),
-                        "copy the file from the other node, or correct the attribute 'config'"};
+                        "let a <files> element copy the file, or correct the attribute 'config'"};
     return directory_obstacle(settings, *account);
 }
 
