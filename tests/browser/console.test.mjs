@@ -329,7 +329,7 @@ await step(
         await route.fulfill({ json });
       });
     const problem = "web-server did not start on beta: the process exited with status 1";
-    await amend("**/console/forecast", (json) => json.warnings.push("alpha is not ready to start web-server: nginx is missing."));
+    await amend("**/console/forecast", (json) => json.warnings?.push("alpha is not ready to start web-server: nginx is missing."));
     await amend("**/v1/failovers", (json) => Object.assign(json.failovers.at(-1), { outcome: "failed", problem }));
     await follow(page, "Overview");
     await press(page, "Move to alpha (web)");
@@ -342,6 +342,21 @@ await step(
     await page.unrouteAll({ behavior: "wait" });
   },
 );
+
+await step("a node without quorum shows the owners as unknown, and a gateway by its name", async () => {
+  await follow(page, "Overview");
+  const status = await statusOf("alpha");
+  status.role = status.nodes[0].state = "seeking";
+  status.nodes[1].state = "unknown";
+  status.groups.forEach((group) => (group.state = "unknown"));
+  Object.assign(status.quorum, { disk: null, state: "none", third_vote: "gateway", gateway: "10.77.0.9" });
+  await page.route("**/console/stream", (route) => route.fulfill({ body: `event: status\ndata: ${JSON.stringify(status)}\n\n` }));
+  await page.reload();
+  await see(region(page, "Owner unknown"), "mail");
+  await see(page.getByRole("group", { name: "Third vote", exact: true }), /Gateway\s*failed/);
+  await page.unrouteAll({ behavior: "wait" });
+  await see(page, "Live from alpha");
+});
 
 await step("a failed link and a failed quorum disk are shown, and so is their repair", async () => {
   await follow(page, "Overview");

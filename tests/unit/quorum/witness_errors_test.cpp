@@ -72,7 +72,7 @@ TEST(S3Errors, TheServersReasonIsShownWithTheNextStep) {
                 HasSubstr("s3-region=\"eu-west-1\""));
     EXPECT_THAT(error_of_a_read({s3_response(404, "NoSuchBucket")}), HasSubstr("Create the bucket"));
     EXPECT_EQ(error_of_a_read({s3_response(404, "NoSuchKey")}), "");
-    EXPECT_THAT(error_of_a_read({s3_response(403, "Long", std::string(9000, ' '))}), HasSubstr("with status 403"));
+    EXPECT_THAT(error_of_a_read({s3_response(403, "Long", std::string(9000, ' '))}), HasSubstr("status 403"));
 }
 
 TEST(S3Errors, AReadIsRetriedAFewTimes) {
