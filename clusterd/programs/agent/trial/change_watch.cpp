@@ -60,14 +60,4 @@ void ChangeWatch::add_files_that_were_read() {
     }
 }
 
-bool packages_are_being_installed() {
-    for (char const* path : {"/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock", "/var/lib/rpm/.rpm.lock"}) {
-        UniqueFd const file(::open(path, O_RDONLY | O_CLOEXEC));
-        struct flock lock{};
-        lock.l_type = F_RDLCK;
-        if (file && ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) return true;
-    }
-    return false;
-}
-
 }  // namespace clusterd::trial

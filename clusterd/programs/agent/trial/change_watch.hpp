@@ -30,6 +30,4 @@ private:
     std::set<std::pair<std::string, unsigned>> added_;
 };
 
-bool packages_are_being_installed();
-
 }  // namespace clusterd::trial

@@ -8,7 +8,7 @@
 namespace clusterd::tool {
 
 // `request` is "DUTY/VERB", and `body` is JSON. An empty `node` means the daemon's own node.
-// The status is 404 if the daemon is too old for the request, 403 if the caller lacks the role, and 409 for the duty's error.
+// The status is 404 if the daemon is too old for the request, and 409 for the duty's error. A missing role throws Stop.
 Reply try_duty(Daemon& daemon, std::string const& request, std::string const& body = "{}", std::string const& node = {});
 // Returns the answer's JSON, and throws Stop for every failure.
 std::string ask_duty(Daemon& daemon, std::string const& request, std::string const& body = "{}", std::string const& node = {});
