@@ -2,6 +2,7 @@
 #include "clusterd/adapters/store/verification.hpp"
 #include "clusterd/platform/net/netlink.hpp"
 #include "clusterd/platform/os/key_file.hpp"
+#include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "clusterd/wire/config_hash.hpp"

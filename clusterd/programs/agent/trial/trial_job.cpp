@@ -17,7 +17,7 @@ std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
     auto const not_run = [&order](std::string const& why) {
         return trial_report_json(uniform_report(order, trial_outcome::not_run, why));
     };
-    if (trial::package_manager_is_at_work()) return trial_report_json({.postponed = true});
+    if (package_manager_is_at_work()) return trial_report_json({.postponed = true});
     ParseResult const parsed = parse_config(order.xml, "cluster.xml", Standing::counts);
     GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, order.group) : nullptr;
     if (group == nullptr) return not_run("cluster-agent cannot read the configuration; run 'systemctl reload clusterd'");
@@ -29,7 +29,7 @@ std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
         return trial_report_json({.groups = {{order.group, trial::attempt_starts(plan, hidden)}}});
     };
     auto const report = trial::run_in_sandbox(plan.sandbox, work, cancel_fd, watch);
-    if (trial::package_manager_is_at_work()) return trial_report_json({.postponed = true});
+    if (package_manager_is_at_work()) return trial_report_json({.postponed = true});
     return report ? *report : not_run(report.error());
 }
 
