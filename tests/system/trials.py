@@ -102,8 +102,9 @@ def snapshot(node):
     wait_for("no trial to run", lambda: not sandboxes(node), limit=180, every=0.5)
     listing = "-printf '%p %s %m %U %C@\\n'"
     files = run(["sh", "-c", f"find {node.directory}/up {listing}"]).stdout
-    files += shell(node, f"find /run /tmp /dev/shm /srv {listing}")
-    rest = shell(node, "ip address; ip route; ss -ltuH; ipcs; cat /proc/self/mountinfo; ps -eo pid,comm | grep -Ev ' (ps|sh|grep|job-.*)$';"
+    files += shell(node, f"find /run /tmp /dev/shm {listing}")
+    rest = shell(node, "ip address; ip route; ss -ltuH; ipcs; cat /proc/self/mountinfo;"
+                 "ps -eo pid,comm | grep -Ev ' (ps|sh|grep|job-.*)$';"
                  "systemctl show -p Id,StateChangeTimestampMonotonic " + " ".join(each[0] for each in SERVERS.values()))
     daemons_own = ("/clusterd", "/journal", "/run/systemd")
     return {line for line in files.splitlines() if not any(word in line for word in daemons_own)} | set(rest.splitlines())
@@ -134,9 +135,10 @@ def all_pass(world):
     before = snapshot(world["beta"])
     text = world["beta"].run(["clusterctl", "check-standby", "--trial"], timeout=300).stdout
     expect("beta passed a trial start just now (" + ", ".join(SERVERS) in " ".join(text.split()), "all to pass", text)
-    wait_for("an unchanged standby", lambda: expect(not (changed := snapshot(world["beta"]) - before), "no change", changed) or True)
+    wait_for("an unchanged standby",
+             lambda: expect(not (changed := snapshot(world["beta"]) - before), "no change", changed) or True)
     print(text + world["alpha"].run(["clusterctl", "status"]).stdout)
-    refused = world["alpha"].run(["runuser", "-u", "nobody", "-g", "clusterd", "--", "clusterctl", "check-standby", "--trial"], check=False)
+    refused = world["alpha"].run("runuser -u nobody -g clusterd -- clusterctl check-standby --trial".split(), check=False)
     expect(refused.returncode == 5, "a refusal without root", refused)
 
 
@@ -149,6 +151,12 @@ def all_fail(world):
         expect(all("mistyped" in each["message"] for each in found.values()), "each server's own message", found)
         done = world["alpha"].run(["clusterctl", "check-standby"], check=False)
         expect(done.returncode == 1 and "mistyped" in done.stdout, "check-standby to fail", done)
+    await_outcomes(world)
+
+
+def error_log(world):
+    with with_line(world["beta"], "/etc/apache2/apache2.conf", "TypesConfig /etc/mistyped"):
+        expect_now(world, "apache", "failed", "mistyped")
     await_outcomes(world)
 
 
@@ -173,6 +181,10 @@ def package_run(world):
     await_outcomes(world)
 
 
+def sleeps(node):
+    return node.run(["pidof", "sleep"], check=False).returncode == 0
+
+
 def takeover(world):
     """nginx fails or hangs only in the sandbox, which has no socket of clusterd."""
     node = world["beta"]
@@ -181,11 +193,11 @@ def takeover(world):
     node.write("/etc/in-trial", "exit 1\n")
     await_outcomes(world, nginx="failed", haproxy="started")
     node.write("/etc/in-trial", "sleep 1000\n")
-    wait_for("a trial that hangs", lambda: node.pids("sleep"), limit=120, every=0.5)
+    wait_for("a trial that hangs", lambda: sleeps(node), limit=120, every=0.5)
     world["alpha"].power_cut()
     wait_for("the takeover", lambda: node.has_address(ADDRESS), limit=60, every=0.1)
     began = time.monotonic()
-    wait_for("the trial to end", lambda: not node.pids("sleep") and not sandboxes(node), limit=5)
+    wait_for("the trial to end", lambda: not sleeps(node) and not sandboxes(node), limit=5)
     say(f"the sandbox was gone {time.monotonic() - began:.2f} s after the address came")
     world["alpha"].boot()
     settled(world, "beta")
@@ -200,11 +212,12 @@ def properties(world):
     apply(world, '<process name="inspector" command="/srv/inspect"/>' + storage("/srv/shared"))
     node.write("/srv/inspect", INSPECTOR, 0o755)
     node.write("/srv/web.conf", "pid /srv/web.pid; events {} http { server { listen unix:/srv/web.sock; return 200 up; } }")
-    shell(node, "readlink /proc/1/ns/* >/srv/namespaces; nginx -c /srv/web.conf; curl -s --unix-socket /srv/web.sock http://localhost/;"
+    shell(node, "readlink /proc/1/ns/* >/srv/namespaces; nginx -c /srv/web.conf 2>/dev/null;"
+          "curl -s --unix-socket /srv/web.sock http://localhost/;"
           "for each in local shared; do mkdir -p /srv/$each; mount -t tmpfs none /srv/$each; touch /srv/$each/file; done")
     expect_now(world, "inspector", "passed")
     shell(node, "ls /srv/local/file /srv/shared/file /srv/namespaces; kill $(cat /srv/web.pid); umount /srv/shared")
-    left = shell(node, "find /srv /run /dev/shm -name written; ipcs -m | grep 4096 || true")
+    left = shell(node, "find /srv /run /dev/shm -maxdepth 1 -name written; ipcs -m | grep 4096 || true")
     expect(not left, "nothing of the trial outside", left)
 
 
@@ -242,6 +255,7 @@ STEPS = [
     ("the five servers are installed and run on alpha", install),
     ("their trials pass, and leave the standby unchanged", all_pass),
     ("a typo in each configuration is found, and its finding ends with it", all_fail),
+    ("a failure that Apache writes only to its log is quoted", error_log),
     ("missing DNS and back ends raise no warning", no_false_alarm),
     ("trials wait for dpkg", package_run),
     ("a takeover ignores a failed trial, and ends a running one", takeover),

@@ -18,7 +18,8 @@ def trial_finds_a_typo(run):
     run.start_both()
     run.beta.run(["sed", "-i", "s/worker_processes/worker_procesess/", CONFIGURATION])
     # The command is refused until the nodes have greeted each other, and while the machine installs packages.
-    trials = wait_for("a trial", lambda: json.loads(run.alpha.ctl("--json", "check-standby", "--trial").stdout).get("trials"), limit=120)
+    trials = wait_for("a trial", lambda: json.loads(run.alpha.ctl("--json", "check-standby", "--trial").stdout).get("trials"),
+                      limit=120)
     run.expect([(each["node"], each["outcome"]) for each in trials] == [("beta", "failed")], f"the trial should fail: {trials}")
     for node in (run.alpha, run.beta):
         text = node.ctl("status").stdout

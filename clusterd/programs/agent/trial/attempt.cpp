@@ -4,9 +4,11 @@
 #include "agents/agent.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/agent/trial/excuses.hpp"
 #include "clusterd/programs/agent/trial/sandbox_guard.hpp"
 #include "clusterd/programs/agent/trial/sandbox_systemd.hpp"
+#include "clusterd/programs/agent/trial/steps.hpp"
 #include "config/attributes.hpp"
 #include "config/text/words.hpp"
 #include "resources/commands/unit_condition.hpp"
@@ -25,6 +27,25 @@ namespace {
 constexpr Duration least_time_alive = std::chrono::seconds(1);
 constexpr Duration check_patience = std::chrono::seconds(10);  // For known servers, and at least for all others.
 constexpr Duration excused_check_patience = std::chrono::seconds(2);
+
+using LogSizes = std::map<std::string, std::uintmax_t>;
+
+// Apache reports some failures, such as a key that does not match its certificate, only in a log that ends with the sandbox.
+LogSizes sizes_of_error_logs() {
+    LogSizes sizes;
+    for (char const* directory : {"/var/log/apache2", "/var/log/httpd"})
+        for (auto const& path : unit_files::entries_of_directory(directory))
+            if (std::error_code error; path.filename().string().find("error") != std::string::npos)
+                sizes[path] = std::filesystem::file_size(path, error);
+    return sizes;
+}
+
+std::string new_lines_of_error_logs(LogSizes before) {
+    std::string lines;
+    for (auto const& [path, size] : sizes_of_error_logs())
+        if (size > before[path]) lines += file_text(path).erase(0, before[path]);
+    return lines;
+}
 
 struct Surroundings {
     SandboxGuard& guard;
@@ -92,6 +113,7 @@ private:
         std::string said = unit_.empty() ? SandboxGuard::output_of(resource_.name) : new_journal_output();
         std::string const warnings = unit_.empty() ? "" : warnings_about_unit(unit_);
         if (said.empty() || warnings.find("Failed at step") != std::string::npos) said = warnings;
+        if (said.find("error log") != std::string::npos) said += "\n" + new_lines_of_error_logs(log_sizes_);
         std::string const message = said.empty() ? how : fmt::format("{} ({})", last_words(said), how);
         return judge(message, missing_.empty() ? excuse_for_start(symptoms(message), around_.hidden) : missing_,
                      trial_outcome::inconclusive);
@@ -170,6 +192,7 @@ private:
     std::string const unit_;  // Empty for a process.
     std::string const missing_;
     std::uint64_t const undelivered_before_ = undelivered_attempts();
+    LogSizes const log_sizes_ = sizes_of_error_logs();
     DriverPtr driver_;
 };
 
@@ -184,7 +207,9 @@ std::vector<TrialStatus> attempt_starts(TrialPlan const& plan, std::vector<std::
     for (Candidate const& candidate : plan.candidates) {
         std::set<std::string> missing = candidate.needs;
         for (std::string const& name : running) missing.erase(name);
-        results.push_back(Attempt(around, candidate, listed(missing)).run());
+        std::string names = listed(missing);
+        if (!names.empty()) names.insert(0, missing.size() == 1 ? "the resource " : "the resources ");
+        results.push_back(Attempt(around, candidate, names).run());
         if (results.back().outcome == trial_outcome::passed) running.insert(candidate.resource.name);
     }
     return results;

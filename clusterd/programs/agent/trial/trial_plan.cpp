@@ -37,7 +37,7 @@ bool only_root_can_write(std::filesystem::path const& tree) {
 std::vector<std::string> test_of_unit(std::string const& unit) {
     if (KnownServer const* const server = known_server(unit)) return command_words(server->test);
     std::string const name = std::filesystem::path(unit).stem();
-    if (name == "mariadb") return {"/usr/sbin/mariadbd", "--help", "--user=mysql"};
+    if (name == "mariadb") return {"sh", "-c", "mariadbd --help --verbose --user=mysql >/dev/null"};
     constexpr std::string_view postgres = "postgresql@";
     std::size_t const dash = name.find('-');
     if (!name.starts_with(postgres) || dash == std::string::npos) return {};
