@@ -189,10 +189,12 @@ class Machine:
         return int(self.unit("MainPID")["MainPID"])
 
     def pids(self, *names):
-        """By the container's own numbers, of programs by name. The worker's jobs come and go, so they are left out."""
+        """By the container's own numbers, of programs by name. The worker's jobs and trial starts come and go, so they are left out."""
         def finder(name):
             return ["pgrep", "-f", r"^[^ ]*cluster-agent [^ ]+$"] if name == "cluster-agent" else ["pidof", name]
-        return sorted(int(each) for name in names for each in self.run(finder(name), check=False).stdout.split())
+        found = [f"/proc/{each}/cgroup" for name in names for each in self.run(finder(name), check=False).stdout.split()]
+        lines = self.run(["grep", "-sH", "^0::", "/dev/null", *found], check=False).stdout.splitlines()
+        return sorted(int(line.split("/")[2]) for line in lines if "/clusterd-trial-" not in line)
 
     def cgroup_of(self, pid):
         lines = self.run(["cat", f"/proc/{pid}/cgroup"]).stdout.splitlines()
