@@ -169,7 +169,10 @@ private:
         if (plan_.with_systemd) prepare_systemd();
         pid_t const worker = ::fork();
         must(worker >= 0, "start a process");
-        if (worker == 0) return tell_supervisor(link, has_result, work(hidden));
+        if (worker == 0) {
+            tell_supervisor(link, has_result, work(hidden));
+            for (;;) ::pause();  // The files that were read have their paths only while the sandbox exists.
+        }
         if (plan_.with_systemd) become_systemd();
         for (pid_t ended = 0; ended >= 0 && ended != worker;) ended = ::wait(nullptr);
     }
