@@ -181,6 +181,15 @@ def package_run(world):
     await_outcomes(world)
 
 
+def failed_move(world):
+    with with_line(world["beta"], NGINX, "mistyped on;"):
+        world["alpha"].run(["clusterctl", "move", "web", "--to", "beta"], check=False, timeout=300)
+        settled(world, "alpha")
+        await_outcomes(world, nginx="failed", haproxy="started")
+        expect("start-failed" in json.dumps(world["alpha"].status()), "the failed start to be remembered", world["alpha"].status())
+    wait_for("a trial to clear it", lambda: "start-failed" not in json.dumps(world["alpha"].status()), limit=180, every=1)
+
+
 def sleeps(node):
     return node.run(["pidof", "sleep"], check=False).returncode == 0
 
@@ -258,6 +267,7 @@ STEPS = [
     ("a failure that Apache writes only to its log is quoted", error_log),
     ("missing DNS and back ends raise no warning", no_false_alarm),
     ("trials wait for dpkg", package_run),
+    ("a passed trial ends the finding of a failed move", failed_move),
     ("a takeover ignores a failed trial, and ends a running one", takeover),
     ("the sandbox has its properties", properties),
     ("the memory limit, and a sandbox that cannot be set up", limits),
