@@ -1,6 +1,7 @@
 // An export of the kernel's NFS server. See share_server.hpp.
 #include "resources/shares/share_server.hpp"
 
+#include "clusterd/platform/os/clock.hpp"
 #include "config/text/values.hpp"
 #include "config/attributes.hpp"
 #include "resources/storage/fstab.hpp"
@@ -16,6 +17,7 @@
 #include <unistd.h>
 #include <algorithm>
 #include <cstdlib>
+#include <ctime>
 #include <fstream>
 #include <sstream>
 
@@ -145,8 +147,19 @@ private:
             std::error_code error;
             for (std::filesystem::directory_iterator it(control() + "/clients", error), end; exists && !error && it != end; it.increment(error))
                 if (has_state_on(it->path(), ours.st_dev)) std::ofstream(it->path() / "ctl") << "expire\n";
+            for (char const* const cache : {"/proc/net/rpc/nfsd.fh", "/proc/net/rpc/nfsd.export"}) wait_until_flushable(cache, deadline);
         }
         (void)run("stop", {"exportfs", "-f"}, deadline);  // this also closes the files that the server has cached
+    }
+    // The kernel dates a second flush within one second into the future. Such a flush only marks the cached exports as expired, and they
+    // keep the filesystem busy for up to 30 s. A flush after that date frees them at once.
+    static void wait_until_flushable(std::string const& cache, Instant deadline) {
+        bool holds_path = false;
+        std::ifstream content(cache + "/content");
+        for (std::string line; std::getline(content, line);) holds_path |= line.starts_with("# ") && line.find(" /") != std::string::npos;
+        std::time_t flushed = 0;
+        std::ifstream(cache + "/flush") >> flushed;
+        while (holds_path && std::time(nullptr) <= flushed && boot_now() + std::chrono::seconds(2) < deadline) poll(nullptr, 0, 50);
     }
     static bool has_state_on(std::filesystem::path const& client, dev_t device) {
         std::ifstream states(client / "states");
