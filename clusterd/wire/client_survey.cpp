@@ -1,6 +1,8 @@
 // See client_survey.hpp.
 #include "clusterd/wire/client_survey.hpp"
 
+#include "clusterd/core/model/text.hpp"
+#include "clusterd/wire/config_hash.hpp"
 #include "clusterd/wire/json_struct.hpp"
 
 #include <algorithm>
@@ -39,6 +41,21 @@ Result<Survey> parse_survey(std::string_view json) {
     auto survey = json_fields::read<Survey>(json, "the clients' view", json_fields::read_struct<Survey>);
     if (survey && survey->ports.size() > most_ports) return Error{"the clients' view: there are too many ports"};
     return survey;
+}
+
+void add_unless_known(std::vector<Port>& ports, Port const& port) {
+    auto const same = [&port](Port const& known) {
+        return known.address == port.address && known.number == port.number && known.udp == port.udp;
+    };
+    if (ports.size() < most_ports && std::ranges::none_of(ports, same)) ports.push_back(port);
+}
+
+// A URL may contain a secret, so the key has only a digest of the request.
+std::string usual_status_key(std::string const& group, std::vector<CheckAttribute> const& check) {
+    std::string request;
+    for (auto const& [name, value] : check)
+        if (name == "url" || name == "method" || name == "request-header") request += value + "\n";
+    return "status: " + group + " " + hex_text(hash_config(request)).substr(0, 8);
 }
 
 std::vector<Note> merged_notes(std::vector<Note> ours, std::vector<Note> const& theirs) {

@@ -13,6 +13,7 @@ namespace clusterd::clients {
 
 inline constexpr std::size_t most_ports = 256;
 inline constexpr std::size_t most_notes = 2000;
+inline constexpr char const* notes_file_name = "/clients.json";  // In the state directory.
 
 enum class Step : std::uint8_t {
     look,   // The owner examines its network, its listening sockets and its servers' responses.
@@ -120,6 +121,11 @@ struct Survey {
 
 std::string survey_json(Survey const& survey);
 Result<Survey> parse_survey(std::string_view json);
+
+void add_unless_known(std::vector<Port>& ports, Port const& port);
+
+// Of the note with the status that an http check usually gets on the owner.
+std::string usual_status_key(std::string const& group, std::vector<CheckAttribute> const& check);
 
 // For each key, the newer note. The result is sorted by key, and lacks the oldest notes beyond `most_notes`.
 std::vector<Note> merged_notes(std::vector<Note> ours, std::vector<Note> const& theirs);

@@ -131,7 +131,8 @@ def issue_certificate(node, from_day, until_day):
 
 @patient_scenario()
 def served_certificate_expires(run):
-    """The certificate on port 443, which no check names, is about to expire and then expired. A new one for six days is fine."""
+    """The certificate on port 443, which no check names, is about to expire and then expired. A new one for six days is fine.
+    After a move to a node that lacks the port, the port is missed."""
     edit_nginx(run.alpha, "listen 80 ", "listen 443 ssl; ssl_certificate certificate.pem; ssl_certificate_key key.pem; listen 80 ")
     issue_certificate(run.alpha, -85, 5)
     run.start_both()
@@ -140,6 +141,8 @@ def served_certificate_expires(run):
         issue_certificate(run.alpha, *days)
         shell(run.alpha, RELOAD)
         reported(run, *wanted)
+    run.alpha.ctl("move", "web", "--to", "beta", check=True)
+    reported(run, ("service-unreachable", "does not listen on that port"))
 
 
 @patient_scenario()

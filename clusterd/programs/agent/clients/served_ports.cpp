@@ -37,13 +37,6 @@ std::set<std::uint64_t> cgroups_of(Server const& server) {
     return inodes;
 }
 
-void add_unless_known(std::vector<Port>& ports, Port const& port) {
-    auto const same = [&port](Port const& known) {
-        return known.address == port.address && known.number == port.number && known.udp == port.udp;
-    };
-    if (ports.size() < most_ports && std::ranges::none_of(ports, same)) ports.push_back(port);
-}
-
 void add_ports_of(Server const& server, std::vector<ListeningSocket> const& sockets, bool udp, std::vector<Port>& ports) {
     auto const cgroups = cgroups_of(server);
     for (ListeningSocket const& socket : sockets) {

@@ -40,10 +40,9 @@ std::string client_ports_text(clients::Summary const& summary) {
         return "No port has been tested. A group is tested while it is online with an IP address, unless it is in maintenance or "
                "has client-check=\"no\".\n";
     Table table;
-    table.add({{"GROUP"}, {"RESOURCE"}, {"ADDRESS"}, {"PORT"}, {"OWNER"}, {"HTTP"}, {"FROM STANDBY"}, {"STANDBY'S FIREWALL"}});
+    table.add({{"GROUP"}, {"ADDRESS"}, {"PORT"}, {"OWNER"}, {"HTTP"}, {"FROM STANDBY"}, {"STANDBY'S FIREWALL"}});
     for (clients::PortSummary const& row : summary.ports)
         table.add({{row.group},
-                   {row.resource.empty() ? "-" : row.resource},
                    {row.address},
                    {fmt::format("{}/{}", row.port, row.protocol)},
                    {row.owner},

@@ -107,6 +107,7 @@ private:
         if (!plan_) plan_ = plan_survey(config_->spec, context_.self, owned_);
         in_round_ = true;
         Survey survey = plan_->survey;
+        add_remembered_ports(survey, notes_);
         survey.round = static_cast<std::uint8_t>(2 * ++rounds_ + at(context_.self));
         survey.with_control = with_control_;
         survey.with_certificates = now() >= certificates_due_ || std::ranges::any_of(suspicions_.findings(), is_about_certificate);
@@ -228,7 +229,7 @@ private:
     // It also loads the notes, and has its own process because the disk may hang. After a failure, the next round tries again.
     void store() {
         Survey const request{
-            .step = Step::store, .notes_file = context_.options.state_dir + "/clients.json", .notes = notes_.all()};
+            .step = Step::store, .notes_file = context_.options.state_dir + notes_file_name, .notes = notes_.all()};
         storing_ = context_.jobs.run("clients", survey_json(request), step_patience, [this](Result<std::string> const& line) {
             storing_.reset();
             auto const result = parse_survey(line ? *line : "");

@@ -1,7 +1,6 @@
 // The verdicts on the services' ports. See verdicts.hpp.
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/programs/worker/clients/verdicts.hpp"
-#include "clusterd/wire/config_hash.hpp"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -58,6 +57,8 @@ std::pair<std::string, std::string> why_unreached(Verdicts const& verdicts, Port
     std::string const& owner = verdicts.node;
     if (!port.listening && !port.listens_on.empty())
         return {"the server listens only on " + port.listens_on, "Make the server listen on " + port.address + " too."};
+    if (!port.listening && port.claim == Claim::listener)
+        return {"the server does not listen on that port any more", fmt::format("Check the server's configuration on {}.", owner)};
     if (!port.to_floating.arrived && port.to_floating.response != Response::open)
         return {fmt::format("the packets do not get through the firewall of {}, or do not reach that node", owner),
                 fmt::format(
@@ -119,23 +120,13 @@ std::string judge_standby_firewall(Verdicts& verdicts, Port const& port) {
     return blocked ? "blocked" : "open";
 }
 
-// A URL may contain a secret, so neither a note nor a message contains it.
-std::string request_digest(Port const& port) {
-    std::string request;
-    for (CheckAttribute const& attribute : port.attributes)
-        if (attribute.name == "url" || attribute.name == "method" || attribute.name == "request-header")
-            request += attribute.value + "\n";
-    Hash const hash = hash_config(request);
-    return fmt::format("{:02x}{:02x}{:02x}", hash[0], hash[1], hash[2]);
-}
-
 // The best class that was seen is the usual one, so a repair raises no warning. Returns whether the status is worse.
 bool judge_status(Verdicts& verdicts, Port const& port, bool from_standby) {
     int const status = from_standby ? port.standby_status : port.owner_status;
     if (status < 200) return false;
     // The standby is compared with its own past only while the owner's class stays the same.
-    std::string const key = fmt::format("status: {} {} {}", port.group, request_digest(port),
-                                        from_standby ? fmt::format("{} {}xx", port.address, port.owner_status / 100) : "owner");
+    std::string const key = usual_status_key(port.group, port.attributes) +
+                            (from_standby ? fmt::format(" {} {}xx", port.address, port.owner_status / 100) : "");
     std::string const usual = verdicts.notes.get(key);
     std::string const seen = std::to_string(status);
     if (usual.empty() || seen[0] < usual[0]) verdicts.notes.set(key, seen);
@@ -153,6 +144,15 @@ bool judge_status(Verdicts& verdicts, Port const& port, bool from_standby) {
 
 }  // namespace
 
+void add_remembered_ports(Survey& survey, Notes const& notes) {
+    for (Server const& server : survey.servers)
+        for (std::string const& address : server.addresses)
+            for (int const number : {80, 443})
+                if (Port const port{server.group, server.resource, address, number};
+                    notes.get(key_of("server", port)) == server.resource)
+                    add_unless_known(survey.ports, port);
+}
+
 bool needs_control(Port const& port) {
     return is_blocked(port.to_standby, port) || is_blocked(port.as_stranger, port);
 }
@@ -168,6 +168,7 @@ std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const
         if (!verdicts.peer_is_standby || port.to_floating.response == Response::not_sent) continue;
         row.from_standby = "private";
         if (!judge_reach(verdicts, port, ports)) continue;
+        if (port.claim == Claim::listener) verdicts.notes.set(key_of("server", port), port.resource);
         row.from_standby = is_reached(port) ? "reached" : "unreachable";
         row.standby_firewall = judge_standby_firewall(verdicts, port);
     }
