@@ -6,7 +6,7 @@
 namespace clusterd {
 
 BOOST_DESCRIBE_STRUCT(TrialStatus, (), (resource, outcome, message, node, at))
-BOOST_DESCRIBE_STRUCT(TrialOrder, (), (xml, node, group, resources))
+BOOST_DESCRIBE_STRUCT(TrialOrder, (), (xml, node, group, resources, state_dir))
 BOOST_DESCRIBE_STRUCT(GroupTrial, (), (group, trials))
 BOOST_DESCRIBE_STRUCT(TrialReport, (), (groups, postponed))
 

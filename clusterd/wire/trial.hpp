@@ -24,6 +24,7 @@ struct TrialOrder {
     std::string node = {};
     std::string group = {};
     std::vector<std::string> resources = {};
+    std::string state_dir = {};
 };
 
 struct GroupTrial {

@@ -17,6 +17,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <stdexcept>
 #include <thread>
@@ -163,6 +164,19 @@ private:
         return {};
     }
 
+    // A check that accepts any status passes even if the site's files are missing. They may be on a mount that the sandbox hides.
+    std::optional<TrialStatus> compare_with_owner(HealthSpec const& check, CheckOutcome const& outcome) const {
+        int const usual = Attributes(check.attributes).number("usual-status", outcome.http_status);
+        if (outcome.http_status / 100 != 4 || usual >= 400) return std::nullopt;
+        auto const mount = std::ranges::find_if(around_.hidden, [](std::string const& path) {
+            return !is_within_any(path, {"/run", "/dev", "/boot", "/efi", "/etc", "/snap", "/tmp", "/var/lib"});
+        });
+        return judge(
+            fmt::format("it responds with HTTP status {} instead of the usual {}; check the site's files and their permissions",
+                        outcome.http_status, usual),
+            mount == around_.hidden.end() ? "" : *mount, trial_outcome::started);
+    }
+
     // Returns nothing if the check passes.
     std::optional<TrialStatus> run_check(HealthSpec const& check) {
         AgentPtr const agent = make_agent(check, resource_, around_.guard, around_.guard.events());
@@ -172,7 +186,7 @@ private:
         for (Instant const began = boot_now();; std::this_thread::sleep_for(std::chrono::milliseconds(250))) {
             std::uint64_t const unrouted = unrouted_attempts();
             CheckOutcome const outcome = agent->check(boot_now() + std::max<Duration>(check.timeout, std::chrono::seconds(2)));
-            if (outcome.result == Health::ok || outcome.result == Health::degraded) return std::nullopt;
+            if (outcome.result == Health::ok || outcome.result == Health::degraded) return compare_with_owner(check, outcome);
             always_left_sandbox = always_left_sandbox && unrouted_attempts() > unrouted;
             Symptoms seen = symptoms(outcome.message);
             seen.check_left_sandbox = always_left_sandbox;

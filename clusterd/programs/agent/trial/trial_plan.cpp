@@ -2,8 +2,10 @@
 #include "clusterd/programs/agent/trial/trial_plan.hpp"
 
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
+#include "clusterd/wire/client_survey.hpp"
 #include "config/attributes.hpp"
 #include "config/known_servers.hpp"
 #include "config/resource_types/address_lists.hpp"
@@ -79,6 +81,19 @@ Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, st
     return candidate;
 }
 
+// Gives each http check the attribute `usual-status`, if the clients' view has noted one on the owner.
+void add_usual_statuses(ResourceSpec& resource, TrialOrder const& order) {
+    auto const text = os::read_file(order.state_dir + clients::notes_file_name, 8U << 20U);
+    auto const stored = clients::parse_survey(text ? *text : "");
+    if (!stored) return;
+    for (HealthSpec& check : resource.health) {
+        std::vector<clients::CheckAttribute> attributes;
+        for (auto const& [name, value] : check.attributes) attributes.push_back({name, value});
+        auto const note = std::ranges::find(stored->notes, clients::usual_status_key(order.group, attributes), &clients::Note::key);
+        if (note != stored->notes.end()) check.attributes["usual-status"] = note->value;
+    }
+}
+
 // A node that takes over from a lost peer has the addresses of all groups.
 void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::string const& node) {
     Attributes const given(resource.attributes);
@@ -100,6 +115,7 @@ TrialPlan plan_trial(Spec const& spec, GroupSpec const& group, TrialOrder const&
     for (ResourceSpec const& resource : group.resources) {
         if (std::ranges::find(order.resources, resource.name) == order.resources.end()) continue;
         plan.candidates.push_back(candidate_for(group, resource, order.node));
+        if (group.client_check) add_usual_statuses(plan.candidates.back().resource, order);
         if (descriptor_of(resource).names_unit) plan.sandbox.with_systemd = true;
     }
     std::ranges::stable_sort(plan.candidates, {}, [](Candidate const& candidate) { return candidate.needs.size(); });

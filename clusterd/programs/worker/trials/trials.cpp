@@ -193,6 +193,7 @@ private:
         if (std::exchange(first_change_, forever) != forever)
             credit_used_until_ = std::max(credit_used_until_, now()) + trial_round_cost;
         TrialOrder whole = order_;
+        whole.state_dir = context_.options.state_dir;
         whole.xml = config_->xml;
         auto const done = [this](Result<std::string> const& line) { finish(line ? read_trial_report(*line) : line.failure()); };
         job_ = context_.jobs.run("trial", trial_order_json(whole), std::chrono::minutes(9), done, changes_.listen());
