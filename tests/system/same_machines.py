@@ -4,7 +4,7 @@ import json
 import os
 import shutil
 
-from package import QUORUM
+from package import CLIENT, QUORUM
 from probe import expect
 from setup_world import BASIC, show
 from tools import run, wait_for
@@ -53,6 +53,16 @@ def status_has(world, text):
     wait_for(f"status to show '{text}'", look, limit=120, every=2)
 
 
+def no_problem(world):
+    """The share is on no filesystem of the cluster, so the advice on that remains."""
+    def look():
+        text = world["alpha"].run(["clusterctl", "status"], check=False).stdout
+        problems = [line for line in text.splitlines() if line.startswith("!") and "warning: <file-share" not in line]
+        expect(not problems and "beta: current" in text, "a current replica and no problem", text)
+        return True
+    wait_for("status to show no problem", look, limit=120, every=2)
+
+
 def prepare(world):
     for node in world.nodes.values():
         node.boot()
@@ -84,7 +94,7 @@ def set_up(world):
     world.shell("alpha", f"clusterctl add share /srv/docs --protocol smb --set guest=yes --yes --address {SHARE}")
     world.shell("alpha", "clusterctl add database postgres --cluster 15/main --password-file /etc/clusterd/secrets/pg --yes "
                          f"--address {DATABASE}")
-    status_has(world, "all well")
+    no_problem(world)
     has(world.shell("beta", "clusterctl compare"), "No difference between alpha and beta needs attention")
 
 
@@ -103,7 +113,7 @@ def alter_system(world):
     expect(path in seen and "7777" not in seen, "the path without the content", seen)
     world.shell("beta", "clusterctl compare --acknowledge /etc/nothing", 5)
     world.shell("beta", f"clusterctl compare --acknowledge {path}; clusterctl compare")
-    status_has(world, "all well")
+    no_problem(world)
     world.shell("alpha", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare", 1)
     world.shell("beta", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare --forget {path}; clusterctl compare")
 
@@ -111,7 +121,7 @@ def alter_system(world):
 def other_kinds(world):
     drop_in = "/etc/systemd/system/haproxy.service.d/limits.conf"
     world["alpha"].write(drop_in, "[Service]\nLimitNOFILE=9000\n")
-    changes = "ip route add 10.9.0.0/16 via 10.0.0.2; sysctl -q net.ipv4.ip_nonlocal_bind=1; usermod -aG mail www-data"
+    changes = f"ip route add 10.9.0.0/16 via {CLIENT}; sysctl -q net.ipv4.ip_nonlocal_bind=1; usermod -aG mail www-data"
     world.shell("alpha", changes + "; sysctl -q net.core.somaxconn=999\n"
                 "nft 'add table inet site; add chain inet site web; add rule inet site web tcp dport 80 accept'\n"
                 "sed -i '/^Package: haproxy$/,/^$/s/^Version: .*/&+local1/' /var/lib/dpkg/status; clusterctl compare", 1)
@@ -122,7 +132,7 @@ def other_kinds(world):
     world.shell("alpha", "clusterctl status || true")
     os.unlink(world["alpha"].root + drop_in)
     world.shell("beta", changes)
-    status_has(world, "all well")
+    no_problem(world)
 
 
 def clients_get(version):

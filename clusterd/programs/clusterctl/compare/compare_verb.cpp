@@ -197,10 +197,10 @@ void add_compare(Syntax const& app, Options const& options, Chosen& chosen) {
                                            "routes, kernel settings and firewall rules");
     auto const acknowledge =
         verb.add_option("--acknowledge", request->acknowledged, "Stop reporting this difference until it changes");
-    acknowledge.type_name("KIND:NAME");
+    acknowledge.type_name("DIFFERENCE");
     verb.add_flag("--always", request->always, "Also acknowledge later changes of the difference").needs(acknowledge);
     verb.add_option("--forget", request->forgotten, "Remove the acknowledgement of this difference")
-        .type_name("KIND:NAME")
+        .type_name("DIFFERENCE")
         .excludes(acknowledge);
     verb.callback([&options, &chosen, request] {
         bool const changes = !request->acknowledged.empty() || !request->forgotten.empty();
