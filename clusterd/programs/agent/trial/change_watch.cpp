@@ -1,11 +1,14 @@
 // See change_watch.hpp.
 #include "clusterd/programs/agent/trial/change_watch.hpp"
 
+#include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 
 #include <sys/fanotify.h>
 #include <sys/inotify.h>
 #include <unistd.h>
+#include <algorithm>
+#include <sstream>
 
 namespace clusterd::trial {
 namespace {
@@ -13,6 +16,8 @@ namespace {
 constexpr std::size_t most_change_watches = 4000;
 constexpr unsigned entry_events = IN_ATTRIB | IN_CREATE | IN_DELETE | IN_MOVE | IN_MOVE_SELF;
 constexpr unsigned content_events = entry_events | IN_MODIFY;
+constexpr unsigned own_events = IN_ATTRIB | IN_DELETE_SELF | IN_MOVE_SELF;
+constexpr std::size_t most_searched_files = 500, largest_searched_file = 128U << 10U;
 
 }  // namespace
 
@@ -36,6 +41,37 @@ void ChangeWatch::add_tree(std::string const& path) {
     std::error_code error, ignored;
     for (std::filesystem::directory_iterator it(path, error), end; !error && it != end; it.increment(error))
         if (!it->is_symlink(ignored) && it->is_directory(ignored)) add_tree(it->path());
+}
+
+void ChangeWatch::add_named_path(std::string const& path) {
+    std::filesystem::path place = std::filesystem::path(path).lexically_normal();
+    if (!place.has_relative_path() ||
+        is_within_any(place, {"/run", "/var/run", "/var/lock", "/dev", "/proc", "/sys", "/tmp", "/var/tmp"}))
+        return;
+    if (!is_within_any(place, {"/var/log", "/var/cache", "/var/spool", "/var/lib"})) add(place, content_events);
+    for (; place.has_relative_path(); place = place.parent_path()) add(place, own_events);
+}
+
+void ChangeWatch::add_paths_named_in(std::string const& tree) {
+    std::vector<std::string> files{tree};
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator it(tree, error), end;
+         !error && it != end && files.size() < most_searched_files; it.increment(error))
+        files.push_back(it->path());
+    for (std::string const& file : files) {
+        if (!std::filesystem::is_regular_file(file, error)) continue;
+        auto text = os::read_file(file, largest_searched_file);
+        if (!text) continue;
+        std::ranges::replace_if(
+            *text, [](char sign) { return std::string_view("\"';,=:<>").find(sign) != std::string_view::npos; }, ' ');
+        std::istringstream words(*text);
+        for (std::string word; words >> word;) {
+            if (word.starts_with('#'))
+                std::getline(words, word);
+            else if (word.starts_with('/') && !word.starts_with("//"))
+                add_named_path(word);
+        }
+    }
 }
 
 void ChangeWatch::observe_reads(std::vector<std::string> const& overlays) const {

@@ -16,6 +16,10 @@ public:
     // /etc, the units and the package database.
     void add_system_files();
     void add_tree(std::string const& path);
+    // The paths that the small files of this tree name, such as a document root or a log.
+    void add_paths_named_in(std::string const& tree);
+    // Notices when the path, or a directory above it, is removed or gets other permissions.
+    void add_named_path(std::string const& path);
     // Called in the sandbox. Without fanotify, only the files above are watched.
     void observe_reads(std::vector<std::string> const& overlays) const;
     // Called outside, while the sandbox exists.

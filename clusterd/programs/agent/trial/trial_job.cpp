@@ -5,6 +5,8 @@
 #include "clusterd/platform/os/package_locks.hpp"
 #include "clusterd/programs/agent/trial/attempt.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
+#include "config/attributes.hpp"
+#include "config/known_servers.hpp"
 #include "config/parse.hpp"
 
 #include <sys/wait.h>
@@ -12,6 +14,20 @@
 
 namespace clusterd {
 namespace {
+
+void watch_what_it_needs(trial::ChangeWatch& watch, GroupSpec const& group) {
+    watch.add_system_files();
+    for (FilesSpec const& files : group.files) watch.add_tree(files.path);
+    for (ResourceSpec const& resource : group.resources) {
+        std::string const unit = Attributes(resource.attributes).text("unit");
+        if (unit.empty()) continue;
+        for (char const* const parent : {"/var/lib/", "/var/log/", "/var/spool/", "/usr/sbin/"})
+            watch.add_named_path(parent + unit.substr(0, unit.find_first_of("@.")));
+        if (KnownServer const* const server = known_server(unit))
+            for (std::string_view const path : server->paths) watch.add_paths_named_in(std::string(path));
+    }
+    for (FilesSpec const& files : group.files) watch.add_paths_named_in(files.path);
+}
 
 std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
     auto const not_run = [&order](std::string const& why) {
@@ -22,8 +38,7 @@ std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
     GroupSpec const* const group = parsed.spec ? find_group(*parsed.spec, order.group) : nullptr;
     if (group == nullptr) return not_run("cluster-agent cannot read the configuration; run 'systemctl reload clusterd'");
     trial::ChangeWatch watch(job_shared_descriptor);
-    watch.add_system_files();
-    for (FilesSpec const& files : group->files) watch.add_tree(files.path);
+    watch_what_it_needs(watch, *group);
     trial::TrialPlan const plan = trial::plan_trial(*parsed.spec, *group, order);
     auto const work = [&](std::vector<std::string> const& hidden) {
         return trial_report_json({.groups = {{order.group, trial::attempt_starts(plan, hidden)}}});

@@ -246,6 +246,16 @@ private:
         return trial_report_json(report);
     }
 
+    // A mistake in the group's <files> has come from the owner, whose next start would fail too.
+    std::string advice_for(GroupSpec const& group) const {
+        std::string advice = "Fix the cause on " + name_of(config_->spec, context_.self);
+        if (!group.files.empty())
+            advice +=
+                fmt::format(", or on {} if it is in a copied file, such as one in {} ('clusterctl files log {}' shows the changes)",
+                            name_of(config_->spec, other(context_.self)), group.files[0].path, group.files[0].name);
+        return advice + ". The trial is repeated automatically, or at once with: clusterctl check-standby --trial";
+    }
+
     void publish() {
         std::string json = results_json();
         if (json == told_) return;
@@ -258,9 +268,7 @@ private:
                     findings.push_back({.cause = Cause::trial_failed,
                                         .message = fmt::format("A trial start of {} failed on {}: {}", result.resource, result.node,
                                                                result.message),
-                                        .next = fmt::format("Fix the cause on {}. The trial is repeated automatically, or at once "
-                                                            "with: clusterctl check-standby --trial",
-                                                            result.node),
+                                        .next = advice_for(*find_group(config_->spec, name)),
                                         .group = name,
                                         .resource = result.resource,
                                         .hinders = context_.self});
