@@ -145,6 +145,8 @@ def read_process(pid):
     name = os.path.basename(program).removesuffix(" (deleted)")
     if name == "cluster-agent" and arguments[1:2] == ["job"]:
         name = "cluster-job"  # Unlike agent hosts, these come and go.
+    if name == "clusterd-worker" and (starter := read_process(parent)) and starter.name == name:
+        name = "cluster-job"  # It has not executed its own program yet.
     return Process(pid, name, parent, arguments or [name])
 
 

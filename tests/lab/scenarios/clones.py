@@ -56,7 +56,7 @@ def served_by(run, node):
 def gave_up(node):
     """Whether the node has recorded an error about its clone, as it does when the restart limit is reached."""
     events = map(json.loads, node.ctl("--json", "events", check=True).stdout.splitlines())
-    return any(each["severity"] == "error" and each["resource"] == "web-server" for each in events)
+    return any(each["severity"] == "error" and each["resource"] == "web-server" for each in events if each["kind"] != "problem")
 
 
 def move_is_refused(run):

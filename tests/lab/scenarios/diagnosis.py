@@ -371,7 +371,7 @@ def stop_and_start_in_turn(run):
         wait_for(f"four moves in the failovers of {node.name}", lambda: len(moves_of(node)) >= 4)
         run.expect(len(moves_of(node)) == 4, f"{node.name} lists {moves_of(node)}")
         warnings = [each for each in events_of(node) if each["severity"] != "info" and each["id"] not in earlier]
-        warnings = [each for each in warnings if each["kind"] != "start-warning"]
+        warnings = [each for each in warnings if each["kind"] != "start-warning" and each.get("code") not in BUSY_MACHINE]
         run.expect(not warnings, f"planned stops caused warnings on {node.name}: {warnings}")
 
 

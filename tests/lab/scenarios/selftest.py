@@ -191,7 +191,7 @@ def lab_audit_finds_what_is_left(run):
     beta.run(["sh", "-c", f"python3 -c '{unwaited}' </dev/null >/dev/null 2>&1 &"])
     wait_for("nginx on beta", lambda: len(beta.processes("nginx")) >= 2)
     wait_for("the zombie", lambda: any("python" in each for each in zombies_in(beta.pid_namespace())))
-    held = [socket.socket(socket.AF_UNIX) for _ in range(4)]  # The baseline may include files that were open only briefly.
+    held = [socket.socket(socket.AF_UNIX) for _ in range(12)]  # The baseline may include the files of jobs that were starting.
     for each in held:
         each.connect(f"/proc/{beta.init[0]}/root/run/clusterd/clusterd.sock")
     found = " | ".join(audit(run, limit=1))

@@ -1,4 +1,5 @@
 """The standby: check-standby reports ready only if a takeover would work, and a filesystem that is mounted there is removed."""
+import json
 import os
 import shutil
 
@@ -27,6 +28,12 @@ def expect_ready(run):
 
 def is_mounted(node, point):
     return node.run(["findmnt", "-n", point], check=False).returncode == 0
+
+
+def count_events(run, words):
+    """A warning that lasts for some seconds is repeated in a `problem` event, which is not counted."""
+    events = map(json.loads, run.alpha.ctl("--json", "events", "-n", "1000", check=True).stdout.splitlines())
+    return sum(words in each["message"] for each in events if each["kind"] != "problem")
 
 
 def wait_for_stray_event(run, words):
@@ -101,8 +108,7 @@ def stray_mount_on_the_standby(run):
     wait_for("a new worker", lambda: run.alpha.the("clusterd-worker").pid != worker)
     run.settled("alpha")
     writes_on(run, run.alpha)
-    events = " ".join(run.alpha.ctl("events", "-n", "1000").stdout.split())
-    run.expect(events.count("The filesystem was shut down") == 2, "another mount was shut down")
+    run.expect(count_events(run, "The filesystem was shut down") == 2, "another mount was shut down")
     run.alpha.ctl("move", "data", "--to", "beta", check=True)
     online_on(run, "beta", run.beta)
     writes_on(run, run.beta)
@@ -129,8 +135,7 @@ def mount_by_hand_on_the_owner(run):
     wait_for_stray_event(run, "root: maintenance off data")
     online_on(run, "alpha", run.alpha)
     writes_on(run, run.alpha)
-    events = run.alpha.ctl("events", "-n", "1000").stdout
-    run.expect(events.count("/run/shared-fs was mounted") == 1, "the mount of the maintenance was removed")
+    run.expect(count_events(run, "/run/shared-fs was mounted") == 1, "the mount of the maintenance was removed")
 
 
 def filesystem_state(run):

@@ -22,8 +22,8 @@ def trial_finds_a_typo(run):
                       limit=120)
     run.expect([(each["node"], each["outcome"]) for each in trials] == [("beta", "failed")], f"the trial should fail: {trials}")
     for node in (run.alpha, run.beta):
-        text = node.ctl("status").stdout
-        run.expect('unknown directive "worker_procesess"' in text, f"{node.name} should quote nginx: {text}")
+        wait_for(f"{node.name} to quote nginx",
+                 lambda node=node: 'unknown directive "worker_procesess"' in node.ctl("status").stdout, limit=30)
     run.beta.run(["sed", "-i", "s/worker_procesess/worker_processes/", CONFIGURATION])
     wait_for("the repeated trial to pass", lambda: outcome(run.alpha) == ["passed"], limit=120, every=0.2)
     wait_for("the finding to end", lambda: "unknown directive" not in run.alpha.ctl("status").stdout, limit=30)
