@@ -46,9 +46,9 @@ void ChangeWatch::add_tree(std::string const& path) {
 void ChangeWatch::add_named_path(std::string const& path) {
     std::filesystem::path place = std::filesystem::path(path).lexically_normal();
     if (!place.has_relative_path() ||
-        is_within_any(place, {"/run", "/var/run", "/var/lock", "/dev", "/proc", "/sys", "/tmp", "/var/tmp"}))
+        is_within_any(place.native(), {"/run", "/var/run", "/var/lock", "/dev", "/proc", "/sys", "/tmp", "/var/tmp"}))
         return;
-    if (!is_within_any(place, {"/var/log", "/var/cache", "/var/spool", "/var/lib"})) add(place, content_events);
+    if (!is_within_any(place.native(), {"/var/log", "/var/cache", "/var/spool", "/var/lib"})) add(place, content_events);
     for (; place.has_relative_path(); place = place.parent_path()) add(place, own_events);
 }
 
