@@ -21,6 +21,9 @@ int release_mirror(Options const& options, ReleaseWishes const& wishes) {
     if (GroupSpec const* const group = group_of_mirror(pair.spec(), name))
         throw mirror_refusal(
             fmt::format("the group {} uses the mirror {}. First remove it with 'clusterctl remove'", group->name, name));
+    // An unconfirmed removal is taken back, and the group would then find its mirror gone.
+    if (pair.status().confirm_until != 0)
+        throw mirror_refusal("the last change of the configuration is waiting for 'clusterctl confirm'");
     std::map<NodeIndex, MirrorRequest> removals;
     for (NodeIndex const node : {pair.status().self, other(pair.status().self)}) {
         try {
