@@ -38,7 +38,9 @@ Result<std::string> try_tool(std::vector<std::string> const& argv) {
     if (!done) return Error{fmt::format("cannot run {}: {}", argv[0], done.error())};
     if (done->success()) return done->output;
     // drbdadm repeats a failed command line, and the message may appear in status.
-    std::string const output = done->output.substr(0, done->output.find("Command '"));
+    std::string output = done->output;
+    for (std::size_t secret = 0; (secret = output.find("--shared-secret")) != std::string::npos;)
+        output.erase(secret, output.find_first_of("'\n", secret) - secret);
     return Error{fmt::format("'{}' exited with status {}. {}", fmt::join(argv, " "), done->status.code,
                              fmt::join(split_lines(trim(output).substr(0, 600)), " "))};
 }
@@ -221,7 +223,7 @@ private:
             std::filesystem::remove(link_);
             point_link_at(find_disk(*stored_));
         }
-        run_tool({"drbdadm", "adjust", name_});
+        run_with_retries({"drbdadm", "adjust", name_});
         // Without its address, DRBD gives up connecting and reports no error.
         check_can_listen(link_in_use(*stored_, request_.surroundings).own, 0);
     }
@@ -231,12 +233,12 @@ private:
         if (!is_stored() || now.connection != "Connected" || now.disk != "Inconsistent" || now.peer_disk != "Inconsistent")
             throw std::runtime_error("a source can be chosen only while two new disks are connected. See 'drbdadm status'");
         run_tool({"drbdadm", "primary", "--force", name_});
-        run_when_closed({"drbdadm", "secondary", name_});
+        run_with_retries({"drbdadm", "secondary", name_});
     }
 
-    // udev opens a device for a moment after each change.
-    static void run_when_closed(std::vector<std::string> const& argv) {
-        for (int attempt = 0; attempt < 20; ++attempt) {
+    // udev opens a device for a moment after each change, and drbdadm gives its helpers only 5 s on a busy machine.
+    static void run_with_retries(std::vector<std::string> const& argv) {
+        for (int attempt = 0; attempt < 10; ++attempt) {
             if (try_tool(argv)) return;
             std::this_thread::sleep_for(std::chrono::milliseconds(500));
         }
@@ -245,7 +247,7 @@ private:
 
     void remove() const {
         if (!is_stored()) return;
-        if (state().there) run_when_closed({"drbdsetup", "down", name_});
+        if (state().there) run_with_retries({"drbdsetup", "down", name_});
         if (std::filesystem::exists(link_)) overwrite_disk(link_, request_.overwrite);
         std::filesystem::remove(link_);
         std::filesystem::remove(drbd_path_);

@@ -24,7 +24,7 @@ public:
     }
 
     void run(std::string const& path) const {
-        if (has_disk(target_)) return pair_.say(fmt::format("The mirror {} has a disk on both nodes.", name_));
+        if (has_disk(target_)) return reconnect();
         if (!has_disk(other(target_)))
             throw mirror_refusal(fmt::format("neither node has a disk of the mirror {}. See 'clusterctl status'", name_));
         if (!survivor().record)
@@ -61,6 +61,17 @@ private:
     MirrorReply const& survivor() const { return seen_[at(other(target_))]; }
     std::string other_disk_advice() const {
         return fmt::format("\n  To use another disk: clusterctl mirror restore {} --disk PATH", name_);
+    }
+
+    // An earlier attempt may have ended between attaching and connecting. After a split brain, DRBD refuses to connect.
+    void reconnect() const {
+        pair_.say(fmt::format("The mirror {} has a disk on both nodes.", name_));
+        if (survivor().connected || !survivor().record) return;
+        pair_.say("The disks will be connected again.");
+        if (!pair_.may_proceed()) return;
+        for (NodeIndex const node : {target_, other(target_)})
+            pair_.perform(node, {.step = MirrorStep::start, .record = {.name = name_}, .reconnect = true});
+        pair_.await_connection(other(target_), *survivor().record);
     }
 
     MirrorDisk inspect(MirrorRecord record) const {
