@@ -39,7 +39,7 @@ std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy) {
 // A copy of a file or tree. It is deleted with the object, unless restoring it has failed.
 class SavedTree {
 public:
-    explicit SavedTree(std::string path) : path_(std::move(path)) {
+    explicit SavedTree(std::string const& path) : path_(std::filesystem::weakly_canonical(path)) {
         if (::mkdtemp(directory_.data()) == nullptr)
             throw Stop{exit_failed, "cannot create a directory in /var/tmp: " + errno_text()};
     }

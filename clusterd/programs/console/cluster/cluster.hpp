@@ -20,7 +20,7 @@ struct Call {
         apply,  // `body` is a configuration.
         confirm,
         preflight,  // `body` is a configuration.
-        login,  // `target` is a one-time token. Only the privileged process implements this kind and the next.
+        login,      // `target` is a one-time token. Only the privileged process implements this kind and the next.
         logout,
     };
 
