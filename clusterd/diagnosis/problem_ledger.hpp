@@ -3,10 +3,10 @@
 
 #include "clusterd/diagnosis/diagnosis.hpp"
 
-#include <compare>
 #include <cstddef>
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace clusterd {
@@ -14,7 +14,9 @@ namespace clusterd {
 // Messages contain times and counts, so they cannot identify a problem.
 struct ProblemKey {
     std::string code, group, resource;
-    auto operator<=>(ProblemKey const&) const = default;
+    bool operator<(ProblemKey const& key) const {
+        return std::tie(code, group, resource) < std::tie(key.code, key.group, key.resource);
+    }
 };
 
 struct ProblemChange {

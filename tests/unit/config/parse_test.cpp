@@ -170,6 +170,13 @@ TEST(Telling, MetricsHaveAPortOnlyWhereItIsAskedFor) {
     EXPECT_NE(told(parse_config(cluster("<metrics/><metrics/>"), "f")).find("given twice"), std::string::npos);
 }
 
+TEST(Telling, MailNeedsPlainAddressesAndAMailServer) {
+    EXPECT_TRUE(parse_config(cluster("<alert mail='a@x.example, root@localhost' smtp='smtps://[::1]:465'/>"), "f").spec);
+    for (std::string const wrong : {"mail='root'", "mail='a@x&#10;Bcc: b@y'", "mail='a@x' from='Ops a@x'", "mail='a@x' smtp='mail.example'",
+                                    "mail='a@x' smtp='smtp://u:p@x'", "mail='a@x' user='u'", "command='/bin/x' smtp='smtp://x'"})
+        EXPECT_FALSE(parse_config(cluster("<alert " + wrong + "/>"), "f").spec) << wrong;
+}
+
 TEST(Telling, AnAlertHasOneReceiverAndNoSecrets) {
     auto const result = parse_config(cluster("<alert command='/bin/page --loud' severity='error' timeout='3s'/><alert webhook='https://x.example/a' header-file='/etc/h'/><alert webhook-file='/etc/u'/>"), "f");
     ASSERT_TRUE(result.spec) << told(result);
@@ -177,7 +184,7 @@ TEST(Telling, AnAlertHasOneReceiverAndNoSecrets) {
     EXPECT_EQ(result.telling.alerts[0], (AlertSpec{"/bin/page --loud", "", "", "", Severity::error, 3s}));
     EXPECT_EQ(result.telling.alerts[1], (AlertSpec{"", "https://x.example/a", "", "/etc/h", Severity::warning, 10s}));
     for (char const* wrong : {"<alert/>", "<alert command='/bin/x' webhook='https://x.example/'/>", "<alert webhook='https://x.example/' webhook-file='/etc/u'/>"})
-        EXPECT_NE(told(parse_config(cluster(wrong), "f")).find("exactly one of the attributes 'command', 'webhook' and 'webhook-file'"), std::string::npos) << wrong;
+        EXPECT_NE(told(parse_config(cluster(wrong), "f")).find("exactly one of the attributes 'command', 'webhook', 'webhook-file' and 'mail'"), std::string::npos) << wrong;
     EXPECT_NE(told(parse_config(cluster("<alert command='/bin/x' header-file='/etc/h'/>"), "f")).find("applies only to webhooks"), std::string::npos);
     EXPECT_FALSE(parse_config(cluster("<alert webhook='https://me:secret@x.example/'/>"), "f").spec);
 }

@@ -1,5 +1,5 @@
 <!-- wrong: a mistyped element
-     expect: 9: <cluster name="c">: unknown element <gruop name="g">; did you mean "group"? valid elements: <node>, <quorum>, <watchdog>, <fence>, <metrics>, <alert>, <timing>, <network>, <group>
+     expect: 9: <cluster name="c">: unknown element <gruop name="g">; did you mean "group"? valid elements: <node>, <quorum>, <watchdog>, <fence>, <metrics>, <alert>, <expected-difference>, <timing>, <network>, <group>
      xsd: refuses
 -->
 <cluster name="c">
