@@ -161,7 +161,12 @@ void Standby::tell_own() {
 void Standby::take_peer_report(std::string_view json) {
     auto told = parse_readiness(json);
     if (!told) return;  // of another version: nothing is known of it
-    clock_apart_ms_ = told->wall_ms - loop_.now().wall_ms;
+    // A report that was delayed looks like a clock that is behind, so a second report has to confirm it.
+    std::int64_t const apart = told->wall_ms - loop_.now().wall_ms;
+    bool const was_behind = std::exchange(clock_seems_behind_, apart < -clocks_apart_ms);
+    bool const unconfirmed = clock_seems_behind_ && !was_behind;
+    clock_apart_ms_ = unconfirmed ? 0 : apart;
+    if (unconfirmed) callbacks_.tell(peer_line(PeerMessage::readiness_request));
     both_.peer = std::move(*told);
     callbacks_.peer_reported(*both_.peer);
     look_soon_if_lacking();

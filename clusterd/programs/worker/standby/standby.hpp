@@ -64,6 +64,7 @@ private:
     std::uint64_t rounds_ = 0;
     Instant began_ = long_ago, next_quick_look_ = forever;
     std::int64_t clock_apart_ms_ = 0;
+    bool clock_seems_behind_ = false;
     Loop::HandlePtr patience_, pace_;
     Loop::HandlePtr next_turn_;  // exists while there are groups that the hosts have not been asked about
 };
