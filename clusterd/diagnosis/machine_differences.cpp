@@ -31,7 +31,7 @@ std::string remedy_for(Fact const& fact, std::string const& standby) {
         case FactKind::package:
             return fmt::format("Install the same version of {} on {}.", fact.name, standby);
         case FactKind::unit:
-            return "Make the file equal on both nodes, and run 'systemctl daemon-reload'.";
+            return fmt::format("Make the unit on {} like the owner's, and run 'systemctl daemon-reload' there.", standby);
         case FactKind::user:
             return fmt::format("Give {} the user {}, with the same groups.", standby, fact.name);
         case FactKind::route:

@@ -17,6 +17,8 @@ FAULTS = {
     "other-port": "sed -i 's/80 default_server/8080 default_server/' /etc/nginx/sites-available/default",
     "site-disabled": "rm /etc/nginx/sites-enabled/default",
     "log-directory-removed": "rm -r /var/log/nginx",
+    "log-directory-read-only": "mount -o bind,ro /var/log/nginx /var/log/nginx",
+    "stale-redirect": "iptables -t nat -A PREROUTING -p tcp --dport 80 -j REDIRECT --to-ports 8080",
     "user-removed": "sed -i /^www-data:/d /etc/passwd",
     "document-root-unreadable": "chmod 700 /var/www/html",
     "document-root-removed": "rm -r /var/www/html",

@@ -38,7 +38,8 @@ bool is_healthy_here(Status const& status, Port const& port) {
         });
     auto const resource = std::ranges::find(group->resources, port.resource, &ResourceStatus::name);
     return resource != group->resources.end() && resource->report.state == ResourceState::online && !resource->report.blocked &&
-           resource->report.health != Health::failed && resource->report.health != Health::unknown;
+           resource->report.health != Health::failed && resource->report.health != Health::degraded &&
+           resource->report.health != Health::unknown;
 }
 
 bool is_about_certificate(DutyFinding const& finding) {
@@ -121,8 +122,10 @@ private:
         survey.step = step;
         bool const here = step == Step::look || step == Step::knock;
         std::string const verb = here ? "own-step" : step == Step::visit ? "visit" : "count";
-        post_.ask(here ? context_.self : other(context_.self), {"clients", verb, survey_json(survey)}, step_patience,
-                  [this](Result<std::string> const& line) { performed(line ? parse_survey(*line) : line.failure()); });
+        NodeIndex const node = here ? context_.self : other(context_.self);
+        post_.ask(node, {"clients", verb, survey_json(survey)}, step_patience, [this, node](Result<std::string> const& line) {
+            performed(line ? parse_survey(*line) : Error{"on " + config_->spec.nodes[at(node)].name + ", " + line.error()});
+        });
     }
 
     void performed(Result<Survey> survey) {

@@ -67,9 +67,11 @@ std::pair<std::string, std::string> why_unreached(Verdicts const& verdicts, Port
     if (!port.failure.empty())
         return {port.failure,
                 fmt::format("Check the server's access rules, the firewall of {}, and the MTU of both nodes.", owner)};
-    return {fmt::format("the packets pass the firewall of {}, but no connection is made", owner),
-            fmt::format("Check the routes and the outgoing firewall rules of {}, and whether the firewall of {} admits replies.",
-                        owner, verdicts.peer)};
+    return {
+        fmt::format("the packets pass the firewall of {}, but no connection is made", owner),
+        fmt::format(
+            "Check the NAT rules, the routes and the outgoing firewall rules of {}, and whether the firewall of {} admits replies.",
+            owner, verdicts.peer)};
 }
 
 // Returns whether the port is meant for clients. A standby outside the address's subnet may have no way to it by design.

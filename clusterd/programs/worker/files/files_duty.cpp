@@ -3,6 +3,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/programs/worker/files/file_users.hpp"
+#include "clusterd/programs/worker/files/recent_copies.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/wire/files_messages.hpp"
 #include "config/file_sets.hpp"
@@ -44,7 +45,13 @@ public:
 
     void from_peer(std::string_view payload) override {
         if (job_ && payload.starts_with(tag::peer) && payload.find('\n') == std::string_view::npos) job_->send(payload);
+        if (!payload.starts_with(tag::note)) return;
+        auto const note = from_json<JobNote>(payload.substr(1));
+        if (SetSetup const* const set = note ? find_set(note->name) : nullptr)
+            recent_.add(set->group, set->name, note->text, in({}));
     }
+
+    void complete(Status& status) const override { recent_.complete(status, in({})); }
 
     void see(Event const& event) override { users_.see(event); }
 
@@ -164,6 +171,8 @@ private:
             case NoteKind::whole:
                 return users_.set_writing(set->name, note->kind == NoteKind::writing);
             case NoteKind::event:
+                recent_.add(set->group, set->name, note->text, in({}));
+                post_.tell_peer(line);
                 return context_.recorder.record({Severity::info, set->group, "", note->text, EventKind::note});
             case NoteKind::reload:
                 return users_.reload(set->name);
@@ -232,6 +241,7 @@ private:
     DutyContext context_;
     DutyPost& post_;
     FileUsers users_;
+    RecentCopies recent_;
     ConfigPtr config_;
     std::set<std::string> offered_, seeded_;
     std::vector<SetSetup> sets_;

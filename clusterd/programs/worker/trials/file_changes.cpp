@@ -1,6 +1,8 @@
 // See file_changes.hpp.
 #include "clusterd/programs/worker/trials/file_changes.hpp"
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/inotify.h>
 #include <array>
 #include <cstring>
@@ -8,11 +10,29 @@
 
 namespace clusterd {
 
+FileChanges::FileChanges(Loop& loop, std::function<void()> changed)
+    : loop_(loop), changed_(std::move(changed)), mounts_(::open("/proc/self/mountinfo", O_RDONLY | O_CLOEXEC)) {}
+
+bool FileChanges::take_mount_changes() const {
+    pollfd table{mounts_.get(), POLLPRI, 0};
+    return ::poll(&table, 1, 0) > 0;
+}
+
+// inotify does not report a filesystem that is mounted over a directory or remounted read-only.
+void FileChanges::await_mount_changes() {
+    next_look_at_mounts_ = loop_.at(loop_.now().mono + std::chrono::seconds(30), [this] {
+        await_mount_changes();
+        if (take_mount_changes()) changed_();
+    });
+}
+
 int FileChanges::listen() {
     if (!inotify_) inotify_.reset(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
     if (inotify_ && !readable_ && !pause_) {
         take_events();
         await_events();
+        take_mount_changes();
+        await_mount_changes();
     }
     return inotify_.get();
 }
@@ -20,6 +40,7 @@ int FileChanges::listen() {
 void FileChanges::ignore() {
     readable_.reset();
     pause_.reset();
+    next_look_at_mounts_.reset();
 }
 
 void FileChanges::await_events() {

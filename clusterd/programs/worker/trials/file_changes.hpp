@@ -11,7 +11,7 @@ namespace clusterd {
 class FileChanges {
 public:
     // `changed` is called at most twice a second.
-    FileChanges(Loop& loop, std::function<void()> changed) : loop_(loop), changed_(std::move(changed)) {}
+    FileChanges(Loop& loop, std::function<void()> changed);
 
     // Forgets earlier changes if it was not listening. Returns the inotify descriptor, or -1.
     int listen();
@@ -21,11 +21,13 @@ public:
 private:
     bool take_events();
     void await_events();
+    bool take_mount_changes() const;
+    void await_mount_changes();
 
     Loop& loop_;
     std::function<void()> changed_;
-    UniqueFd inotify_;
-    Loop::HandlePtr readable_, pause_;
+    UniqueFd inotify_, mounts_;
+    Loop::HandlePtr readable_, pause_, next_look_at_mounts_;
 };
 
 }  // namespace clusterd
