@@ -119,7 +119,7 @@ class InstallDeps(unittest.TestCase):
                      "libnl-route-3-200", "libsystemd0", "libsgutils2-1.48", "libprometheus-cpp-core1.0", "libpq5", "libmount1",
                      "libblkid1", "libpam0g"}
         (self.root / "dependencies").write_text("libfmt-dev\n  Depends: libfmt10\nlibc6-dev\n" + "\n".join(libraries))
-        self.assertEqual(self.listed(DEBIAN_13, "--runtime"), libraries | {"iproute2", "nftables", "procps"})
+        self.assertEqual(self.listed(DEBIAN_13, "--runtime"), libraries | {"diffutils", "iproute2", "nftables", "procps"})
         (self.root / "dependencies").write_text("\n".join(libraries - {"libfmt10"}))
         self.assertIn("does not offer", self.run_on(DEBIAN_13, "--runtime", status=1).stderr)
         self.assertEqual(self.calls, ["apt-get update -q"])
