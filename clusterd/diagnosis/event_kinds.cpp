@@ -111,7 +111,7 @@ constexpr auto kinds = std::to_array<EventKindInfo>({
      "The new configuration removes or replaces a resource, but that resource cannot be taken offline. Either the resource could not be killed, or the resource's group is in maintenance. Resources that were already stopped for the change are started again.",
      "Manually stop the resource that the message names, reboot the resource's node, or end the maintenance. Then apply the configuration again."},
     {EventKind::old_copy, "old-copy", "A group stays offline because this node's replica is outdated",
-     "The group has a DRBD mirror or a replicated database. The node that owned the group kept writing while the replicas were disconnected, and was then lost. This node therefore does not have the newest data.",
+     "The group has a disk mirror or a replicated database. The node that owned the group kept writing while the replicas were disconnected, and was then lost. This node therefore does not have the newest data.",
      "Bring the lost node back. The group then starts on that node. If the lost node's data cannot be recovered, `clusterctl mirror accept-loss NAME` (DRBD) or `clusterctl copy accept-loss NAME` (a database) starts the group with the outdated replica."},
     {EventKind::copy_outdated, "copy-outdated", "The replica of a replicated resource is marked as outdated",
      "The primary continues without its replica, or a new primary is being promoted. The group cannot fail over until the replica is current again.",
