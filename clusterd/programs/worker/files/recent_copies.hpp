@@ -22,8 +22,7 @@ public:
             if (copy == newest_.end() || now - copy->second.time > std::chrono::hours(1) || !is_in_trouble(status, group)) continue;
             status.warn(Cause::resource_message,
                         "The files of " + group.name + " changed within the last hour: " + copy->second.change + ".",
-                        "If that is the cause, see 'clusterctl files log " + copy->second.set +
-                            "' on the owner, and revert to the version before it.",
+                        "The change may be unrelated. 'clusterctl files log " + copy->second.set + "' lists the versions.",
                         group.name);
         }
     }
