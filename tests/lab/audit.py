@@ -13,7 +13,7 @@ import config
 from node import OURS, WITH_CLEAN_UP
 from tools import LabError, open_files, wait_for, zombies_in
 
-LIMIT = 15  # seconds for a pair to tidy up
+LIMIT = 75  # seconds for a pair to tidy up; a job that a fault has interrupted may wait a minute for its time limit
 
 
 def audit(run, limit=LIMIT):
