@@ -51,6 +51,7 @@ public:
     ClientsDuty(DutyContext context, DutyPost& post) : context_(std::move(context)), post_(post), job_(context_.jobs) {}
 
     void follow() override {
+        if (!post_.has_peer()) forget_visit();
         auto owned = groups_to_serve(context_.node.decision(), context_.self);
         bool const peer_changed = std::exchange(had_peer_, post_.has_peer()) != post_.has_peer();
         if (!peer_changed && owned == owned_ && config_ == context_.node.config()) return;
@@ -68,7 +69,10 @@ public:
         if (!in_round_) begin_within(seconds(1));
     }
 
-    void peer_connected() override { share(); }
+    void peer_connected() override {
+        forget_visit();
+        share();
+    }
 
     void from_peer(std::string_view payload) override {
         auto const shared = parse_survey(payload);
