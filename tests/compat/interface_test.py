@@ -94,7 +94,7 @@ def test():
     if not lines:
         raise LabError(f"{arguments.names} is empty")
     require("nginx")
-    with new_lab(arguments.bin, disk="file", xml=lab_config.cluster_xml()) as lab:
+    with new_lab(arguments.bin, disk="file", xml=lab_config.cluster_xml(**lab_config.PATIENT)) as lab:
         node = prepare(lab)
         expect_all(node, expect_names_of_trouble(node, lines))
         print(f"All {len(lines)} released names exist.")

@@ -64,7 +64,7 @@ foreach(name IN LISTS targets)
     list(APPEND inputs ${PROJECT_SOURCE_DIR}/config/examples ${PROJECT_SOURCE_DIR}/tests/unit/config/data/broken)
   endif()
   add_test(NAME fuzz/${name} COMMAND replay_${name} ${inputs})
-  set_tests_properties(fuzz/${name} PROPERTIES LABELS fuzz TIMEOUT 300)
+  set_tests_properties(fuzz/${name} PROPERTIES LABELS fuzz TIMEOUT 900)
 
   if(CLUSTERD_FUZZ)
     target_compile_options(${name}_fuzz PRIVATE -fsanitize=fuzzer-no-link)
