@@ -71,6 +71,8 @@ def cluster_addresses(groups):
 
 def resource_of(process):
     """Whose process it is; None: nobody's."""
+    if process.name == "cluster-job":
+        return None
     if process.name == "nginx":
         return "web-server"
     if process.name in ("redis-server", "redis-check-rdb"):  # one file of several names

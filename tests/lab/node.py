@@ -6,6 +6,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import time
 
 import config
 from tools import LabError, alive, boot_ms, children, end_process, environment, identity, namespace, processes_in, remove_cgroup, run, signal_process, wait_for
@@ -14,6 +15,7 @@ OURS = ("clusterd", "clusterd-worker", "clusterd-disk", "cluster-agent", "cluste
 # For Node.start(under=...): runs the clean-up when clusterd has ended, as the systemd unit's ExecStopPost= does.
 WITH_CLEAN_UP = ("sh", "-c", '"$@"; exec "$@" --clean-up', "unit")
 DAEMONS = [each for each in OURS if each != "cluster-job"] + ["clusterctl"]
+NO_CONNECTION_TO_LEADER = "can't be reached at the moment. Try again"
 # PID 1 of a node: sleeps, and reaps what it inherits, because a child of who ignores SIGCHLD leaves no zombie.
 INIT = "import os, signal; signal.signal(signal.SIGCHLD, signal.SIG_IGN); os.execvp('sleep', ['lab-init', 'infinity'])"
 
@@ -199,7 +201,15 @@ class Node:
         return process.returncode
 
     def ctl(self, *arguments, check=False, timeout=60, **options):
-        return self.run([self.program("clusterctl"), *arguments], check=check, timeout=timeout, **options)
+        """A new worker is joined before it has a TCP connection to the leader. With `check`, a command waits for that connection."""
+        end = boot_ms() + 20_000
+        while True:
+            try:
+                return self.run([self.program("clusterctl"), *arguments], check=check, timeout=timeout, **options)
+            except LabError as error:
+                if NO_CONNECTION_TO_LEADER not in " ".join(str(error).split()) or boot_ms() > end:
+                    raise
+            time.sleep(0.1)
 
     def status(self):
         """clusterctl status --json, or None where nothing answers."""
@@ -341,8 +351,8 @@ class Node:
         return bool(self.processes("nginx"))
 
     def runs_nothing(self):
-        """No address and no process of any group."""
-        return not any(map(config.resource_of, self.processes())) and not self.addresses() & {config.ADDRESS, config.ADDRESS6, config.MAIL_ADDRESS}
+        """No address and no process of any group. A fence agent belongs to no group, and may run at any time."""
+        return set(map(config.resource_of, self.processes())) <= {None, "power"} and not self.addresses() & {config.ADDRESS, config.ADDRESS6, config.MAIL_ADDRESS}
 
     def pid_namespace(self):
         return namespace(self.init[0], "pid")

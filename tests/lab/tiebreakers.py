@@ -50,8 +50,10 @@ class Pair:
         return os.path.join(node.directory, name)
 
     def _write(self, node, name, text):
-        with open(self._path(node, name), "w") as file:
+        """The fence agent may read the file at any moment."""
+        with open(self._path(node, name + ".new"), "w") as file:
             file.write(text)
+        os.replace(file.name, self._path(node, name))
 
     def other(self, node):
         return self.nodes[1] if node is self.nodes[0] else self.nodes[0]

@@ -151,9 +151,16 @@ def read_process(pid):
 
 
 def processes_in(pid_namespace):
-    """Everything alive in a pid namespace, by the numbers of ours."""
+    """Everything alive in a pid namespace, by the numbers of ours. What a job runs counts as that job: the self-check loads
+    clusterd's own programs, and the comparison of the machines has the resources' paths among its arguments."""
     found = (read_process(int(entry)) for entry in os.listdir("/proc") if entry.isdigit() and namespace(entry, "pid") == pid_namespace)
-    return [each for each in found if each]
+    processes = [each for each in found if each]
+    parents = {each.pid for each in processes if each.name == "cluster-job"}
+    while helpers := [each for each in processes if each.parent in parents and each.name != "cluster-job"]:
+        for each in helpers:
+            each.name = "cluster-job"
+            parents.add(each.pid)
+    return processes
 
 
 def zombies_in(pid_namespace):

@@ -80,4 +80,4 @@ def restore_and_choose(pair, back_up, restore):
     await_kept(pair, other)
     pair.run.expect(sql(other, "TABLE state") == "mistake", "the other copy was not preserved")
     pair.settle(node.name)
-    pair.run.expect([sql(each, "TABLE state") for each in pair.nodes] == ["backup"] * 2, "a copy differs from the backup")
+    pair.wait("both copies to equal the backup", lambda: [sql(each, "TABLE state") for each in pair.nodes] == ["backup"] * 2)

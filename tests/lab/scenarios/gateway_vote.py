@@ -60,7 +60,7 @@ def gateway_vote_partition(run):
         probe.wait_served(by="beta", since=when)
         run.expect(run.alpha.has_address(), "the first owner has stopped")
         for node in pair.nodes:
-            run.expect("a second owner is possible" in pair.status_text(node), f"the status of {node.name} hides the risk")
+            pair.wait(f"{node.name} to state the risk", lambda node=node: "a second owner is possible" in pair.status_text(node))
         owner = pair.repair()
         pair.wait_sole_owner(owner)
         probe.wait_served(by=owner.name, since=when)
@@ -74,7 +74,7 @@ def gateway_vote_one_way_cut(run):
         run.lab.cut(one_way=True)
         pair.wait_serving_alone(run.beta)
         pair.wait("the old owner to leave the group to its peer", lambda: run.web(run.alpha)["owner"] == "beta")
-        run.expect("one direction only" in pair.status_text(run.alpha), "the status does not name the cause")
+        pair.wait("the status to name the cause", lambda: "one direction only" in pair.status_text(run.alpha))
         run.expect(pair.repair() is run.beta, "the group has moved back")
         run.judge(probe)
 

@@ -43,6 +43,7 @@ def redis_adoption(run):
         write_by_hand(pair, run.beta, "MSET", "a", "1", "b", "2", "c", "3")
         for node in pair.nodes:
             node.start(wait=False)
+        pair.wait("the nodes to join", lambda: all(run.permit(node) == "joined" for node in pair.nodes))
         pair.wait("the database to be added", lambda: run.alpha.ctl(
             "add", "database", "redis", "--name", "db", "--group", "data", "--address", config.ADDRESS,
             "--password-file", PASSWORD_FILE, "--set", f"program={SERVER}", check=True, timeout=180))

@@ -102,7 +102,7 @@ def blackout_ends_by_itself(run, pair, saved):
     run.beta.power_on()
     pair.settle("beta")
     run.expect(set(saved) <= set(pair.ask(pair.adapter.keys)), "saved writes are missing after the blackout")
-    events = "".join(node.ctl("--json", "events").stdout for node in pair.nodes)
+    events = "".join(node.ctl("--json", "events", "-n", "1000").stdout for node in pair.nodes)
     run.expect("loss-accepted" in events, "no event reports the accepted loss")
     pair.wait("alpha's old files to be removed", lambda: "clusterd-old" not in data_files(run.alpha))
 

@@ -38,7 +38,7 @@ def count_events(run, words):
 
 def wait_for_stray_event(run, words):
     def found():
-        return words in " ".join(run.alpha.ctl("events").stdout.split())
+        return words in " ".join(run.alpha.ctl("events", "-n", "1000").stdout.split())
     wait_for(f"an event that contains '{words}'", found, limit=60)
 
 
@@ -78,7 +78,7 @@ def standby_with_another_uid(run):
         expect_not_ready(run, "user shop has uid 4712 on this node, but 4711 on alpha")
     finally:
         for node in (run.alpha, run.beta):
-            node.run(["umount", "/etc/passwd"], check=True)
+            node.run(["umount", "--lazy", "/etc/passwd"], check=True)  # An inspection may have the file open.
     expect_ready(run)
 
 
