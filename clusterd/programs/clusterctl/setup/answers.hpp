@@ -26,6 +26,7 @@ struct Answers {
     std::string fence_timeout;
     std::string shares_data;
     std::string overwrite;
+    bool open_ports = false;
 
     bool yes = false, dry_run = false, join = false, skip_test = false, keep_key = false;
     bool no_files = false;

@@ -24,6 +24,9 @@ public:
     // Returns the new cluster's UUID.
     std::string init_vote(InitRequest const& request);
 
+    // Admits packets from one address in each active firewall. An undo leaves the rules that already existed.
+    void open_port(std::string const& from, int port, std::vector<std::string> const& protocols);
+
     // Stops and disables the units. `ran_on_both` says that it is harmless to restart them while the peer may still run them.
     void release_units(std::vector<std::string> const& units, bool ran_on_both);
 

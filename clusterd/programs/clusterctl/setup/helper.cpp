@@ -9,6 +9,7 @@
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
+#include "clusterd/programs/clusterctl/setup/host_firewall.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
@@ -125,6 +126,10 @@ private:
             case Action::stop_echoes:
                 echoes_.clear();
                 return {};
+            case Action::find_firewalls:
+                return {.list = active_firewalls()};
+            case Action::find_source:
+                return {.text = source_address_for(request.target)};
             case Action::probe_link:
                 return {.numbers = {in_microseconds(probe_link(request.source, request.target, request.number))}};
             case Action::probe_address:
@@ -164,6 +169,10 @@ private:
                 // The survivor of a replacement has nothing to undo.
                 if (changes_.empty()) outcome_.end = HelperOutcome::End::kept;
                 return run_for_the_user(request.list);
+            case Action::open_port:
+                report_(fmt::format("Opening port {} for {}", request.number, request.source));
+                changes_.open_port(request.source, request.number, request.list);
+                return {};
             case Action::add_witness:
                 report_("Starting the witness, and adding the pair " + request.source);
                 return {.list = changes_.add_witness(request.target, request.source)};

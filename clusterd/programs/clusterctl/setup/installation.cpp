@@ -7,6 +7,7 @@
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -53,7 +54,7 @@ void add_pair_to_witness(Session& session) {
     plan.files.push_back({"witness-header", added.list.at(1) + "\n"});
     plan.files.push_back({"witness.crt", added.list.at(2), false});
     session.step = "reach the witness";
-    check_witness_port(session);
+    test_witness_with_offer(session, [&] { check_witness_port(session); });
 }
 
 void initialise_vote(Session& session) {

@@ -35,6 +35,8 @@ enum class Action : std::uint8_t {
     measure_delays,  // -> numbers: the worst fsync and the worst scheduling delay, in microseconds
     start_echo,      // source: own address; target: the peer's address
     stop_echoes,     //
+    find_firewalls,  // -> list, as in host_firewall.hpp
+    find_source,     // target -> text: the own address from which packets go there
     probe_link,      // source, target; number: the MTU -> numbers: the worst round trip, in microseconds
     probe_address,   // target: the virtual address; source: the interface. Fails if another host has the address.
     ping,            // target -> numbers: the round trip
@@ -47,6 +49,7 @@ enum class Action : std::uint8_t {
     // The helper records how to undo these actions.
     write_file,     // target: a name in /etc/clusterd; content; flag: the file is secret
     install_file,   // target: a path; content: encoded; flag: the file is secret
+    open_port,      // source: the address to admit; number: the port; list: the protocols
     add_witness,    // target: the witness's address; source: the cluster -> list: the URL, the header and the CA certificate
     init_vote,      // target; source: the cluster; flag: overwrite; list: the members of WitnessSpec -> text: the UUID
     release_units,  // list: units to stop and disable; flag: they may run on both machines at once

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/replacement.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -230,7 +231,7 @@ int run_setup(Options const& options, Answers answers) {
         if (!session.answers.dry_run && dialog.asks() && !dialog.ask_yes_or_no("Make these changes?"))
             throw Stop{exit_failed, "setup was cancelled"};
     };
-    run_phase(session, plan_and_confirm, [] { return "Nothing was changed."; });
+    run_phase(session, plan_and_confirm, [&] { return close_opened_ports(session); });
     if (session.replaces_node) return replace_peer(options, session);
     if (existing) {
         dialog.say("The cluster " + *existing + " is already set up. Nothing was changed.");

@@ -18,6 +18,7 @@ struct Session {
     PairFacts facts = {};
     Delays delays = {};
     Plan plan = {};
+    bool opened_ports = false;  // See port_offer.hpp.
 
     std::string command = "setup";
     bool replaces_node = false;  // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).
@@ -36,7 +37,7 @@ void ask_for_peer(Session& session);
 void ask_for_service(Session& session);
 void ask_for_vote(Session& session);
 
-// survey.cpp. These phases change nothing.
+// survey.cpp. These phases change nothing, unless the user lets them open ports.
 void connect_to_peer(Session& session);
 void require_unused_peer(Session& session);
 void inspect_nodes(Session& session, std::vector<std::string> const& units);

@@ -104,6 +104,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
                     "default, fast, ultra, vm, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for each other machine");
+    verb.add_flag("--open-ports", answers->open_ports, "Open the cluster's own ports in ufw or firewalld without asking");
     verb.add_flag("--no-files", answers->no_files, "Do not keep the service's configuration files equal on both nodes");
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");
     verb.add_flag("--keep-key", answers->keep_key, "If setup replaces a reinstalled node: do not rotate the key");
@@ -140,6 +141,7 @@ void add_replace_node(Syntax const& app, Options const& options, Chosen& chosen)
     verb.add_option("--host", answers->peer, "The new machine, as HOST or USER@HOST for ssh (default: the node's first link)")
         .type_name("HOST");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for the new machine");
+    verb.add_flag("--open-ports", answers->open_ports, "Open the cluster's own ports in ufw or firewalld without asking");
     verb.add_flag("--keep-key", answers->keep_key,
                   "Do not rotate the key. This is safe only if the old machine can never start again");
     verb.add_flag("--dry-run", answers->dry_run, "Print the plan and the missing packages, but change nothing");

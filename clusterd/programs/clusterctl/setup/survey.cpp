@@ -2,6 +2,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/advice/advice.hpp"
@@ -82,7 +83,7 @@ void test_links(Session& session) {
     std::vector<std::string> failures;
     for (PlannedLink const& link : value_or_stop(candidate_links(session.answers.links, session.facts, plan))) {
         try {
-            test_link(session, link);
+            test_link_with_offer(session, link, [&] { test_link(session, link); });
             plan.links.push_back(link);
         } catch (Stop const& stop) {
             bool const lost = session.nodes[0]->is_lost() || session.nodes[1]->is_lost();
