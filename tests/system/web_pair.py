@@ -27,7 +27,8 @@ def fetch_page(source):
     with contextlib.closing(http.client.HTTPConnection(SERVICE, timeout=3, source_address=(source, 0))) as connection:
         try:
             connection.request("GET", "/")
-            return connection.getresponse().status
+            response = connection.getresponse()
+            return response.status if response.read() or response.status != 200 else "an empty page"
         except (OSError, http.client.HTTPException) as error:
             return str(error)
 
