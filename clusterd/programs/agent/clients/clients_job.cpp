@@ -75,9 +75,10 @@ std::vector<Admission> admissions(Network const& network, Knocker::Order const& 
         if (client.find(':') != std::string::npos) continue;
         ++order.id;
         order.from = client.substr(0, client.rfind('.')) + ".0";
-        results.emplace_back(knocker.rehearse(order)).client = client;
+        if (auto const result = knocker.rehearse(order)) results.emplace_back(*result).client = client;
     }
-    if (!std::ranges::all_of(results, &Admission::reply) && !knocker.rehearse(from_peer).reply) results.clear();
+    if (!std::ranges::all_of(results, &Admission::reply) && !knocker.rehearse(from_peer).value_or(Admission{}).reply)
+        results.clear();
     return results;
 }
 

@@ -134,17 +134,17 @@ bool loop_back(Knocker::Order const& order, int client_port, bool is_reply) {
 
 }  // namespace
 
-Admission Knocker::rehearse(Order const& order) {
+std::optional<Admission> Knocker::rehearse(Order const& order) {
     // A new port keeps connection tracking from taking the knock for part of an earlier one. Linux's clients use lower ports.
     int const client_port = 61000 + static_cast<int>(boot_now().ns / 1000 % 4500);
     arrived_.erase(order.id);
-    if (!loop_back(order, client_port, false)) return {};
+    if (!loop_back(order, client_port, false)) return std::nullopt;
     Instant const deadline = boot_now() + std::chrono::milliseconds(10);
     receive();
     while (!arrived_.contains(order.id) && ms_left(deadline) > 0 && wait_for(sockets_[{false, false}].get(), POLLIN, deadline))
         receive();
-    if (!arrived_.contains(order.id)) return {};
-    return {.request = true, .reply = loop_back(order, client_port, true)};
+    if (!arrived_.contains(order.id)) return Admission{};
+    return Admission{.request = true, .reply = loop_back(order, client_port, true)};
 }
 
 void Knocker::watch(bool v6, bool udp) {

@@ -6,6 +6,7 @@
 #include "clusterd/wire/client_survey.hpp"
 
 #include <map>
+#include <optional>
 #include <utility>
 
 namespace clusterd::clients {
@@ -28,8 +29,8 @@ public:
     Response response(std::uint32_t id) const;
     int arrival_port(std::uint32_t id) const { return arrived_.contains(id) ? arrived_.at(id) : 0; }
     // Shows this node's own firewall a TCP knock from any IPv4 address, and then the reply. Neither packet leaves the node.
-    // The knock seems to arrive on the interface that has the address `order.to`.
-    Admission rehearse(Order const& order);
+    // The knock seems to arrive on the interface that has the address `order.to`. The result is empty if it cannot be sent.
+    std::optional<Admission> rehearse(Order const& order);
 
 private:
     void take(std::string_view segment, bool udp);
