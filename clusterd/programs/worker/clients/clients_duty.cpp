@@ -12,7 +12,7 @@ namespace clusterd::clients {
 namespace {
 
 using std::chrono::seconds;
-constexpr Duration calm_pause = seconds(40);  // With the time for confirming it, a fault is named within a minute.
+constexpr Duration calm_pause = seconds(36);  // With the time for confirming it, a fault is named within a minute.
 constexpr Duration usual_pause = seconds(20), calm_after = seconds(40);
 constexpr Duration short_pause = seconds(3);  // After a change, and while a problem is new.
 constexpr Duration problem_is_new_for = seconds(300), change_is_new_for = seconds(30);
