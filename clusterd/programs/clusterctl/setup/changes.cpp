@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/programs/clusterctl/setup/file_rights.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
@@ -90,13 +91,16 @@ void Changes::write_file(std::string const& name, std::string const& content, bo
     value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));
 }
 
-void Changes::install_file(std::string const& path, std::string const& content, bool secret) {
-    if (auto const present = os::read_file(path, longest_setup_line); present && *present == content) return;
+std::vector<std::string> Changes::install_file(std::string const& path, std::string const& content, bool secret,
+                                               std::vector<std::string> const& rights) {
+    std::vector<std::string> warnings;
+    if (auto const present = os::read_file(path, longest_setup_line); present && *present == content) return warnings;
     fs::path directory;
     for (fs::path const& part : fs::path(path).parent_path()) {
         directory /= part;
-        if (!fs::exists(directory) && fs::create_directory(directory))
-            undo_steps_.emplace_back([directory] { fs::remove(directory); });
+        if (fs::exists(directory) || !fs::create_directory(directory)) continue;
+        undo_steps_.emplace_back([directory] { fs::remove(directory); });
+        give_rights(directory, rights, warnings);
     }
     if (fs::exists(fs::symlink_status(path))) {
         std::string saved = path + ".replaced";
@@ -106,6 +110,8 @@ void Changes::install_file(std::string const& path, std::string const& content, 
     }
     undo_steps_.emplace_back([path] { fs::remove(path); });
     value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));
+    give_rights(path, rights, warnings);
+    return warnings;
 }
 
 std::vector<std::string> Changes::add_witness(std::string const& address, std::string const& cluster) {

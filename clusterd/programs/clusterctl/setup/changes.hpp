@@ -16,7 +16,9 @@ public:
     void write_file(std::string const& name, std::string const& content, bool secret);
 
     // Creates a file and its directories. An existing file with other content gets the suffix .replaced.
-    void install_file(std::string const& path, std::string const& content, bool secret);
+    // What is created gets `rights` (file_rights.hpp). Returns warnings.
+    std::vector<std::string> install_file(std::string const& path, std::string const& content, bool secret,
+                                          std::vector<std::string> const& rights = {});
 
     // Starts the witness on this machine, and adds the pair. Returns the URL, the header and the CA certificate.
     std::vector<std::string> add_witness(std::string const& address, std::string const& cluster);
@@ -30,8 +32,8 @@ public:
     // Stops and disables the units. `ran_on_both` says that it is harmless to restart them while the peer may still run them.
     void release_units(std::vector<std::string> const& units, bool ran_on_both);
 
-    // Keeps a copy of a file or tree that clusterd is going to change.
-    void save_files(std::string const& path);
+    // Keeps a copy of a file or tree that clusterd is going to change. `arriving` is the other node's machine::Proposal.
+    void save_files(std::string const& path, std::string const& arriving);
 
     void start_daemon();
     // Does nothing unless start_daemon() was called.

@@ -4,11 +4,13 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
+#include "clusterd/programs/clusterctl/setup/file_rights.hpp"
 #include "clusterd/programs/clusterctl/setup/host_firewall.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
@@ -16,6 +18,7 @@
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 #include "clusterd/programs/clusterctl/setup/software.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "clusterd/wire/mirror_step.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -44,7 +47,14 @@ Response read_file_to_copy(std::string const& path) {
     using std::filesystem::perms;
     std::string const content = value_or_stop(os::read_file(path, longest_setup_line / 4));
     bool const secret = (std::filesystem::status(path).permissions() & perms::others_read) == perms::none;
-    return {.text = encode_content(content), .numbers = {secret ? 1 : 0}};
+    return {.text = encode_content(content), .list = rights_along(path), .numbers = {secret ? 1 : 0}};
+}
+
+std::string peer_disk_of_mirror(std::string const& name) {
+    Daemon daemon(Options().socket);
+    auto const seen =
+        parse_mirror_reply(try_duty(daemon, "mirror/step", mirror_json(MirrorRequest{.record = {.name = name}})).body);
+    return seen && seen->record ? seen->record->peer_disk : "";
 }
 
 Response run_for_the_user(std::vector<std::string> const& arguments) {
@@ -107,6 +117,8 @@ private:
                 return {.list = packages_of_paths(request.list)};
             case Action::read_file:
                 return read_file_to_copy(request.target);
+            case Action::find_peer_disk:
+                return {.text = peer_disk_of_mirror(request.target)};
             case Action::find_holder:
                 return {.text = other_holder_of(request.target, request.source)};
             case Action::find_files:
@@ -163,8 +175,8 @@ private:
                 return {};
             case Action::install_file:
                 report_("Writing " + request.target);
-                changes_.install_file(request.target, value_or_stop(decode_content(request.content)), request.flag);
-                return {};
+                return {.list = changes_.install_file(request.target, value_or_stop(decode_content(request.content)), request.flag,
+                                                      request.list)};
             case Action::run_command:
                 // The survivor of a replacement has nothing to undo.
                 if (changes_.empty()) outcome_.end = HelperOutcome::End::kept;
@@ -186,7 +198,7 @@ private:
                 changes_.release_units(request.list, request.flag);
                 return {};
             case Action::save_files:
-                changes_.save_files(request.target);
+                changes_.save_files(request.target, request.content);
                 return {};
             case Action::start_daemon:
                 report_("Starting clusterd");

@@ -28,7 +28,8 @@ enum class Action : std::uint8_t {
     locate,          // list -> list, as in software.hpp
     find_unit,       // target -> list, likewise
     find_packages,   // list -> list, likewise
-    read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret
+    read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret; list: see file_rights.hpp
+    find_peer_disk,  // target: a mirror -> text: the path of the other node's disk, if it is known
     find_files,      // content -> text; see file_copies.hpp
     lock,            // Fails while another setup uses the machine.
     read_clocks,     // -> numbers: the wall clock and the boot clock, in microseconds
@@ -48,12 +49,12 @@ enum class Action : std::uint8_t {
     read_vote,       // target; list: as for init_vote -> text: the cluster's UUID
     // The helper records how to undo these actions.
     write_file,     // target: a name in /etc/clusterd; content; flag: the file is secret
-    install_file,   // target: a path; content: encoded; flag: the file is secret
+    install_file,   // target: a path; content: encoded; flag: the file is secret; list: its rights -> list: warnings
     open_port,      // source: the address to admit; number: the port; list: the protocols
     add_witness,    // target: the witness's address; source: the cluster -> list: the URL, the header and the CA certificate
     init_vote,      // target; source: the cluster; flag: overwrite; list: the members of WitnessSpec -> text: the UUID
     release_units,  // list: units to stop and disable; flag: they may run on both machines at once
-    save_files,     // target: a file or tree that an undo restores
+    save_files,     // target: a file or tree that an undo restores; content: the other node's reply to find_files
     start_daemon,   //
     start_drill,    // target: the group; flag: --hard
     poll_drill,     // -> numbers, when the drill has ended: the client's downtime and the timeline's length, in milliseconds

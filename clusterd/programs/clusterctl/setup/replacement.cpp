@@ -166,7 +166,15 @@ private:
 
     void copy(std::string const& path) {
         Response const file = survivor_.call({.action = Action::read_file, .target = path});
-        new_.call({.action = Action::install_file, .target = path, .content = file.text, .flag = file.numbers.at(0) != 0});
+        Response const installed = new_.call({.action = Action::install_file,
+                                              .target = path,
+                                              .list = file.list,
+                                              .content = file.text,
+                                              .flag = file.numbers.at(0) != 0});
+        for (std::string const& warning : installed.list) {
+            session_.dialog.say(warning, "Warning: ", Tone::warn);
+            session_.plan.warnings.push_back(warning);
+        }
     }
 
     // A vote that the survivor has lost too can be replaced only after the new node has joined.
