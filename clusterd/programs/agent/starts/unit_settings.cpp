@@ -14,7 +14,8 @@ namespace clusterd {
 
 std::vector<std::string> drop_ins_of_unit(std::string const& unit) {
     std::vector<std::string> files;
-    for (char const* const base : {"/etc/systemd/system.control/", "/etc/systemd/system/"})
+    for (char const* const base :
+         {"/run/systemd/system.control/", "/run/systemd/system/", "/etc/systemd/system.control/", "/etc/systemd/system/"})
         for (auto const& path : unit_files::entries_of_directory(base + unit + ".d"))
             if (path.extension() == ".conf" && !path.filename().string().starts_with("zzz-clusterd")) files.push_back(path);
     std::ranges::sort(files);

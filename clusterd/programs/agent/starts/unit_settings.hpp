@@ -10,7 +10,7 @@ struct UnitSetting {
     std::string file = {}, key = {}, value = {};
 };
 
-// The administrator's drop-ins in /etc, in their order. Those that clusterd writes are left out.
+// The administrator's drop-ins. Those that clusterd writes are left out.
 std::vector<std::string> drop_ins_of_unit(std::string const& unit);
 // An empty assignment removes the earlier ones of its key. Only the first MiB of each file is read.
 std::vector<UnitSetting> read_unit_settings(std::vector<std::string> const& files);

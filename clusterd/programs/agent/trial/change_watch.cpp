@@ -32,9 +32,10 @@ bool ChangeWatch::add(std::string const& path, unsigned events) {
 }
 
 void ChangeWatch::add_system_files() {
-    for (char const* path :
-         {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/lib/systemd/system", "/run/systemd/system", "/etc"})
+    for (char const* path : {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/lib/systemd/system", "/run/systemd/system",
+                             "/run/systemd/system.control", "/etc"})
         add_tree(path);
+    add("/run/systemd", IN_CREATE);  // system.control appears with the first `systemctl set-property --runtime`.
     for (char const* path :
          {"/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/local/bin", "/usr/local/sbin", "/usr/local/lib"})
         add(path, content_events);
