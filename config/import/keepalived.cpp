@@ -29,6 +29,7 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
      Level::ignored, "this setting concerns only the keepalived daemon itself"},
     {"nat_mask lvs_sync_daemon_inteface", Level::ignored, "current versions of keepalived ignore this statement too"},
     {"delay_loop connect_timeout retry inhibit_on_failure virtualhost", Level::ignored, "no check uses this value"},
+    {"enable_script_security vrrp_strict strict_mode", Level::ignored, "keepalived ignores this statement in this place too"},
     {"default_interface", Level::ignored, "this setting applies only to static addresses"},
     {"delay_before_retry", Level::note, "clusterd repeats a failed check at the check's normal interval"},
     {"preempt_delay", Level::note, "the group fails back as soon as its preferred node is ready, without this delay"},

@@ -76,7 +76,7 @@ void KeepalivedNode::add_sync_group(Statement& sync, std::map<std::string, State
         }
     }
     if (group.identity.empty()) return draft_.list(sync, Level::ignored, "the sync group has no instance");
-    add_checks(sync, {group});
+    add_checks(sync, {group, true, group.priority == address_owner_priority});
     add_hooks(sync, group);
     groups.push_back(std::move(group));
 }

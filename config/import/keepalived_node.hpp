@@ -42,6 +42,7 @@ private:
     struct Tracking {
         VrrpGroup& group;
         bool weights_apply = true;
+        bool clears_weights = false;  // keepalived does this to a sync group's own checks if an instance has the priority 255.
     };
 
     // keepalived_instances.cpp

@@ -220,6 +220,7 @@ void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracki
         for (Statement const* const written : definition.statement->take_all("weight")) weight.read(written->words);
     }
     weight.read(entry.words);
+    if (tracking.clears_weights) weight.value = 0;
     if (command.empty()) return draft_.list(entry, Level::ignored, "the check has no command");
     if (weight.value != 0 && !tracking.weights_apply)
         return draft_.list(entry, Level::note,

@@ -89,7 +89,9 @@ class ImportCommand(unittest.TestCase):
                             ("sh", "/usr/sbin/systemctl stop keepalived")):
             healthy = self.directory / "is healthy"
             script.write_text(f'#!/bin/{shell}\nsystemctl start exim\nif [ ! -e "$1" ]; then {stop}; fi\n')
+            script.chmod(0o755)
             text = f"vrrp_script s {{\n script \"{script} '{healthy}'\"\n}}\n"
+            text = "global_defs { script_user root }\n" + text
             text += "vrrp_instance web {\n virtual_ipaddress { 10.77.0.100 dev eth0 }\n track_script { s }\n}\n"
             done = self.run_import("keepalived", "-", *OPTIONS, text=text)
             self.assertEqual(done.returncode, 0, done.stderr)

@@ -28,9 +28,8 @@ rsc_defaults resource-stickiness=100)";
 
 TEST(ImportForms, AScriptIsAppliedInItsOrder) {
     expect_same(R"(#!/bin/sh
-PCS="sudo pcs -f $(mktemp)"; ARGS='x y'; PCS="sudo pcs"
-add() {
-        $PCS resource create "$@" > / dev / null 2 > &1; }
+ARGS='x y'; PCS="sudo pcs"
+add() { $PCS resource create "$@" >/dev/null 2>&1; }
 add d ocf:linbit:drbd drbd_resource=r0 promotable
 for name in old a; do
     add $name ocf:site:app args=z --group g --disabled \
@@ -39,7 +38,7 @@ done
 cat <<END >notes
 pcs resource delete a
 END
-#pcs resource delete d
+# pcs resource delete d
 pcs constraint order old then a
 pcs resource delete old && pcs resource enable a
 pcs resource update a args="${ARGS}"
@@ -47,7 +46,9 @@ ssh alpha "pcs constraint colocation add g with master d-clone"
 pcs constraint order promote d-clone then g
 pcs constraint location g prefers alpha beta=50
 pcs constraint remove location-g-alpha-INFINITY
-pcs resource defaults update resource-stickiness=100)", shop);
+pcs resource defaults update resource-stickiness=100
+)",
+                shop);
 }
 
 TEST(ImportForms, AScriptMayFeedCrm) {
