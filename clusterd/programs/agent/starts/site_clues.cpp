@@ -2,10 +2,11 @@
 #include "clusterd/programs/agent/starts/site_clues.hpp"
 
 #include "agents/text.hpp"
-#include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/mount_table.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/programs/agent/starts/line_formats.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "resources/common/inspection_tools.hpp"
 
@@ -25,14 +26,8 @@ constexpr std::size_t most_site_clues = 3;
 std::set<std::string> roots_of_enabled_sites(std::string const& server) {
     std::set<std::string> roots;
     for (char const* const folder : {"/sites-enabled", "/conf.d"})
-        for (auto const& file : unit_files::entries_of_directory("/etc/" + server + folder)) {
-            std::istringstream lines(read_inspected_file(file).value_or(""));
-            for (std::string word, rest; lines >> word && std::getline(lines, rest);) {
-                std::string const path(trim(std::string_view(rest).substr(0, rest.find(';')), " \t\r\"'"));
-                if ((word == "root" || word == "DocumentRoot") && path.starts_with('/') && path.find('$') == std::string::npos)
-                    roots.insert(path);
-            }
-        }
+        for (auto const& file : unit_files::entries_of_directory("/etc/" + server + folder))
+            for (std::string const& root : machine::document_roots(read_inspected_file(file).value_or(""))) roots.insert(root);
     return roots;
 }
 
@@ -47,7 +42,6 @@ std::string remark_on_mount_over(std::string const& path) {
     return remark;
 }
 
-// Without the time, the process and the client, so that a repeated error gives the same text.
 std::string recent_error_in(std::string const& log) {
     constexpr off_t tail_size = 4096;
     constexpr std::time_t recent_seconds = 60;
@@ -57,15 +51,7 @@ std::string recent_error_in(std::string const& log) {
     if (status.st_mtime < std::time(nullptr) - recent_seconds) return {};
     ::lseek(file.get(), -tail_size, SEEK_END);  // A shorter file stays at its start.
     auto const tail = os::read_up_to(file.get(), tail_size);
-    if (!tail) return {};
-    std::string_view line = trim(*tail);
-    line.remove_prefix(line.rfind('\n') + 1);
-    std::size_t const start = line.find(": ");
-    if (start == std::string_view::npos || line.find("notice]") < start || line.find("info]") < start) return {};
-    line.remove_prefix(start + 2);
-    if (line.starts_with('*')) line.remove_prefix(line.find(' ') + 1);
-    if (line.starts_with("[client")) line.remove_prefix(line.find(']') + 1);
-    return one_line(line.substr(0, std::min(line.find(", client:"), line.find(", referer:"))), 250);
+    return tail ? one_line(last_logged_error(*tail), 250) : "";
 }
 
 }  // namespace

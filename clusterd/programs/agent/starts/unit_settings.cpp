@@ -3,12 +3,12 @@
 
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/programs/agent/starts/line_formats.hpp"
 #include "resources/common/inspection_tools.hpp"
 
 #include <grp.h>
 #include <unistd.h>
 #include <algorithm>
-#include <cctype>
 
 namespace clusterd {
 
@@ -27,10 +27,10 @@ std::vector<UnitSetting> read_unit_settings(std::vector<std::string> const& file
     for (std::string const& file : files) {
         std::string const text = read_inspected_file(file).value_or("");
         for (std::string_view const line : split_lines(text)) {
-            std::size_t const sign = line.find('=');
-            std::string const key(trim(line.substr(0, sign)));
-            if (sign == std::string_view::npos || std::isupper(static_cast<unsigned char>(key[0])) == 0) continue;
-            std::string const value(trim(line.substr(sign + 1)));
+            auto const assignment = unit_assignment(line);
+            if (!assignment) continue;
+            std::string const key(assignment->first);
+            std::string const value(assignment->second);
             if (value.empty())
                 std::erase_if(settings, [&key](UnitSetting const& earlier) { return earlier.key == key; });
             else
