@@ -17,6 +17,17 @@ char const* plain_dash(std::string_view before, std::string_view after) {
     return is_option ? "--" : "-";
 }
 
+// crm colours its output on a terminal.
+std::string without_colour_codes(std::string_view text) {
+    std::string plain;
+    for (std::size_t start = text.find('\033'); start != std::string_view::npos; start = text.find('\033')) {
+        std::size_t const end = std::min(text.find_first_not_of("[(0123456789;", start + 1), text.size() - 1);
+        plain += text.substr(0, is_one_of(text.substr(end, 1), "m K B") ? start : end + 1);
+        text.remove_prefix(end + 1);
+    }
+    return plain.append(text);
+}
+
 class PasteCleaner {
 public:
     PasteCleaner(PastedFor reader, std::vector<Finding>& findings) : reader_(reader), findings_(findings) {}
@@ -89,7 +100,7 @@ InputFile decoded_input(InputFile const& file) {
     DecodedText decoded = decode_config(file.text);
     if (decoded.problem) throw Refusal{{file.path, decoded.problem->line}, decoded.problem->message};
     InputFile const whole{file.path, std::move(decoded.text)};
-    std::string text(checked_text(whole));
+    std::string text = without_colour_codes(checked_text(whole));
     if (text.find('\n') == std::string::npos) std::replace(text.begin(), text.end(), '\r', '\n');
     std::erase(text, '\r');
     return {file.path, std::move(text)};

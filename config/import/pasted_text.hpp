@@ -5,7 +5,7 @@
 
 namespace clusterd::importing {
 
-// The file in UTF-8 and with Unix line endings. Throws like checked_text().
+// The file in UTF-8, with Unix line endings and without colour codes. Throws like checked_text().
 InputFile decoded_input(InputFile const& file);
 
 // The command that follows a prompt such as `[root@alpha ~]#`. A # alone is not recognised, because it also begins a comment.

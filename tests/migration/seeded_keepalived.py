@@ -29,7 +29,8 @@ def generate(draw, number):
                         "priority 150", "priority 110",
                         "priority 255", "priority 300", "priority 150;", "priority 130 ! comment"], 4)
     kinds = some(draw, ["", "_master", "_backup", "_fault", "_stop"], 3)
-    lines += [f'notify{kind} "/bin/true hook{index}"' + draw.choice(["", "", "", " root", " MASTER"]) for index, kind in enumerate(kinds)]
+    lines += [f'notify{kind} "/bin/true hook{index}"' + draw.choice(["", "", "", " root", " MASTER"])
+              for index, kind in enumerate(kinds)]
     addresses = [f"10.1.{number}.1/24", *draw.sample([f"10.2.{number}.1", f"fd00:{number}::1/64"], draw.randint(0, 2))]
     lines += [block(draw, "track_script", some(draw, tracked, 3)), block(draw, "virtual_ipaddress", addresses)]
     parts = [*scripts]
@@ -42,13 +43,16 @@ def generate(draw, number):
 
 
 def dump(path):
-    command = ["timeout", "120", "keepalived", "--dont-fork", "--log-console", "--no-syslog", "--dump-conf", "--vrrp", "-f", path]
+    # With its own PID namespace and /run, neither a child nor a PID file of keepalived outlasts the dump.
+    command = ["unshare", "--pid", "--kill-child", "--mount-proc", "sh", "-c", 'mount -t tmpfs tmpfs /run && exec "$@"', "sh",
+               "timeout", "120", "keepalived", "--dont-fork", "--log-console", "--no-syslog", "--dump-conf", "--vrrp", "-f", path]
     text = ""
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         for line in process.stdout:
             text += line.partition(": ")[2]
             if "< Interfaces >" in line:
-                process.terminate()
+                process.kill()
+    assert "< Interfaces >" in text, "keepalived gave no dump:\n" + text
     return re.split(r"(?=VRRP Instance = |VRRP Script = |------<)", text)
 
 

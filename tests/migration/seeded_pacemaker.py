@@ -44,7 +44,8 @@ class Configuration:
 
     def create(self, name, agent, parent, ending, *parameters):
         provider, kind = agent.split(":")
-        self.pairs(self.add(parent, "primitive", id=name, class_="ocf", provider=provider, type=kind), "instance_attributes", *parameters)
+        primitive = self.add(parent, "primitive", id=name, class_="ocf", provider=provider, type=kind)
+        self.pairs(primitive, "instance_attributes", *parameters)
         self.commands.append(f"resource create {name} ocf:{agent} {shlex.join(parameters)} {ending}")
 
     def resources(self, draw):
@@ -82,7 +83,8 @@ class Configuration:
     def follow_ping(self, draw, name):
         clone = self.add("resources", "clone", id="ping-clone")
         self.create("ping", "pacemaker:ping", clone, "clone", "host_list=" + " ".join(TARGETS), "multiplier=100")
-        score, operation, value = draw.choice(["-INFINITY lte 0", "-INFINITY lt 1", "-INFINITY lt 200", "80 gt 0", "INFINITY gte 200"]).split()
+        rules = ["-INFINITY lte 0", "-INFINITY lt 1", "-INFINITY lt 200", "80 gt 0", "INFINITY gte 200"]
+        score, operation, value = draw.choice(rules).split()
         rule = self.add(self.add("constraints", "rsc_location", rsc=name), "rule", score=score)
         self.add(rule, "expression", attribute="pingd", operation=operation, value=value, type="integer")
         self.commands.append(f"constraint location {name} rule score={score} pingd {operation} integer {value}")
@@ -138,7 +140,7 @@ def compare(draw, translate, directory):
     (directory / "script").write_text(script)
     (directory / "cib.xml").write_bytes(ElementTree.tostring(configuration.cib))
     (cluster, equivalent), (from_script, also) = translate(directory / "cib.xml"), translate(directory / "script")
-    assert (ElementTree.tostring(cluster), equivalent) == (ElementTree.tostring(from_script), also), f"the CIB differs from\n{script}"
+    assert (ElementTree.tostring(cluster), equivalent) == (ElementTree.tostring(from_script), also), f"the CIB is not\n{script}"
     if not equivalent:
         return 0
     # Without stickiness, Pacemaker moves running resources to balance the nodes. The manual lists that as a general difference.
@@ -152,7 +154,7 @@ def compare(draw, translate, directory):
                 cib, places = simulate(cib, answers, directory)  # Pacemaker may need a second transition.
             name = disagreement(cluster, answers, before, places)
             groups = [group.attrib for group in cluster.iter("group")]
-            assert name is None, f"\n{script}{name} is misplaced with {answers}: {before} became {places}, but the groups are {groups}"
+            assert name is None, f"\n{script}{name} is misplaced with {answers}: {before} became {places}, not as in {groups}"
             before = places if sticky else {}
             compared += 1
     return compared

@@ -115,6 +115,7 @@ TEST(ImportForms, PastedTextGivesTheCleanResult) {
     std::string const clean = "primitive a ocf:site:app args='x y'\ngroup g a";
     for (std::string const prompt : {"# ", "$ ", "[root@alpha ~]# ", "alpha:~ # ", "me@alpha:/etc$ sudo "})
         expect_same(prompt + "pcs resource\u00a0create a ocf:site:app \\ \r\n\r\n args=“x y” –group g\r\n", clean);
+    expect_same("\033[33m" + clean + "\033(B\033[m", clean);
     expect_same("root@alpha:~# crm configure show\nprimitive a ocf:site:app \\\n\n\u00a0args=‘x y’\ngroup g a", clean);
     EXPECT_THAT(error_of(attempt("primitive a Dummy x=\"y”")), HasSubstr("U+201D"));
 }
