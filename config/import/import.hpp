@@ -83,6 +83,7 @@ struct IncludedFiles {
     std::function<std::vector<std::string>(std::string const& pattern)> match;
     std::function<Result<std::string>(std::string const& path)> read;
     std::function<std::optional<FilePermissions>(std::string const& path)> permissions = {};  // It is optional.
+    IncludedFiles const* of_second_node = nullptr;  // What the second file includes, if that is on another machine.
 };
 
 // `files` has one file, or one file for each node.

@@ -82,8 +82,9 @@ std::vector<std::string> config_ids(std::vector<std::string> const& in_file, Dra
 // There is only one result if the input does not describe the second node.
 std::vector<NodeInput> node_inputs(std::vector<InputFile> const& files, IncludedFiles const& included, Draft& draft) {
     std::vector<std::string> const ids = config_ids(expand_keepalived(files[0], "", included).condition_ids, draft);
+    IncludedFiles const& of_second = included.of_second_node != nullptr ? *included.of_second_node : included;
     std::vector<NodeInput> inputs{{expand_keepalived(files.front(), ids[0], included), ids[0]},
-                                  {expand_keepalived(files.back(), ids[1], included), ids[1]}};
+                                  {expand_keepalived(files.back(), ids[1], of_second), ids[1]}};
     for (NodeInput const& input : inputs) {
         for (Finding const& finding : input.file.findings) draft.report(finding.place, finding.level, finding.message);
         for (Place const& place : input.file.skipped) {

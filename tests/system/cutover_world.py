@@ -50,7 +50,7 @@ nodelist {
               for number, (name, address) in enumerate(ADDRESSES.items(), 1)) + "}\n"
 RESOURCES = f"""property stonith-enabled=false
 rsc_defaults resource-stickiness=100
-primitive data Filesystem params device={ANOTHER} directory=/srv/site fstype=ext4 op monitor interval=60 timeout=60
+primitive data Filesystem params device=/root/disk directory=/srv/site fstype=ext4 op monitor interval=60 timeout=60
 primitive address IPaddr2 params ip={SERVICE} cidr_netmask=24 op monitor interval=60
 primitive server systemd:site op monitor interval=60 timeout=100
 primitive queue lsb:queue op monitor interval=60
@@ -130,6 +130,8 @@ class CutoverWorld(SetupWorld):
             node.write("/etc/systemd/system/site.service", UNIT)
             node.write("/etc/init.d/queue", INIT_SCRIPT, 0o755)
             os.makedirs(node.root + "/srv/site")
+            # The container's devices are bind mounts, which the agent Filesystem would unmount.
+            node.run(["cp", "--archive", ANOTHER, "/root/disk"])
             node.systemctl("enable", "--now", "corosync", "pacemaker")
         wait_for("Pacemaker", lambda: "Online: [ alpha beta ]" in alpha.run(["crm_mon", "-1"]).stdout, limit=180, every=2)
         alpha.run(["crm", "--force", "configure", "load", "update", "-"], input=RESOURCES, timeout=180)

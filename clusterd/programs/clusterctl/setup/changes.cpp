@@ -45,6 +45,8 @@ void restore_unit_links(std::vector<std::string> const& enabled_units, UnitLinks
     run_systemctl({"daemon-reload"});
 }
 
+}  // namespace
+
 // A stopped clusterd leaves its address firewall and its drop-ins in place on purpose.
 void remove_daemon_leftovers() {
     ProgramResult const tables = run_program({"nft", "list", "tables"}, std::chrono::seconds(30));
@@ -76,8 +78,6 @@ void erase_quorum_disk(std::string const& path, DiskHeader const& made) {
     for (std::uint64_t offset = 0; offset < end; offset += step)
         value_or_stop(disk->write(offset, BlockBuffer(static_cast<std::size_t>(std::min(step, end - offset)))));
 }
-
-}  // namespace
 
 void Changes::write_file(std::string const& name, std::string const& content, bool secret) {
     if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos)

@@ -10,6 +10,10 @@
 
 namespace clusterd::tool::setup {
 
+// These steps of an undo also serve the way back from a cut-over.
+void remove_daemon_leftovers();
+void erase_quorum_disk(std::string const& path, DiskHeader const& made);
+
 class Changes {
 public:
     // Creates a file in /etc/clusterd. An existing file is accepted only if it already has this content.

@@ -7,6 +7,7 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/programs/clusterctl/cutover/node_actions.hpp"
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
@@ -213,6 +214,8 @@ private:
             case Action::stop_drill:
                 drill_.reset();
                 return {};
+            case Action::cut_over:
+                return perform_cutover_action(request);
             case Action::stop_daemon:
                 changes_.stop_daemon();
                 return {};

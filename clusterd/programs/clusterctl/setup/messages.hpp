@@ -61,6 +61,7 @@ enum class Action : std::uint8_t {
     stop_drill,     //
     // These actions end a setup, and cannot be undone.
     run_command,  // list: arguments of clusterctl -> text: the output; numbers: the exit code
+    cut_over,     // See cutover/node_actions.hpp.
     stop_daemon,  //
     undo,         // flag: clusterd has stopped on both nodes -> list: what could not be undone
     keep,         // A lost connection no longer undoes the changes.

@@ -1,6 +1,7 @@
 // The state of one run of `clusterctl setup`, and its phases.
 #pragma once
 
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/setup/machine.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 
@@ -43,6 +44,8 @@ void require_unused_peer(Session& session);
 void inspect_nodes(Session& session, std::vector<std::string> const& units);
 // Tests the machines, the network and the third vote, and completes the plan.
 void survey(Session& session);
+// The same without a service.
+void survey_pair(Session& session);
 
 // survey_vote.cpp. Sets the plan's vote, and tests the vote from both nodes.
 void survey_vote(Session& session);
@@ -55,6 +58,11 @@ void find_surviving_peer(Session& session);
 
 // installation.cpp. Makes the changes, and tests the pair.
 void install(Session& session);
+// A cut-over uses these parts of install().
+void install_vote(Session& session);
+bool vote_works(Status const& status, ThirdVote vote);
+void throw_if_resource_failed(Session& session, Status const& status);
+void note_final_warnings(Session& session, Status const& status);
 // Undoes the changes on all machines, and returns sentences about the state in which the machines are left.
 std::string roll_back(Session& session);
 

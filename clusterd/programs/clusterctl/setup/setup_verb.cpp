@@ -92,6 +92,12 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--service", answers->services,
                     "A systemd service that moves with the address. Repeat the option for more services")
         .type_name("UNIT");
+    auto const from = verb.add_option("--from", answers->from, "Take the running services over from this cluster manager");
+    from.type_name("keepalived|pacemaker");
+    verb.add_flag("--accept-differences", answers->accept_differences,
+                  "With --yes: continue although clusterd would behave differently")
+        .needs(from);
+    verb.add_flag("--undo", answers->undo, "Give the services back to the manager that --from replaced, and remove the cluster");
     add_vote_options(verb, *answers);
     verb.add_option("--port", answers->port, "The TCP port for the first service's health check, or 'none' (default: detected)")
         .type_name("PORT");
