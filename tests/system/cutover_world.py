@@ -64,7 +64,7 @@ NGINX = "daemon off; pid /run/site.pid; events {} http { access_log /srv/site/lo
 # With the file /root/break, the unit fails under clusterd and works under Pacemaker.
 UNIT = """[Service]
 Type=exec
-ExecStartPre=/bin/sh -c '! test -e /root/break -a -d /run/clusterd/units'
+ExecStartPre=/bin/sh -c '! test -e /root/break -a -e /run/clusterd/units/server/started'
 ExecStart=/usr/sbin/nginx -c /etc/site.conf
 """
 INIT_SCRIPT = """#!/bin/sh

@@ -3,6 +3,7 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cutover/cutover.hpp"
 #include "clusterd/programs/clusterctl/cutover/node_actions.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/replacement.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -119,7 +120,7 @@ bool cut_over_to_clusterd(Cutover& cutover) {
     choose_old_manager(cutover);
     std::string const old = cutover.old->name();
     bool needed = false;
-    run_phase(session, [&] { needed = prepare_cutover(cutover); }, [] { return "Nothing was changed."; });
+    run_phase(session, [&] { needed = prepare_cutover(cutover); }, [&] { return close_opened_ports(session); });
     if (!needed) session.dialog.say("clusterd has already taken over from " + old + ". Nothing was changed.");
     if (session.answers.dry_run) session.dialog.print(cutover.record.configuration);
     if (!needed || session.answers.dry_run) return false;

@@ -82,7 +82,8 @@ std::string failure_in(Cutover const& cutover, std::function<void()> const& acti
 Spec checked_spec(std::string const& xml);
 // Why the daemons do not form a pair, or an empty text.
 std::string obstacle_to_pair(Cutover const& cutover);
-void apply_stage(Cutover const& cutover, std::string const& xml);
+// With `over`, the change is refused unless that configuration is still active.
+void apply_stage(Cutover const& cutover, std::string const& xml, std::string const& over = {});
 // Moves the group, or takes it offline if `node` is empty.
 void send_group(Cutover const& cutover, std::string const& group, std::string const& node);
 void store_cutover_record(Cutover const& cutover);

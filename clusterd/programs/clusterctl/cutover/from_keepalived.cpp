@@ -126,7 +126,8 @@ private:
             if (!failure.empty()) return Error{failure};
             return content;
         };
-        return {[&node](std::string const& pattern) { return files_on(node, pattern); }, read};
+        return {[&node](std::string const& pattern) { return files_on(node, pattern); }, read,
+                [&node](std::string const& path) { return permissions_on(node, path); }};
     }
 
     std::vector<OldResource> held_addresses() const {

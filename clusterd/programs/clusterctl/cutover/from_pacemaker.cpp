@@ -36,12 +36,23 @@ std::vector<std::string> agent_command(std::string const& action, std::string co
             fmt::format("--timeout={}ms", to_ms(timeout))};
 }
 
+// This is much faster than the agent, which is needed only if the filesystem is busy or has further mounts.
+bool unmount_directly(Machine& node, ResourceSpec const& resource) {
+    if (resource.type != "filesystem" || !resource.traits.on_shared_disk) return false;
+    std::string const& directory = resource.attributes.at("mount");
+    auto const mounts =
+        try_on(node, {"findmnt", "--noheadings", "--output=TARGET", "--source=" + resource.attributes.at("device")});
+    return mounts == directory + "\n" && try_on(node, {"umount", "--", directory});
+}
+
 void start_without_pacemaker(Machine& node, OldResource const& old, ResourceSpec const& resource) {
     std::string const unit = systemd_unit_of(node, old, resource);
     if (unit.empty()) {
         // The scope takes the server out of the administrator's login session.
         std::vector<std::string> command = agent_command("start", old.name, resource.online_timeout);
-        command.insert(command.begin(), {"systemd-run", "--quiet", "--scope", "--collect", "--property=Before=pacemaker.service"});
+        if (resource.type != "filesystem" && resource.type != "ip-address")
+            command.insert(command.begin(),
+                           {"systemd-run", "--quiet", "--scope", "--collect", "--property=Before=pacemaker.service"});
         run_on(node, command);
         return;
     }
@@ -117,10 +128,10 @@ public:
         std::erase_if(resources, [](ResourceSpec const& resource) { return resource.type == "ip-address"; });
         for_each_instance(resources, [](Machine& node, OldResource const& old, ResourceSpec const& resource) {
             std::string const unit = systemd_unit_of(node, old, resource);
-            if (unit.empty())
-                run_on(node, agent_command("stop", old.name, resource.offline_timeout));
-            else
+            if (!unit.empty())
                 run_on(node, {"systemctl", "stop", "--", unit});
+            else if (!unmount_directly(node, resource))
+                run_on(node, agent_command("stop", old.name, resource.offline_timeout));
         });
     }
 

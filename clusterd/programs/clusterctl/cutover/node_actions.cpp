@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/programs/clusterctl/importing/local_files.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
@@ -12,25 +13,12 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <glob.h>
 #include <unistd.h>
 #include <algorithm>
 #include <filesystem>
 
 namespace clusterd::tool::setup {
 namespace {
-
-std::vector<std::string> expand_file_pattern(std::string const& pattern) {
-    // Each pair of braces multiplies the number of patterns.
-    if (std::ranges::count(pattern, '{') > 4) return {};
-    glob_t found{};
-    std::vector<std::string> paths;
-    if (::glob(pattern.c_str(), GLOB_BRACE | GLOB_MARK, nullptr, &found) == 0)
-        paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    ::globfree(&found);
-    std::erase_if(paths, [](std::string const& path) { return path.ends_with('/'); });
-    return paths;
-}
 
 void write_durably(std::filesystem::path const& path, std::string const& content, bool secret) {
     if (std::filesystem::create_directory(path.parent_path())) value_or_stop(os::sync_directory_of(path.parent_path()));
@@ -84,6 +72,12 @@ std::vector<std::string> files_on(Machine& machine, std::string const& pattern) 
     return machine.call({.action = Action::cut_over, .target = pattern, .source = "match"}).list;
 }
 
+std::optional<importing::FilePermissions> permissions_on(Machine& machine, std::string const& path) {
+    auto const flags = machine.call({.action = Action::cut_over, .target = path, .source = "permissions"}).numbers;
+    if (flags.size() != 2) return std::nullopt;
+    return importing::FilePermissions{flags[0] != 0, flags[1] != 0};
+}
+
 std::string read_on(Machine& machine, std::string const& path) {
     return value_or_stop(decode_content(machine.call({.action = Action::read_file, .target = path}).text));
 }
@@ -94,6 +88,17 @@ void write_on(Machine& machine, std::string const& path, std::string const& cont
 
 void remove_on(Machine& machine, std::vector<std::string> const& paths) {
     machine.call({.action = Action::cut_over, .source = "remove", .list = paths});
+}
+
+std::vector<std::string> firewall_removals_of(Machine& machine) {
+    return machine.call({.action = Action::cut_over, .source = "rules"}).list;
+}
+
+void remove_firewall_rules(Machine& machine, std::vector<std::string> const& removals) {
+    for (std::string const& removal : removals) {
+        auto const words = split_lines(removal);
+        try_on(machine, std::vector<std::string>(words.begin(), words.end()));
+    }
 }
 
 void erase_daemon_on(Machine& machine) {
@@ -116,14 +121,21 @@ void erase_vote(Spec const& spec, std::string const& uuid) {
     quorum_undo(*spec.quorum_disk, made);
 }
 
-Response perform_cutover_action(Request const& request) {
+Response perform_cutover_action(Request const& request, Changes const& changes) {
     if (request.source == "run" && !request.list.empty()) {
         ProgramResult const result = run_program(request.list, std::chrono::minutes(9));
         if (result.failure.empty()) return {.text = encode_content(result.out)};
-        std::string const output(trim(result.err + result.out).substr(0, 1000));
+        std::string output(trim(result.err + result.out).substr(0, 1000));
+        std::ranges::replace(output, '\n', ' ');
         return {.list = {encode_content(output.empty() ? result.failure : output)}};
     }
-    if (request.source == "match") return {.list = expand_file_pattern(request.target)};
+    if (request.source == "rules") return {.list = changes.firewall_removals()};
+    if (request.source == "match") return {.list = local_files().match(request.target)};
+    if (request.source == "permissions") {
+        auto const found = local_files().permissions(request.target);
+        if (!found) return {};
+        return {.numbers = {found->executable ? 1 : 0, found->only_root_writes ? 1 : 0}};
+    }
     if (request.source == "write")
         write_durably(request.target, request.content, request.flag);
     else if (request.source == "remove")

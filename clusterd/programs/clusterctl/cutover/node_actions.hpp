@@ -4,6 +4,7 @@
 
 #include "clusterd/core/model/spec.hpp"
 #include "clusterd/programs/clusterctl/setup/machine.hpp"
+#include "config/import/import.hpp"
 
 namespace clusterd::tool::setup {
 
@@ -16,10 +17,15 @@ std::string unit_property_on(Machine& machine, std::string const& unit, std::str
 bool holds_address(Machine& machine, std::string const& address);
 
 std::vector<std::string> files_on(Machine& machine, std::string const& pattern);
+std::optional<importing::FilePermissions> permissions_on(Machine& machine, std::string const& path);
 std::string read_on(Machine& machine, std::string const& path);
 // These changes survive a power cut. A directory for drop-ins or secrets comes and goes with its files.
 void write_on(Machine& machine, std::string const& path, std::string const& content, bool secret);
 void remove_on(Machine& machine, std::vector<std::string> const& paths);
+
+// The commands that remove the firewall rules that this session has added, and their use. A rule may already be gone.
+std::vector<std::string> firewall_removals_of(Machine& machine);
+void remove_firewall_rules(Machine& machine, std::vector<std::string> const& removals);
 
 // Removes the state, drop-ins and address firewall of a stopped clusterd.
 void erase_daemon_on(Machine& machine);
@@ -28,6 +34,7 @@ std::string vote_uuid_of(Spec const& spec);
 void erase_vote(Spec const& spec, std::string const& uuid);
 
 // The helper's side of Action::cut_over.
-Response perform_cutover_action(Request const& request);
+class Changes;
+Response perform_cutover_action(Request const& request, Changes const& changes);
 
 }  // namespace clusterd::tool::setup

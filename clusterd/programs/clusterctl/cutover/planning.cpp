@@ -29,9 +29,12 @@ RecordedNode inspect_old_manager(OldManager const& old, Machine& machine) {
 }
 
 void print_findings_of_import(Cutover const& cutover, importing::Level level) {
+    std::set<std::pair<int, std::string>> printed;
     for (importing::Finding const& finding : cutover.imported.findings) {
         // The plan describes the third vote.
         if (finding.level != level || finding.message.starts_with("Third vote:")) continue;
+        // The files of both nodes often have the same line.
+        if (!printed.emplace(finding.place.line, finding.message).second) continue;
         std::string const line = finding.place.line > 0 ? fmt::format(", line {}", finding.place.line) : "";
         cutover.session.dialog.say(fmt::format("{} ({}{})", finding.message, finding.place.file, line),
                                    fmt::format("{}: ", level_name(level)),

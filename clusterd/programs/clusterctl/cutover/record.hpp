@@ -25,6 +25,7 @@ struct RecordedNode {
     std::vector<std::string> units = {};          // The old manager's units, in the order of their start.
     std::vector<std::string> enabled_units = {};  // Those that started at boot.
     std::vector<std::string> files = {};          // What the cut-over creates.
+    std::vector<std::string> firewall_removals = {};
 };
 
 struct CutoverRecord {
@@ -34,6 +35,7 @@ struct CutoverRecord {
     std::string vote_uuid = {};
     std::string witness_host = {};
     bool started_witness = false;
+    std::vector<std::string> witness_firewall_removals = {};
     std::vector<OldResource> resources = {};
     bool stops_itself = false;  // The old manager stops and starts the resources. That always works, but takes seconds.
     std::string cib = {};

@@ -14,7 +14,13 @@ namespace {
 // Unlike give_or_stop(), this leaves ignored signals ignored.
 void carry_out(Options const& options, Command command) {
     Daemon daemon(options.socket);
-    await_outcome(daemon, options, submit(daemon, options, std::move(command)));
+    try {
+        await_outcome(daemon, options, submit(daemon, options, std::move(command)));
+    } catch (Stop& stop) {
+        // The message about the step already has this word.
+        if (stop.message.starts_with("failed: ")) stop.message.erase(0, stop.message.find(' ') + 1);
+        throw;
+    }
 }
 
 }  // namespace
@@ -28,7 +34,7 @@ void wait_out(Duration limit, std::function<std::string()> const& obstacle) {
     Instant const start = boot_now();
     for (std::string text = obstacle(); !text.empty(); text = obstacle()) {
         Duration const waited = boot_now() - start;
-        if (waited > limit) throw Stop{exit_timed_out, text};
+        if (waited > limit) throw Stop{exit_failed, text};
         std::this_thread::sleep_for(std::min<Duration>(waited / 4, std::chrono::seconds(1)));
     }
 }
@@ -64,8 +70,8 @@ std::string obstacle_to_pair(Cutover const& cutover) {
     });
 }
 
-void apply_stage(Cutover const& cutover, std::string const& xml) {
-    Hash const active = hash_config(Daemon(cutover.options.socket).get("/v1/config"));
+void apply_stage(Cutover const& cutover, std::string const& xml, std::string const& over) {
+    Hash const active = hash_config(over.empty() ? Daemon(cutover.options.socket).get("/v1/config") : over);
     if (active == hash_config(xml)) return;
     Command command;
     command.verb = Verb::apply;

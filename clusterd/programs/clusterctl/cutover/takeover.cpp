@@ -15,6 +15,9 @@
 namespace clusterd::tool::setup {
 namespace {
 
+// A server that cannot work often exits just after its start.
+constexpr std::chrono::seconds early_failure_time{2};
+
 // For each group, the requests that connect to its open TCP ports.
 using OpenPorts = std::map<std::string, std::vector<Request>>;
 
@@ -32,9 +35,11 @@ void begin_cutover_record(Cutover& cutover) {
         cutover.record.witness_host = session.answers.witness;
         cutover.record.started_witness = !try_on(*session.witness, {"test", "-e", "/var/lib/clusterd-witness"});
     }
-    for (RecordedNode& node : cutover.record.nodes)
+    for (RecordedNode& node : cutover.record.nodes) {
+        node.firewall_removals = firewall_removals_of(cutover.node(node.name));
         for (std::string const& path : paths)
             if (files_on(cutover.node(node.name), path).empty()) node.files.push_back(path);
+    }
     for (auto const& node : session.nodes)
         node->call({.action = Action::install_file,
                     .target = cutover_record_path,
@@ -102,6 +107,15 @@ NodeIndex wait_for_owner(Cutover const& cutover, std::string const& group) {
     return status.owner.value();
 }
 
+// After a failover, the status shows no failure.
+void require_owner(Cutover const& cutover, std::string const& group, GroupOwners const& expected) {
+    std::string const& owner = cutover.session.plan.nodes[at(wait_for_owner(cutover, group))];
+    bool const kept_apart = std::ranges::any_of(cutover.spec.groups, [](GroupSpec const& each) { return !each.apart.empty(); });
+    if (kept_apart || !expected.contains(group) || expected.at(group) == owner) return;
+    throw Stop{exit_failed, fmt::format("the group {} did not start on {}. 'journalctl -u clusterd' there shows why", group,
+                                        expected.at(group))};
+}
+
 void require_open_ports(Cutover const& cutover, std::string const& group, std::vector<Request> const& ports, Duration limit) {
     for (Request const& request : ports)
         wait_out(limit, [&]() -> std::string {
@@ -112,6 +126,27 @@ void require_open_ports(Cutover const& cutover, std::string const& group, std::v
         });
 }
 
+std::string failing_check_on(Cutover const& cutover, std::string const& group, NodeIndex node) {
+    GroupStatus const status = present_state_of(cutover, group);
+    for (GroupCheckStatus const& check : status.checks)
+        if (check.weight > 0 && check.nodes[at(node)].value_or(GroupCheckReport()).state != CheckState::passing)
+            return fmt::format("the check {} does not pass on {}. If that is normal for the standby, add --no-test", check.label,
+                               cutover.session.plan.nodes[at(node)]);
+    return {};
+}
+
+void move_for_test(Cutover const& cutover, std::string const& group, NodeIndex target) {
+    std::string const& node = cutover.session.plan.nodes[at(target)];
+    // A move is refused until the target's replicas are current.
+    wait_out(std::chrono::seconds(30), [&]() -> std::string {
+        std::string const failure = failure_in(cutover, [&] { send_group(cutover, group, node); });
+        std::this_thread::sleep_for(early_failure_time);
+        if (wait_for_owner(cutover, group) == target) return {};
+        if (failure.starts_with("refused")) return failure + ". --no-test omits this step";
+        throw Stop{exit_failed, failure.empty() ? "the group did not stay on " + node : failure};
+    });
+}
+
 void test_move_of(Cutover& cutover, GroupSpec const& group, std::vector<Request> const& ports) {
     Session& session = cutover.session;
     auto const runs_anywhere = [](auto const& each) { return each.possible[0] && each.possible[1]; };
@@ -120,21 +155,14 @@ void test_move_of(Cutover& cutover, GroupSpec const& group, std::vector<Request>
         return session.dialog.say("The group " + group.name + " cannot move by itself, so no move is tested.");
     NodeIndex const home = wait_for_owner(cutover, group.name);
     announce_step(cutover, "test a move of " + group.name, "Testing a move of " + group.name);
-    for (NodeIndex const target : {other(home), home}) {
-        // A move is refused until the target's first checks have ended, and its replicas are current.
-        wait_out(std::chrono::seconds(30), [&] {
-            std::string failure = failure_in(cutover, [&] { send_group(cutover, group.name, session.plan.nodes[at(target)]); });
-            if (wait_for_owner(cutover, group.name) == target) return std::string();
-            if (!failure.starts_with("refused"))
-                throw Stop{exit_failed, failure.empty() ? "the group did not stay on " + session.plan.nodes[at(target)] : failure};
-            return failure + ". --no-test omits this step";
-        });
-        if (target == home) return require_open_ports(cutover, group.name, ports, std::chrono::seconds(30));
-        // The port may belong to a program that has nothing to do with the group.
-        std::string const closed =
-            failure_in(cutover, [&] { require_open_ports(cutover, group.name, ports, std::chrono::seconds(5)); });
-        if (!closed.empty()) session.final_warnings.push_back("In the test, " + closed + ".");
-    }
+    wait_out(std::chrono::seconds(15), [&] { return failing_check_on(cutover, group.name, other(home)); });
+    move_for_test(cutover, group.name, other(home));
+    // The port may belong to a program that has nothing to do with the group.
+    std::string const closed =
+        failure_in(cutover, [&] { require_open_ports(cutover, group.name, ports, std::chrono::seconds(3)); });
+    if (!closed.empty()) session.final_warnings.push_back("In the test, " + closed + ".");
+    move_for_test(cutover, group.name, home);
+    require_open_ports(cutover, group.name, ports, std::chrono::seconds(30));
 }
 
 void block_old_manager(Cutover const& cutover) {
@@ -161,8 +189,11 @@ void take_groups_over(Cutover& cutover) {
         taken.insert(batch.begin(), batch.end());
         cutover.old->release(batch);
         apply_stage(cutover, with_only_groups(in_place, taken));
-        for (std::string const& group : batch) wait_for_owner(cutover, group);
+        for (std::string const& group : batch) require_owner(cutover, group, owners);
     }
+    cutover.session.step = "test the services";
+    std::this_thread::sleep_for(early_failure_time);
+    for (std::string const& group : taken) require_owner(cutover, group, owners);
 }
 
 }  // namespace
@@ -172,6 +203,7 @@ void start_idle_pair(Cutover& cutover) {
     session.step = "record the way back";
     begin_cutover_record(cutover);
     install_vote(session);
+    if (session.witness) cutover.record.witness_firewall_removals = firewall_removals_of(*session.witness);
     compose_configuration(cutover);
     cutover.record.vote_uuid = vote_uuid_of(cutover.spec);
     store_cutover_record(cutover);
@@ -209,7 +241,6 @@ void take_over(Cutover& cutover) {
     cutover.old->stop_daemons();
     take_groups_over(cutover);
 
-    session.step = "test the services";
     for (auto const& [group, open] : ports) require_open_ports(cutover, group, open, std::chrono::seconds(30));
     for (GroupSpec const& group : cutover.spec.groups)
         if (!session.answers.skip_test && ports.contains(group.name)) test_move_of(cutover, group, ports.at(group.name));

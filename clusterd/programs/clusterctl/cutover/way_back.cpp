@@ -40,12 +40,25 @@ void confirm_on_both_nodes(Cutover const& cutover, GroupNames const& groups, boo
     });
 }
 
+// An interrupted command may still be adding a group. A change of the text makes the daemon refuse that command.
+RunningCluster seal_configuration(Cutover const& cutover) {
+    std::optional<RunningCluster> running;
+    auto const seal = [&] {
+        running = read_running_cluster(*cutover.session.nodes[0]);
+        std::string const active = running->xml;
+        // A hook could stop the service. keepalived runs the same scripts when it starts.
+        if (cutover.record.manager == "keepalived") running->xml = without_hooks(active);
+        running->xml += "<!-- The cut-over is being undone. -->\n";
+        apply_stage(cutover, running->xml, active);
+    };
+    wait_out(std::chrono::seconds(30), [&] { return failure_in(cutover, seal); });
+    return std::move(running).value();
+}
+
 void give_groups_up(Cutover& cutover) {
-    RunningCluster const running = read_running_cluster(*cutover.session.nodes[0]);
     bool const may_bridge = old_manager_is_blocked(cutover);
-    // A hook could stop the service. keepalived runs the same scripts when it starts.
-    std::string const xml = cutover.record.manager == "keepalived" ? without_hooks(running.xml) : running.xml;
-    if (xml != running.xml) apply_stage(cutover, xml);
+    RunningCluster const running = seal_configuration(cutover);
+    cutover.old->prepare_return();
     // After an edit, any group could have a resource that another group had at the cut-over.
     bool const one_by_one = running.spec.groups == cutover.spec.groups;
     GroupNames remaining = names_of_groups(running.spec);
@@ -55,7 +68,7 @@ void give_groups_up(Cutover& cutover) {
             remaining.erase(group);
         }
         confirm_on_both_nodes(cutover, batch, false);
-        apply_stage(cutover, with_only_groups(xml, remaining));
+        apply_stage(cutover, with_only_groups(running.xml, remaining));
         confirm_on_both_nodes(cutover, batch, true);
         if (may_bridge && one_by_one) cutover.old->bridge(batch);
     }
@@ -91,6 +104,7 @@ void leave_third_vote(Cutover const& cutover) {
     // The witness refuses this while it serves other pairs.
     if (cutover.record.started_witness && try_on(*session.witness, {"clusterctl", "witness", "erase", "--yes"}))
         run_on(*session.witness, {"rm", "-rf", "/var/lib/clusterd-witness"});
+    remove_firewall_rules(*session.witness, cutover.record.witness_firewall_removals);
     session.witness->call({.action = Action::keep});
 }
 
@@ -101,10 +115,8 @@ void hand_back(Cutover& cutover) {
     announce_step(cutover, "stop clusterd", "Stopping the groups and clusterd on both nodes");
     // A full disk must not prevent the way back.
     if (std::exchange(cutover.record.finished, false)) failure_in(cutover, [&] { store_cutover_record(cutover); });
-    bool const paired = daemons_form_pair(cutover);
-    cutover.old->prepare_return();
-    // Otherwise, each daemon stops its resources when it exits, and only the old manager starts them.
-    if (paired) give_groups_up(cutover);
+    // Without a pair, each daemon stops its resources when it exits, and only the old manager starts them.
+    if (daemons_form_pair(cutover)) give_groups_up(cutover);
     remove_daemons(cutover);
 
     announce_step(cutover, "start " + cutover.old->name(), "Starting " + cutover.old->name() + " on both nodes");
@@ -116,6 +128,7 @@ void hand_back(Cutover& cutover) {
         session.dialog.say("The third vote may still hold this cluster's data, so the next setup may need --overwrite: " + failure,
                            "Warning: ", Tone::warn);
     for (std::size_t const node : {1U, 0U}) {
+        remove_firewall_rules(*session.nodes[node], cutover.record.nodes[node].firewall_removals);
         remove_on(*session.nodes[node], cutover.record.nodes[node].files);
         remove_on(*session.nodes[node], {cutover_record_path});
         session.nodes[node]->call({.action = Action::keep});

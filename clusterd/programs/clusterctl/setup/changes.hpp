@@ -32,6 +32,8 @@ public:
 
     // Admits packets from one address in each active firewall. An undo leaves the rules that already existed.
     void open_port(std::string const& from, int port, std::vector<std::string> const& protocols);
+    // The commands that remove the new rules, with one argument in each line.
+    std::vector<std::string> const& firewall_removals() const { return firewall_removals_; }
 
     // Stops and disables the units. `ran_on_both` says that it is harmless to restart them while the peer may still run them.
     void release_units(std::vector<std::string> const& units, bool ran_on_both);
@@ -53,6 +55,7 @@ private:
     void wait_for_peer_to_stop();
 
     std::vector<std::function<void()>> undo_steps_;
+    std::vector<std::string> firewall_removals_;
     bool daemon_started_ = false;
     bool peer_may_run_ = false;
 };

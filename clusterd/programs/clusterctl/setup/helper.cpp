@@ -215,7 +215,7 @@ private:
                 drill_.reset();
                 return {};
             case Action::cut_over:
-                return perform_cutover_action(request);
+                return perform_cutover_action(request, changes_);
             case Action::stop_daemon:
                 changes_.stop_daemon();
                 return {};

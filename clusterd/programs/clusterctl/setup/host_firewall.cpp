@@ -18,7 +18,7 @@
 namespace clusterd::tool::setup {
 namespace {
 
-using FirewallUndo = std::vector<std::function<void()>>;
+using FirewallUndo = std::function<void(std::vector<std::string> const& removal)>;
 
 // Both firewalls translate their output.
 ProgramResult try_firewall_command(std::vector<std::string> command) {
@@ -34,12 +34,12 @@ std::string run_firewall_command(std::vector<std::string> const& command) {
 }
 
 // `prepend` puts the rule before general rules that deny. Unlike a plain `allow`, it never replaces a rule for the same packets.
-void allow_in_ufw(std::string const& source, int port, std::string const& protocol, FirewallUndo& undo) {
+void allow_in_ufw(std::string const& source, int port, std::string const& protocol, FirewallUndo const& undo) {
     auto const rule = [source, port, protocol](char const* verb) {
-        return run_firewall_command({"ufw", verb, "allow", "proto", protocol, "from", source, "to", "any", "port",
-                                     std::to_string(port), "comment", "clusterd"});
+        return std::vector<std::string>({"ufw", verb, "allow", "proto", protocol, "from", source, "to", "any", "port",
+                                         std::to_string(port), "comment", "clusterd"});
     };
-    if (rule("prepend").find("Skipping") == std::string::npos) undo.emplace_back([rule] { rule("delete"); });
+    if (run_firewall_command(rule("prepend")).find("Skipping") == std::string::npos) undo(rule("delete"));
 }
 
 std::string firewalld_zone_for(std::string const& source) {
@@ -51,7 +51,7 @@ std::string firewalld_zone_for(std::string const& source) {
 }
 
 // The running and the permanent rules are changed separately, because a reload would discard the site's temporary rules.
-void allow_in_firewalld(std::string const& zone, std::string const& rule, FirewallUndo& undo) {
+void allow_in_firewalld(std::string const& zone, std::string const& rule, FirewallUndo const& undo) {
     for (bool const permanent : {false, true}) {
         auto const command = [&](char const* verb) {
             std::vector<std::string> words{"firewall-cmd", "--zone=" + zone, fmt::format("--{}-rich-rule={}", verb, rule)};
@@ -60,7 +60,7 @@ void allow_in_firewalld(std::string const& zone, std::string const& rule, Firewa
         };
         if (try_firewall_command(command("query")).code == 0) continue;
         run_firewall_command(command("add"));
-        undo.emplace_back([removal = command("remove")] { run_firewall_command(removal); });
+        undo(command("remove"));
     }
 }
 
@@ -102,9 +102,13 @@ std::string firewalld_zone_of(std::string_view active_zones, std::string const& 
 void Changes::open_port(std::string const& from, int port, std::vector<std::string> const& protocols) {
     std::string const source = format_address(value_or_stop(parse_address(from)));
     char const* const family = source.find(':') == std::string::npos ? "ipv4" : "ipv6";
+    FirewallUndo const undo = [this](std::vector<std::string> const& removal) {
+        undo_steps_.emplace_back([removal] { run_firewall_command(removal); });
+        firewall_removals_.push_back(fmt::format("{}", fmt::join(removal, "\n")));
+    };
     for (std::string const& firewall : active_firewalls()) {
         if (firewall == "ufw") {
-            for (std::string const& protocol : protocols) allow_in_ufw(source, port, protocol, undo_steps_);
+            for (std::string const& protocol : protocols) allow_in_ufw(source, port, protocol, undo);
             continue;
         }
         std::string const zone = firewalld_zone_for(source);
@@ -112,7 +116,7 @@ void Changes::open_port(std::string const& from, int port, std::vector<std::stri
             allow_in_firewalld(
                 zone,
                 fmt::format("rule family={} source address={} port port={} protocol={} accept", family, source, port, protocol),
-                undo_steps_);
+                undo);
     }
 }
 
