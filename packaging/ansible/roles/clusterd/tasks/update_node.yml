@@ -5,7 +5,8 @@
   check_mode: false
   changed_when: false
 
-- name: Look for newer packages
+# Either name or upgrade is omitted, which ansible-lint cannot see.
+- name: Look for newer packages  # noqa: args[module]
   ansible.builtin.apt: &upgrade
     name: "{{ clusterd_update_packages or omit }}"
     state: "{{ 'latest' if clusterd_update_packages else omit }}"
@@ -22,7 +23,7 @@
   check_mode: false
   changed_when: clusterd_pending.stdout is truthy
 
-- name: Require a pair that can spare the node
+- name: Require a pair that can spare the node  # noqa: no-handler
   when: clusterd_newer is changed or clusterd_pending is changed
   check_mode: false
   block:
@@ -67,7 +68,7 @@
         clusterd_drained.rc != 0 or
         (clusterd_drained.stdout | from_json).groups | selectattr('name', 'in', clusterd_online) | rejectattr('state', 'eq', 'online') | list != []
 
-    - name: Upgrade the packages
+    - name: Upgrade the packages  # noqa: args[module]
       ansible.builtin.apt: *upgrade
 
     - name: Look for a reason to reboot
