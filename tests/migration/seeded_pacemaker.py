@@ -129,7 +129,8 @@ def disagreement(cluster, answers, before, places):
         names = [each.get("name") for each in group if each.tag != "health" and each.get("runs") != "both"]
         for name in names:
             place = places.get(name, set())
-            if place != places.get(names[0], set()) or place not in allowed_owners(group, answers, before.get(name, ())):
+            allowed = allowed_owners(group, answers, before.get(name, ()))
+            if place not in allowed or (place != places.get(names[0], set()) and set() not in allowed):
                 return name
     return None
 
