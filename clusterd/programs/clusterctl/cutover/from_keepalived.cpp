@@ -51,6 +51,8 @@ public:
         CutoverRecord& record = cutover_.record;
         record.resources = held_addresses();
         record.stops_itself = has_keepalived_rules(*nodes_[0]) || has_keepalived_rules(*nodes_[1]);
+        // If setup died between the two kills, the survivor would add the addresses that the other node still has.
+        if (holds_any(record.resources, *nodes_[0]) && holds_any(record.resources, *nodes_[1])) record.stops_itself = true;
         for (ResourceSpec const& resource : all_resources()) {
             auto const mac = resource.attributes.find("virtual-mac");
             if (resource.type != "ip-address" || (mac != resource.attributes.end() && !mac->second.empty()))

@@ -150,10 +150,11 @@ public:
             remove_on(cutover_.node(node.name), {cib_copy_path});
             for (std::string const& unit : node.units) run_on(cutover_.node(node.name), {"systemctl", "start", "--", unit});
         }
+        if (record_.properties.empty()) return;
         // A Pacemaker that does not see its peer would fence it, or start the peer's resources a second time.
         wait_out(cutover_.options.timeout, [&] { return failure_in(cutover_, [&] { require_both_nodes(state()); }); });
         settle();
-        for (char const* const property : {"stop-all-resources", "maintenance-mode"})
+        for (std::string const& property : record_.properties)
             run_on(*nodes_[0], {"crm_attribute", "--name", property, "--delete"});
         settle();
         std::vector<OldResource> const running = state().running;
@@ -188,7 +189,9 @@ private:
         run_on(*nodes_[0], {"crm_resource", "--wait", fmt::format("--timeout={}ms", to_ms(cutover_.options.timeout))});
     }
 
-    void switch_on(std::string const& property) const {
+    void switch_on(std::string const& property) {
+        record_.properties.push_back(property);
+        store_cutover_record(cutover_);
         run_on(*nodes_[0], {"crm_attribute", "--name", property, "--update", "true"});
         settle();
     }

@@ -81,6 +81,16 @@ void set_virtual_addresses_aside(Cutover& cutover) {
         }
 }
 
+// A resource that the import has renamed or omitted could belong to any group.
+bool may_be_running(Cutover const& cutover, GroupSpec const& group) {
+    GroupNames others = names_of_groups(cutover.spec);
+    others.erase(group.name);
+    std::vector<ResourceSpec> const elsewhere = in_start_order(cutover.spec, others);
+    return std::ranges::any_of(cutover.record.resources, [&](OldResource const& old) {
+        return std::ranges::count(elsewhere, old.name, &ResourceSpec::name) == 0;
+    });
+}
+
 void print_groups_of_cutover(Cutover const& cutover) {
     GroupOwners const owners = old_owners(cutover);
     for (GroupSpec const& group : cutover.spec.groups) {
@@ -155,7 +165,7 @@ void plan_cutover(Cutover& cutover) {
     require_third_vote(cutover);
     cutover.old->locate_resources();
     for (GroupSpec const& group : cutover.spec.groups)
-        if (group.start == GroupSpec::Start::manual && old_owners(cutover).contains(group.name))
+        if (group.start == GroupSpec::Start::manual && may_be_running(cutover, group))
             throw Stop{exit_refused, "clusterd would not start the group " + group.name +
                                          ", because a part of it is disabled or cannot be translated. Enable or remove that part"};
     set_virtual_addresses_aside(cutover);

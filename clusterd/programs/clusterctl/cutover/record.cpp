@@ -9,7 +9,7 @@ BOOST_DESCRIBE_STRUCT(OldResource, (), (name, node, agent, promoted))
 BOOST_DESCRIBE_STRUCT(RecordedNode, (), (name, host, units, enabled_units, files, firewall_removals))
 BOOST_DESCRIBE_STRUCT(CutoverRecord, (),
                       (manager, nodes, configuration, vote_uuid, witness_host, started_witness, witness_firewall_removals,
-                       resources, stops_itself, cib, finished))
+                       resources, stops_itself, cib, properties, finished))
 
 std::string record_json(CutoverRecord const& record) {
     return json_fields::write(json_fields::object_of(record));

@@ -39,7 +39,8 @@ struct CutoverRecord {
     std::vector<OldResource> resources = {};
     bool stops_itself = false;  // The old manager stops and starts the resources. That always works, but takes seconds.
     std::string cib = {};
-    bool finished = false;  // The cut-over has ended, and no undo has begun.
+    std::vector<std::string> properties = {};  // Those of Pacemaker that the cut-over has switched on.
+    bool finished = false;                     // The cut-over has ended, and no undo has begun.
 };
 
 std::string record_json(CutoverRecord const& record);

@@ -25,11 +25,19 @@ std::string path_of_secret(importing::SecretFile const& secret) {
     return importing::ImportOptions().secrets_directory + "/" + secret.name;
 }
 
+void require_free_path(Session const& session, importing::SecretFile const& secret) {
+    std::string const path = path_of_secret(secret);
+    for (auto const& node : session.nodes)
+        if (!files_on(*node, path).empty() && read_on(*node, path) != secret.content)
+            throw Stop{exit_refused, fmt::format("{} already exists on {} with other content. Rename that file", path, node->name)};
+}
+
 void begin_cutover_record(Cutover& cutover) {
     Session& session = cutover.session;
     std::vector<std::string> paths{key_path};
     for (PlannedFile const& file : session.plan.files) paths.push_back(configuration_directory + file.name);
     for (importing::SecretFile const& secret : cutover.imported.secrets) paths.push_back(path_of_secret(secret));
+    for (importing::SecretFile const& secret : cutover.imported.secrets) require_free_path(session, secret);
     if (session.witness) {
         paths.insert(paths.end(), {session.plan.access.header_file, session.plan.access.ca_file});
         cutover.record.witness_host = session.answers.witness;

@@ -55,9 +55,11 @@ RunningCluster seal_configuration(Cutover const& cutover) {
     return std::move(running).value();
 }
 
+// If the daemons accept no new configuration, for example on a full disk, the rest is left to remove_daemons().
 void give_groups_up(Cutover& cutover) {
     bool const may_bridge = old_manager_is_blocked(cutover);
-    RunningCluster const running = seal_configuration(cutover);
+    RunningCluster running;
+    if (!failure_in(cutover, [&] { running = seal_configuration(cutover); }).empty()) return;
     cutover.old->prepare_return();
     // After an edit, any group could have a resource that another group had at the cut-over.
     bool const one_by_one = running.spec.groups == cutover.spec.groups;
@@ -68,7 +70,7 @@ void give_groups_up(Cutover& cutover) {
             remaining.erase(group);
         }
         confirm_on_both_nodes(cutover, batch, false);
-        apply_stage(cutover, with_only_groups(running.xml, remaining));
+        if (!failure_in(cutover, [&] { apply_stage(cutover, with_only_groups(running.xml, remaining)); }).empty()) return;
         confirm_on_both_nodes(cutover, batch, true);
         if (may_bridge && one_by_one) cutover.old->bridge(batch);
     }
@@ -79,6 +81,8 @@ void give_groups_up(Cutover& cutover) {
 void remove_daemons(Cutover const& cutover) {
     for (auto const& node : cutover.session.nodes) run_on(*node, {"systemctl", "disable", "--no-reload", "clusterd.service"});
     for (auto const& node : cutover.session.nodes) run_on(*node, {"systemctl", "stop", "clusterd.service"});
+    // The unit ignores the result of its own clean-up, which fails if a process, mount or address is left.
+    for (auto const& node : cutover.session.nodes) run_on(*node, {"/usr/sbin/clusterd", "--node", node->name, "--clean-up"});
     for (auto const& node : cutover.session.nodes) {
         try_on(*node, {"systemctl", "reset-failed", "clusterd.service"});
         erase_daemon_on(*node);

@@ -96,6 +96,9 @@ public:
 
     bool has_changes_to_undo() const { return !changes_.empty() && outcome_.end != HelperOutcome::End::kept; }
 
+    // The lock of an abandoned cut-over would block the way back.
+    bool must_notice_silence() const { return in_cutover_ || has_changes_to_undo(); }
+
     HelperOutcome finish() {
         if (!has_changes_to_undo()) return outcome_;
         ::syslog(LOG_WARNING, "clusterctl setup was interrupted or is out of reach. Its changes on this machine are being undone.");
@@ -215,6 +218,7 @@ private:
                 drill_.reset();
                 return {};
             case Action::cut_over:
+                in_cutover_ = true;
                 return perform_cutover_action(request, changes_);
             case Action::stop_daemon:
                 changes_.stop_daemon();
@@ -249,6 +253,7 @@ private:
     std::function<void(std::string const&)> report_;
     HelperOutcome outcome_;
     UniqueFd lock_;
+    bool in_cutover_ = false;
     std::list<LinkEcho> echoes_;
     Changes changes_;
     std::optional<BackgroundDrill> drill_;
@@ -264,7 +269,7 @@ HelperOutcome serve_setup(Channel& channel, std::function<void(std::string const
     Instant last_contact = boot_now();
     while (!interrupted && !channel.has_ended()) {
         auto const line = channel.receive(std::chrono::seconds(1));
-        if (!line && helper.has_changes_to_undo() && boot_now() - last_contact > helper_silence_limit) break;
+        if (!line && helper.must_notice_silence() && boot_now() - last_contact > helper_silence_limit) break;
         if (!line) continue;
         // An empty line only shows that setup is still there.
         if (!line->empty()) {
