@@ -95,8 +95,7 @@ std::optional<std::map<std::string, std::string>> packages_of_files(std::set<std
     std::map<std::string, std::string> packages;
     if (!has_dpkg() || paths.empty()) {
         for (std::string const& path : paths)
-            if (auto const name = output_of({"rpm", "-qf", "--qf", "%{NAME}\n", "--", path}))
-                packages[path] = name->substr(0, name->find('\n'));
+            if (auto const name = output_of({"rpm", "-qf", "--qf", "%{NAME}", "--", path})) packages[path] = *name;
         return packages;
     }
     std::vector<std::string> command{"dpkg-query", "-S", "--"};
