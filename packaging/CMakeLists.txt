@@ -6,6 +6,7 @@ install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json D
 install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/clusterd OPTIONAL)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION share/doc/clusterd FILES_MATCHING PATTERN "*.md" PATTERN "*.json" PATTERN "*.svg" PATTERN "*.png")
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
+install(FILES firewall/clusterd.xml firewall/clusterd-witness.xml firewall/clusterd-remote.xml DESTINATION lib/firewalld/services)
 install(FILES clusterd.catalog DESTINATION lib/systemd/catalog)
 install(FILES clusterd.sysusers DESTINATION lib/sysusers.d RENAME clusterd.conf)
 install(FILES clusterd.tmpfiles DESTINATION lib/tmpfiles.d RENAME clusterd.conf)

@@ -1,5 +1,5 @@
 # CMake toolchain file for cross-compiling to arm64 on Debian. "packaging/install-deps --arm64" installs the compiler
-# and the libraries; docs/building.md has the commands.
+# and the libraries; docs/internals/build.md has the commands.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)

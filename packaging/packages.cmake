@@ -6,6 +6,7 @@ install(PROGRAMS debian/apt-hook DESTINATION libexec/clusterd COMPONENT debian E
 install(FILES debian/80clusterd debian/99zz-clusterd DESTINATION /etc/apt/apt.conf.d COMPONENT debian EXCLUDE_FROM_ALL)
 install(PROGRAMS debian/needrestart DESTINATION /etc/needrestart/restart.d RENAME clusterd.service COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/clusterd.pam DESTINATION /etc/pam.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
+install(FILES firewall/ufw DESTINATION /etc/ufw/applications.d RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/copyright DESTINATION share/doc/clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 install(FILES debian/lintian-overrides DESTINATION share/lintian/overrides RENAME clusterd COMPONENT debian EXCLUDE_FROM_ALL)
 

@@ -130,6 +130,14 @@ std::string orders_text(Findings const& found) {
     return text;
 }
 
+// The group is online, but the last request to one of its services has failed.
+bool shows_failed_request(StatusFinding const& finding) {
+    auto const says = [&finding](char const* words) { return finding.message.find(words) != std::string::npos; };
+    if (finding.cause == Cause::http_status_changed) return says("HTTP status 4") || says("HTTP status 5") || says("empty page");
+    if (finding.cause == Cause::resource_unhealthy) return says("health is failed") || says("has not passed yet");
+    return finding.cause == Cause::service_unreachable;
+}
+
 std::string headline_of(Findings const& found, Impact impact) {
     auto const& groups = found.status.groups;
     if (impact == Impact::none) return "all well";
@@ -152,6 +160,8 @@ std::string headline_of(Findings const& found, Impact impact) {
         default:
             break;
     }
+    if (auto const failed = std::ranges::find_if(found.all, shows_failed_request); failed != found.all.end())
+        return fmt::format("REQUESTS FAIL ({})", failed->summary);
     bool const ordered = root.cause >= Cause::node_paused && root.cause <= Cause::config_unconfirmed;
     return ordered ? "running; " + orders_text(found) : "running, but " + root.summary;
 }

@@ -52,7 +52,8 @@ void report_split(Findings& found) {
     found.add(Cause::split,
               fmt::format("{} is running and writes to the {}, but that node's heartbeats do not arrive on any link ({}). {}", peer,
                           found.third_vote(), heartbeat_text(last_heartbeat_ms(found.peer)), effect),
-              fmt::format("Check {}. The nodes rejoin automatically.", link_advice(found)));
+              fmt::format("Check {}. The nodes rejoin automatically. The status on {} may name a fault of its interface.",
+                          link_advice(found), peer));
 }
 
 bool second_owner_is_possible(Findings const& found) {

@@ -41,7 +41,7 @@ std::string remedy_for(Fact const& fact, std::string const& standby) {
         default:
             if (fact.name.ends_with("/postgresql.auto.conf")) return "Run the same ALTER SYSTEM commands on both nodes.";
             if (fact.need == Need::all_words) return fmt::format("Install the package that has this file on {}.", standby);
-            return "Make the file equal on both nodes. A <files> element in the group keeps it equal.";
+            return "Make the contents equal on both nodes. A <files> element in the group keeps them equal.";
     }
 }
 

@@ -13,20 +13,26 @@ namespace clusterd::clients {
 BOOST_DESCRIBE_ENUM(Step, look, visit, knock, count, store)
 BOOST_DESCRIBE_ENUM(Claim, listener, local_check, resource_type, check)
 BOOST_DESCRIBE_ENUM(Response, not_sent, none, reset, open)
-BOOST_DESCRIBE_STRUCT(Knock, (), (response, arrived))
+BOOST_DESCRIBE_STRUCT(Knock, (), (response, arrived, arrived_at))
+BOOST_DESCRIBE_STRUCT(Admission, (), (client, request, reply))
+BOOST_DESCRIBE_ENUM(WayKind, gateway, elsewhere, direct, discarded, missing)
+BOOST_DESCRIBE_STRUCT(Way, (), (client, kind, as_owner, route, static_gateway))
+BOOST_DESCRIBE_STRUCT(Obstacle, (), (what, command))
+BOOST_DESCRIBE_STRUCT(HeartbeatGap, (), (after_ms, before_ms))
+BOOST_DESCRIBE_STRUCT(HeartbeatGaps, (), (gaps))
 BOOST_DESCRIBE_STRUCT(CheckAttribute, (), (name, value))
 BOOST_DESCRIBE_STRUCT(Port, (),
                       (group, resource, address, number, udp, claim, check, attributes, owner_address, standby_address, listening,
                        listens_on, owner_status, standby_status, valid_from, valid_until, failure, to_floating, to_owner,
-                       to_standby, as_stranger))
+                       to_standby, as_stranger, owner_admits, standby_admits, page_size, outsider_status))
 BOOST_DESCRIBE_STRUCT(Server, (), (group, resource, unit, addresses))
-BOOST_DESCRIBE_STRUCT(InterfaceDrops, (), (name, count))
+BOOST_DESCRIBE_STRUCT(InterfaceDrops, (), (name, count, index, former_name))
 BOOST_DESCRIBE_STRUCT(Stranger, (), (address, mac, interface, of_peer))
-BOOST_DESCRIBE_STRUCT(Gateway, (), (address, answers_probe, unresolved))
-BOOST_DESCRIBE_STRUCT(Routing, (), (v6, has_default, default_leads_to_clients, forwards, unrouted, discarded, gateways))
+BOOST_DESCRIBE_STRUCT(Gateway, (), (address, answers_probe, unresolved, pinned_mac))
+BOOST_DESCRIBE_STRUCT(Routing, (), (v6, has_default, default_leads_to_clients, forwards, unrouted, discarded, gateways, ways))
 BOOST_DESCRIBE_STRUCT(Network, (),
                       (floating, links, peer_links, peer_macs, peer_connected, macs, own_addresses, missing_links, drops, strangers,
-                       routing))
+                       routing, clients, obstacles))
 BOOST_DESCRIBE_STRUCT(Note, (), (key, value, version))
 BOOST_DESCRIBE_STRUCT(Survey, (), (step, round, with_certificates, with_control, servers, ports, network, notes_file, notes))
 BOOST_DESCRIBE_STRUCT(PortSummary, (),
@@ -41,6 +47,14 @@ Result<Survey> parse_survey(std::string_view json) {
     auto survey = json_fields::read<Survey>(json, "the clients' view", json_fields::read_struct<Survey>);
     if (survey && survey->ports.size() > most_ports) return Error{"the clients' view: there are too many ports"};
     return survey;
+}
+
+std::string gaps_json(HeartbeatGaps const& gaps) {
+    return json_fields::write(json_fields::object_of(gaps));
+}
+
+Result<HeartbeatGaps> parse_gaps(std::string_view json) {
+    return json_fields::read<HeartbeatGaps>(json, "the heartbeats' gaps", json_fields::read_struct<HeartbeatGaps>);
 }
 
 void add_unless_known(std::vector<Port>& ports, Port const& port) {

@@ -13,6 +13,10 @@ namespace clusterd::clients {
 
 inline constexpr std::size_t most_ports = 256;
 inline constexpr std::size_t most_notes = 2000;
+inline constexpr std::size_t most_remote_clients = 16;
+// These addresses are reserved for documentation, and stand for all clients with public addresses. Nothing is sent to them.
+inline constexpr char const* any_client = "203.0.113.77";
+inline constexpr char const* any_client_v6 = "2001:db8:c1d::77";
 inline constexpr char const* notes_file_name = "/clients.json";  // In the state directory.
 
 enum class Step : std::uint8_t {
@@ -31,6 +35,13 @@ enum class Response : std::uint8_t { not_sent, none, reset, open };
 struct Knock {
     Response response = Response::not_sent;
     bool arrived = false;  // It passed the receiver's firewall.
+    int arrived_at = 0;    // The port, which a NAT rule may have changed.
+};
+
+// What a node's firewall does with a connection from the subnet of a remote client.
+struct Admission {
+    std::string client = {};
+    bool request = false, reply = false;
 };
 
 struct CheckAttribute {
@@ -54,6 +65,9 @@ struct Port {
     std::string failure = {};                              // Why the check failed on the standby.
     Knock to_floating = {}, to_owner = {};                 // Sent by the standby.
     Knock to_standby = {}, as_stranger = {};               // Sent by the owner, from its own and from the floating address.
+    std::vector<Admission> owner_admits = {}, standby_admits = {};
+    std::int64_t page_size = -1;  // It is known only for a plain GET.
+    int outsider_status = 0;      // The HTTP status of the front page for an address outside the nodes' subnets, or 0.
 };
 
 // A resource whose listening sockets are added to the ports.
@@ -65,6 +79,8 @@ struct Server {
 struct InterfaceDrops {
     std::string name = {};
     std::int64_t count = 0;  // How often it has lost the carrier since it was created.
+    int index = 0;
+    std::string former_name = {};  // It is set if the interface has been renamed.
 };
 
 struct Stranger {
@@ -75,7 +91,30 @@ struct Stranger {
 struct Gateway {
     std::string address = {};
     bool answers_probe = false;
-    bool unresolved = false;  // The kernel has asked for its MAC address in vain.
+    bool unresolved = false;      // The kernel has asked for its MAC address in vain.
+    std::string pinned_mac = {};  // Of a permanent neighbour entry, if the gateway answers from another MAC address.
+};
+
+enum class WayKind : std::uint8_t {
+    gateway,    // A gateway on the interface of a floating address.
+    elsewhere,  // A gateway on another interface.
+    direct,     // No gateway.
+    discarded,
+    missing,
+};
+
+// The kernel's route to a remote client, after all policy rules.
+struct Way {
+    std::string client = {};
+    WayKind kind = WayKind::missing;
+    bool as_owner = false;            // The source is a floating address.
+    std::string route = {};           // As `ip route` shows it.
+    std::string static_gateway = {};  // It is empty if a routing protocol or DHCP has chosen the gateway.
+};
+
+// A setting that keeps a node from serving.
+struct Obstacle {
+    std::string what = {}, command = {};
 };
 
 // One address family's way to the clients.
@@ -87,17 +126,20 @@ struct Routing {
     std::vector<std::string> unrouted = {};   // Subnets of floating addresses that have no route.
     std::vector<std::string> discarded = {};  // Parts of those subnets with a route such as `blackhole`.
     std::vector<Gateway> gateways = {};
+    std::vector<Way> ways = {};
 };
 
 struct Network {
     std::vector<std::string> floating = {}, links = {};
     std::vector<std::string> peer_links = {}, peer_macs = {};
     bool peer_connected = false;
+    std::vector<std::string> clients = {};  // One of each remote subnet. The step `look` adds new ones to those of the plan.
 
     std::vector<std::string> macs = {}, own_addresses = {}, missing_links = {};
     std::vector<InterfaceDrops> drops = {};  // The plan has those of the previous round.
     std::vector<Stranger> strangers = {};
     std::vector<Routing> routing = {};
+    std::vector<Obstacle> obstacles = {};
 };
 
 // Something that has worked before, or that an operator has accepted. Both nodes store all notes.
@@ -121,6 +163,16 @@ struct Survey {
 
 std::string survey_json(Survey const& survey);
 Result<Survey> parse_survey(std::string_view json);
+
+// Two heartbeats that arrived one after the other, by their sender's clock.
+struct HeartbeatGap {
+    std::int64_t after_ms = 0, before_ms = 0;
+};
+struct HeartbeatGaps {
+    std::vector<HeartbeatGap> gaps = {};
+};
+std::string gaps_json(HeartbeatGaps const& gaps);
+Result<HeartbeatGaps> parse_gaps(std::string_view json);
 
 void add_unless_known(std::vector<Port>& ports, Port const& port);
 

@@ -11,6 +11,7 @@ namespace {
 class CibWriter {
 public:
     std::string write(Cib const& cib) {
+        descriptions_ = cib.descriptions;
         open("cib", {{"validate-with", "pacemaker-3.7"}, {"admin_epoch", "0"}, {"epoch", "1"}, {"num_updates", "0"}});
         open("configuration");
         open("crm_config");
@@ -49,6 +50,9 @@ private:
         for (auto const& [name, value] : attributes)
             if (name != "id") printer_.PushAttribute(name.c_str(), value.c_str());
     }
+    void describe(std::string const& id) {
+        if (descriptions_.contains(id)) printer_.PushAttribute("description", descriptions_[id].c_str());
+    }
     void close() { printer_.CloseElement(); }
     void leaf(char const* element, CibValues const& attributes) {
         open(element, attributes);
@@ -77,6 +81,7 @@ private:
             attributes["type"] = each.agent.substr(second + 1);
         }
         open("primitive", attributes);
+        describe(each.id);
         for (auto const& [node, values] : each.parameters_by_node) value_set("instance_attributes", each.id, values, node);
         value_set("instance_attributes", each.id, each.parameters);
         value_set("meta_attributes", each.id, each.meta);
@@ -92,6 +97,7 @@ private:
     void resource(CibResource const& each) {
         if (each.kind == CibResource::Kind::primitive) return primitive(each.primitives.front());
         open(each.kind == CibResource::Kind::group ? "group" : "clone", {{"id", each.id}});
+        describe(each.id);
         value_set("meta_attributes", each.id, each.meta);
         for (CibPrimitive const& member : each.primitives) primitive(member);
         close();
@@ -112,6 +118,7 @@ private:
     }
 
     tinyxml2::XMLPrinter printer_;
+    CibValues descriptions_;
     int counter_ = 0;
 };
 

@@ -38,6 +38,7 @@ struct Cib {
     std::vector<std::string> nodes;
     std::vector<CibResource> resources;
     std::vector<CibConstraint> constraints;
+    CibValues descriptions;  // The key is the id of a group or a primitive.
 };
 
 // The id for one of clusterd's names. An id must not start with a digit or a hyphen.

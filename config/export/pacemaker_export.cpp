@@ -2,6 +2,7 @@
 #include "config/export/pacemaker_export.hpp"
 
 #include "config/export/group_export.hpp"
+#include "config/export/leftovers.hpp"
 #include "config/export/primitives.hpp"
 #include "config/text/values.hpp"
 
@@ -99,7 +100,8 @@ void note_cluster_settings(Spec const& spec, Telling const& telling, std::size_t
 
 }  // namespace
 
-Result<ExportResult> export_pacemaker(Spec const& spec, Telling const& telling, std::vector<std::string> const& new_nodes) {
+Result<ExportResult> export_pacemaker(Spec const& spec, Telling const& telling, std::string const& xml,
+                                      std::vector<std::string> const& new_nodes) {
     std::vector<NodeSpec> nodes(spec.nodes.begin(), spec.nodes.end());
     for (std::string const& text : new_nodes) {
         auto node = parse_new_node(text, nodes);
@@ -112,6 +114,7 @@ Result<ExportResult> export_pacemaker(Spec const& spec, Telling const& telling, 
     export_fencing(spec, cib, result);
     note_cluster_settings(spec, telling, nodes.size(), result);
     export_groups(spec, cib, result);
+    export_leftovers(xml, spec, cib, result);
     std::ranges::stable_sort(result.notes, {}, &ExportNote::line);
     result.files["cib.xml"] = cib_xml(cib);
     result.files["corosync.conf"] = corosync_conf(spec.cluster, nodes);

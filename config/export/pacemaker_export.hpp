@@ -9,6 +9,7 @@
 namespace clusterd::exporting {
 
 // Each of `new_nodes` has the form NAME=ADDRESS, with one address for each link and commas between them.
-Result<ExportResult> export_pacemaker(Spec const& spec, Telling const& telling, std::vector<std::string> const& new_nodes);
+Result<ExportResult> export_pacemaker(Spec const& spec, Telling const& telling, std::string const& xml,
+                                      std::vector<std::string> const& new_nodes);
 
 }  // namespace clusterd::exporting

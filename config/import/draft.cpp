@@ -57,7 +57,7 @@ std::vector<std::string> carrier_command(std::string const& interface) {
 void Draft::spend(std::size_t steps) {
     constexpr std::size_t most = 5'000'000;
     steps_ += steps;
-    if (steps_ > most) throw Refusal{whole_file(), "the configuration has too many references between its parts to be imported"};
+    if (steps_ > most) throw Refusal{whole_file(), "the configuration has too many references, loops or variables to be imported"};
 }
 
 Element Draft::element(std::string tag, Place const& origin) {

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -72,17 +73,24 @@ struct ImportOptions {
     bool without_groups = false;
 };
 
-// `read` is also used for the scripts that a keepalived configuration names.
+struct FilePermissions {
+    bool executable = false;
+    bool only_root_writes = false;  // This covers the directories above the file too.
+};
+
+// `read` is also used for /etc/passwd, and for the scripts that a keepalived configuration names.
 struct IncludedFiles {
     std::function<std::vector<std::string>(std::string const& pattern)> match;
     std::function<Result<std::string>(std::string const& path)> read;
+    std::function<std::optional<FilePermissions>(std::string const& path)> permissions = {};  // It is optional.
+    IncludedFiles const* of_second_node = nullptr;  // What the second file includes, if that is on another machine.
 };
 
 // `files` has one file, or one file for each node.
 Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOptions const& options,
                                    IncludedFiles const& included);
 
-// `file` is a CIB in XML, or the output of `crm configure show`.
+// `file` is a CIB in XML, the output of `crm configure show` or `pcs config`, or a script of pcs or crm commands.
 Result<Imported> import_pacemaker(InputFile const& file, ImportOptions const& options);
 
 }  // namespace clusterd::importing

@@ -1,4 +1,5 @@
 // Imports keepalived: finds out which file belongs to which node, and combines the two nodes' groups.
+#include "config/import/formats.hpp"
 #include "config/import/keepalived_node.hpp"
 #include "config/text/values.hpp"
 
@@ -14,13 +15,13 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
     {"advert_int down_timer_adverts vrrp_down_timer_adverts", Level::ignored,
      "<timing> sets how quickly a lost node is noticed; the default is about one second"},
     {"virtual_router_id version vrrp_version vrrp_mcast_group* mcast_dst_ip unicast_ttl check_unicast_src vrrp_check_unicast_src "
-     "skip_check_adv_addr vrrp_skip_check_adv_addr strict_mode vrrp_strict native_ipv6 old_unicast_checksum v3_checksum_as_v2 "
+     "skip_check_adv_addr vrrp_skip_check_adv_addr native_ipv6 old_unicast_checksum v3_checksum_as_v2 "
      "lower_prio_no_advert vrrp_lower_prio_no_advert higher_prio_send_advert vrrp_higher_prio_send_advert vmac_xmit_base "
      "unicast_fault_no_peer log_unknown_vrids no_virtual_ipaddress accept kernel_rx_buf_size vrrp_rx_bufs_*",
      Level::ignored, "this is a setting of the VRRP protocol, which clusterd does not use"},
     {"garp_* vrrp_garp_* vrrp_gna_interval vrrp_min_garp vmac_garp_intvl vrrp_vmac_garp_intvl", Level::ignored,
      "clusterd announces an address after each move; the attribute 'announce' sets how often"},
-    {"lvs_id debug enable_script_security script_security max_auto_priority min_auto_priority_delay process_name* vrrp_priority "
+    {"lvs_id debug script_security max_auto_priority min_auto_priority_delay process_name* vrrp_priority "
      "vrrp_no_swap vrrp_rt_priority vrrp_cpu_affinity vrrp_rlimit_* vrrp_netlink_* lvs_netlink_* checker_* process_monitor_* "
      "dynamic_interfaces linkbeat_* use_pid_dir instance child_wait_time umask reload_* include_check vrrp_iptables vrrp_ipsets "
      "nftables* lvs_flush* promote_secondaries vrrp_startup_delay warmup ha_suspend snmp_name log_all_failures init_file init_fail "
@@ -28,6 +29,7 @@ constexpr KnownKeywords known_keepalived_keywords[] = {
      Level::ignored, "this setting concerns only the keepalived daemon itself"},
     {"nat_mask lvs_sync_daemon_inteface", Level::ignored, "current versions of keepalived ignore this statement too"},
     {"delay_loop connect_timeout retry inhibit_on_failure virtualhost", Level::ignored, "no check uses this value"},
+    {"enable_script_security vrrp_strict strict_mode", Level::ignored, "keepalived ignores this statement in this place too"},
     {"default_interface", Level::ignored, "this setting applies only to static addresses"},
     {"delay_before_retry", Level::note, "clusterd repeats a failed check at the check's normal interval"},
     {"preempt_delay", Level::note, "the group fails back as soon as its preferred node is ready, without this delay"},
@@ -80,8 +82,9 @@ std::vector<std::string> config_ids(std::vector<std::string> const& in_file, Dra
 // There is only one result if the input does not describe the second node.
 std::vector<NodeInput> node_inputs(std::vector<InputFile> const& files, IncludedFiles const& included, Draft& draft) {
     std::vector<std::string> const ids = config_ids(expand_keepalived(files[0], "", included).condition_ids, draft);
+    IncludedFiles const& of_second = included.of_second_node != nullptr ? *included.of_second_node : included;
     std::vector<NodeInput> inputs{{expand_keepalived(files.front(), ids[0], included), ids[0]},
-                                  {expand_keepalived(files.back(), ids[1], included), ids[1]}};
+                                  {expand_keepalived(files.back(), ids[1], of_second), ids[1]}};
     for (NodeInput const& input : inputs) {
         for (Finding const& finding : input.file.findings) draft.report(finding.place, finding.level, finding.message);
         for (Place const& place : input.file.skipped) {
@@ -214,6 +217,16 @@ void translate_weights(VrrpGroup& group, VrrpGroup const* peer, Draft& draft) {
         draft.report(group.place, Level::differs, "a check without a weight counts as 100, so the weighted checks can outweigh it");
 }
 
+// Different priorities in one file usually spread the groups over both nodes. Otherwise, the other node is assumed to have the
+// default.
+void guess_preferences(std::vector<VrrpGroup>& groups) {
+    constexpr std::int64_t default_priority = 100;
+    auto const [lowest, highest] = std::ranges::minmax_element(groups, {}, &VrrpGroup::priority);
+    std::int64_t const rival =
+        lowest->priority == highest->priority ? default_priority : (lowest->priority + highest->priority) / 2;
+    for (VrrpGroup& group : groups) group.seems_preferred = group.starts_as_master || group.priority > rival;
+}
+
 void choose_preferred_node(VrrpGroup const& group, VrrpGroup const* peer, Element& element, Draft& draft) {
     if (peer != nullptr) {
         if (group.priority == peer->priority) return;
@@ -223,8 +236,8 @@ void choose_preferred_node(VrrpGroup const& group, VrrpGroup const* peer, Elemen
         return;
     }
     if (!group.preempts) return;
-    constexpr std::int64_t default_priority = 100;
-    std::string const& preferred = draft.nodes[group.starts_as_master || group.priority > default_priority ? 0 : 1].name;
+
+    std::string const& preferred = draft.nodes[group.seems_preferred ? 0 : 1].name;
     element.set("preferred", preferred).set("failback", "immediate");
     draft.report(group.place, Level::note,
                  "the file is taken to be that of " + draft.nodes[0].name + ", and " + preferred +
@@ -278,6 +291,12 @@ void add_vrrp_groups(std::deque<KeepalivedNode> const& views, Draft& draft) {
 Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOptions const& options,
                                    IncludedFiles const& included) {
     if (files.empty() || files.size() > 2) return Error{"give one file, or one file for each of the two nodes"};
+    for (InputFile const& file : files) {
+        auto const format = recognise_format(file);
+        if (!format) return format.failure();
+        if (*format != Format::keepalived && *format != Format::unknown)
+            return Error{file.path + ": this is a configuration of Pacemaker. Use 'clusterctl import FILE' with this file alone"};
+    }
     try {
         Draft draft(options, files[0].path);
         std::vector<NodeInput> const inputs = node_inputs(files, included, draft);
@@ -293,6 +312,7 @@ Result<Imported> import_keepalived(std::vector<InputFile> const& files, ImportOp
             draft.list_rest(root, known_keepalived_keywords);
         }
         choose_keepalived_nodes(inputs, views, draft);
+        guess_preferences(views[0].groups);
         add_vrrp_groups(views, draft);
         return draft.finish();
     } catch (Refusal const& refusal) {

@@ -82,6 +82,7 @@ public:
         bool begins_statement = true;
         for (KeepalivedWord& word : words) {
             bool const is_brace = !word.quoted && (word.text == "{" || word.text == "}");
+            if (begins_statement && word.text != "{") supply_missing_brace();
             if (is_brace && word.text == "{")
                 open_block(line.place);
             else if (is_brace)
@@ -105,16 +106,28 @@ public:
 private:
     void add_statement(Place const& place, std::string keyword) {
         if (++statements_ > max_statements) throw Refusal{place, "the file has more than 100,000 statements, which is the limit"};
+        awaits_brace_ = open_.size() == 1
+                            ? is_one_of(keyword, "global_defs vrrp_instance vrrp_script vrrp_sync_group virtual_server")
+                            : is_one_of(keyword, "virtual_ipaddress track_script authentication");
         open_.back()->add(place, std::move(keyword));
     }
 
+    void supply_missing_brace() {
+        if (!awaits_brace_ || open_.back()->children.empty()) return;
+        Statement const& block = open_.back()->children.back();
+        draft_.remark(block, Level::note, "the opening brace is missing. keepalived assumes one, and so does the import");
+        open_block(block.place);
+    }
+
     void open_block(Place const& place) {
+        awaits_brace_ = false;
         if (open_.back()->children.empty()) throw Refusal{place, "a keyword is missing before the opening brace"};
         if (open_.size() > max_nesting) throw Refusal{place, "blocks are nested more than 32 levels deep, which is the limit"};
         open_.push_back(&open_.back()->children.back());
     }
 
     void close_block(Place const& place) {
+        awaits_brace_ = false;
         if (open_.size() > 1)
             open_.pop_back();
         else
@@ -125,6 +138,7 @@ private:
     Statement root_;
     std::vector<Statement*> open_{&root_};  // Only the innermost block grows, so these pointers stay valid.
     std::size_t statements_ = 0;
+    bool awaits_brace_ = false;
 };
 
 }  // namespace

@@ -12,7 +12,9 @@ std::string keepalived_seconds(std::string const& text) {
 
 KeepalivedNode::KeepalivedNode(Statement& root, Draft& draft, IncludedFiles const& files)
     : root_(root), draft_(draft), files_(files) {
+    follow_keepalived_on_mistakes(root, draft);
     read_globals();
+    read_users();
     std::map<std::string, Statement*> instances;
     std::vector<Statement*> const in_order = root.take_all("vrrp_instance");
     for (Statement* const instance : in_order) {
@@ -38,6 +40,12 @@ void KeepalivedNode::read_globals() {
     for (Statement* const globals : root_.take_all("global_defs")) {
         router_id = globals->take_word("router_id", router_id);
         if (Statement const* const user = globals->take("script_user")) script_user_ = user;
+        if (globals->take("enable_script_security") != nullptr) script_security_ = true;
+        if (Statement const* const mode = globals->take("vrrp_strict")) {
+            strict_ = true;
+            draft_.remark(*mode, Level::note,
+                          "in this mode, keepalived may drop packets to the addresses, but clusterd accepts them");
+        }
     }
     constexpr std::pair<char const*, char const*> kinds[] = {{"vrrp_script", "track_script "},
                                                              {"vrrp_track_process", "track_process "},
@@ -68,7 +76,7 @@ void KeepalivedNode::add_sync_group(Statement& sync, std::map<std::string, State
         }
     }
     if (group.identity.empty()) return draft_.list(sync, Level::ignored, "the sync group has no instance");
-    add_checks(sync, {group});
+    add_checks(sync, {group, true, group.priority == address_owner_priority});
     add_hooks(sync, group);
     groups.push_back(std::move(group));
 }
@@ -110,14 +118,19 @@ void KeepalivedNode::read_election(Statement& instance, VrrpGroup& group, bool i
     Statement const* const state = instance.take("state");
     if (state != nullptr && !is_one_of(state->word(), "MASTER BACKUP"))
         draft_.remark(*state, Level::note, "the value is neither MASTER nor BACKUP, so keepalived's default BACKUP is assumed");
-    bool const master = priority == address_owner_priority || (state != nullptr && state->word() == "MASTER");
-    instance.take("preempt");
+    bool const wants_master = state != nullptr && state->word() == "MASTER";
+    if (wants_master && instance.take("priority") == nullptr) priority = address_owner_priority;
+    // In strict mode, keepalived derives the state from the priority.
+    Statement const* const own_mode = instance.take("strict_mode");
+    bool const strict = own_mode == nullptr ? strict_ : own_mode->words.empty() || is_true(own_mode->word());
+    bool const master = priority == address_owner_priority || (wants_master && !strict);
+    Statement const* const preempt = instance.take("preempt");
     Statement const* const nopreempt = instance.take("nopreempt");
     if (nopreempt != nullptr && master) draft_.remark(*nopreempt, Level::ignored, "keepalived ignores this with state MASTER");
-    bool const preempts = nopreempt == nullptr || master;
+    bool const preempts = nopreempt == nullptr || master || (preempt != nullptr && preempt > nopreempt);  // The later line counts.
     if (is_first) {
         group.priority = priority;
-        group.starts_as_master = master;
+        group.starts_as_master = master || wants_master;
     }
     group.preempts = group.preempts && preempts;
 }

@@ -1,6 +1,7 @@
 // keepalived's preprocessor: comments, `include`, `@ID` conditions, `$NAME=` definitions, `~SEQ` and `~LST`.
 #include "clusterd/core/model/text.hpp"
 #include "config/import/keepalived_syntax.hpp"
+#include "config/import/pasted_text.hpp"
 
 #include <fmt/format.h>
 #include <algorithm>
@@ -99,14 +100,18 @@ public:
     }
 
     void read_file(InputFile const& file, std::size_t depth) {
-        std::string_view text = checked_text(file);
-        bytes_ += text.size();
+        InputFile const plain = with_plain_characters(decoded_input(file), PastedFor::keepalived, result.findings);
+        std::string_view text = plain.text;
+        bytes_ += file.text.size();
         if (bytes_ > max_input_bytes) throw Refusal{{file.path}, "the included files are together larger than the limit of 4 MiB"};
         std::size_t const slash = file.path.rfind('/');
         std::string const directory = slash == std::string::npos ? "." : file.path.substr(0, slash);
         for (int number = 1; !text.empty(); ++number) {
             Place const place{file.path, number};
-            std::string line = without_comment(trim_end(pop_line(text)));
+            std::string_view const written = trim_end(pop_line(text));
+            // An indented line could be a mail address with a comment.
+            if (written.empty() || (written == trim(written) && after_prompt(written))) continue;
+            std::string line = without_comment(written);
             char const separator = is_definition(line) ? '\n' : ' ';
             for (; line.ends_with('\\') && line.size() <= longest_definition; ++number) {
                 line.back() = separator;

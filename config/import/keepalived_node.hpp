@@ -17,8 +17,10 @@ struct VrrpGroup {
     std::int64_t priority = 100;
     bool starts_as_master = false;
     bool preempts = true;
-    std::int64_t priority_range = 0;  // The weighted checks together can change the priority by at most this much.
-    std::vector<Element> members;     // Their names are not unique yet.
+    bool seems_preferred = false;                // This guess is used if the other node's file is missing.
+    std::int64_t priority_range = 0;             // The weighted checks together can change the priority by at most this much.
+    std::map<std::string, std::size_t> tracked;  // The value is the index of the check in `members`.
+    std::vector<Element> members;                // Their names are not unique yet.
 };
 
 class KeepalivedNode {
@@ -40,6 +42,7 @@ private:
     struct Tracking {
         VrrpGroup& group;
         bool weights_apply = true;
+        bool clears_weights = false;  // keepalived does this to a sync group's own checks if an instance has the priority 255.
     };
 
     // keepalived_instances.cpp
@@ -66,6 +69,10 @@ private:
     std::optional<Element> hook_for(Statement& notify, char const* events);
     void add_hooks(Statement& owner, VrrpGroup& group);
 
+    // keepalived_users.cpp
+    void read_users();
+    void report_if_disabled(Statement const& statement, std::vector<std::string> const& command, Statement const* user);
+
     // keepalived_balancer.cpp
     void add_virtual_servers();
     Element virtual_server(Statement& server);
@@ -81,6 +88,9 @@ private:
     std::optional<Place> first_stop_;                // The script of this statement stops keepalived (keepalived_stops.hpp).
     std::map<std::string, Definition> definitions_;  // The key is the track_... keyword, a space and the name.
     Statement const* script_user_ = nullptr;
+    bool strict_ = false;
+    bool script_security_ = false;
+    std::set<std::string> users_;  // It is empty if the users are not known.
 };
 
 // keepalived's "1.5" as "1500ms". Text that is not a number is returned unchanged, so that validation reports it.

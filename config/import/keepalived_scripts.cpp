@@ -67,6 +67,16 @@ bool is_misplaced_argument(std::string const& word) {
     return word.find_first_of(";|&/= ") != std::string::npos || is_one_of(word, "-* MASTER BACKUP FAULT STOP");
 }
 
+// A sync group and its instances may track the same thing. A use without a weight wins, and otherwise the later one.
+void add_or_replace_check(std::string const& key, Element const& check, VrrpGroup& group) {
+    auto const weight_of = [](Element const& each) { return whole_number(each.get("weight")).value_or(0); };
+    auto const [entry, is_new] = group.tracked.try_emplace(key, group.members.size());
+    Element& member = is_new ? group.members.emplace_back() : group.members[entry->second];
+    if (!is_new && weight_of(member) == 0) return;
+    group.priority_range += weight_of(check) - weight_of(member);
+    member = check;
+}
+
 }  // namespace
 
 std::vector<std::string> KeepalivedNode::script_command(Statement& statement) {
@@ -89,9 +99,9 @@ std::vector<std::string> KeepalivedNode::script_command(Statement& statement) {
     // keepalived passes this form to a shell, and /dev/tcp works only in Bash.
     if (command[0].starts_with('<')) return {"bash", "-c", statement.word()};
     if (std::any_of(command.begin(), command.end(), is_shell_operator)) {
-        draft_.remark(statement, Level::note,
+        draft_.remark(statement, Level::differs,
                       "the command has shell syntax, so clusterd runs it with sh -c, as old versions of keepalived did. Current "
-                      "versions pass | and > to the program as arguments");
+                      "versions pass | and > to the program as arguments. Put the command into a script");
         return {"sh", "-c", statement.word()};
     }
     return command;
@@ -127,8 +137,10 @@ std::vector<std::string> KeepalivedNode::check_command(Statement& definition, El
     Statement const* const user = definition.take("user");
     if (runs_own_script(command) && !script_text(command))
         draft_.remark(*script, Level::note,
-                      "the import cannot read this script. If the script stops keepalived to force a failover, run the import as "
+                      "the import cannot read this script, and assumes that the nodes have it. If the script stops keepalived to "
+                      "force a failover, run the import as "
                       "root on a node that has the script, or the group will not fail over");
+    report_if_disabled(*script, command, user);
     bool const runs_as_root = as_user(command, user) == command;
     return as_user(follow_script(command, *script, runs_as_root), user);
 }
@@ -202,14 +214,13 @@ void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracki
     std::vector<std::string> command = carrier_command(entry.keyword);
     TrackWeight weight{kind == "track_file" ? 1 : 0};
     if (kind != "track_interface") {
-        auto const found = definitions_.find(kind + " " + entry.keyword);
-        if (found == definitions_.end())
-            return draft_.list(entry, Level::note, "no check of this name is defined, so keepalived ignores the line too");
-        found->second.used = true;
-        command = check_command(*found->second.statement, check);
-        if (Statement const* const written = found->second.statement->take("weight")) weight.read(written->words);
+        Definition& definition = definitions_.at(kind + " " + entry.keyword);
+        definition.used = true;
+        command = check_command(*definition.statement, check);
+        for (Statement const* const written : definition.statement->take_all("weight")) weight.read(written->words);
     }
     weight.read(entry.words);
+    if (tracking.clears_weights) weight.value = 0;
     if (command.empty()) return draft_.list(entry, Level::ignored, "the check has no command");
     if (weight.value != 0 && !tracking.weights_apply)
         return draft_.list(entry, Level::note,
@@ -225,12 +236,10 @@ void KeepalivedNode::add_check(Statement& entry, std::string const& kind, Tracki
     check.set("weight", weight.value == 0 ? "" : std::to_string(std::abs(weight.value)));
     if (weight.value == 0)
         draft_.remark(entry, Level::note, "if the check fails on both nodes, clusterd keeps the group online, unlike keepalived");
-    std::vector<Element>& members = tracking.group.members;
-    draft_.spend(members.size());
-    auto const same = [&](Element const& member) { return member.attributes == check.attributes; };
-    if (std::none_of(members.begin(), members.end(), same)) members.push_back(check);
+    draft_.spend(tracking.group.members.size());
+    add_or_replace_check(kind + " " + entry.keyword, check, tracking.group);
     // keepalived multiplies the weight of a file by the number in the file.
-    tracking.group.priority_range += kind == "track_file" && weight.value != 0 ? address_owner_priority : std::abs(weight.value);
+    if (kind == "track_file" && weight.value != 0) tracking.group.priority_range += address_owner_priority;
 }
 
 void KeepalivedNode::add_checks(Statement& owner, Tracking const& tracking) {
@@ -261,6 +270,7 @@ std::optional<Element> KeepalivedNode::hook_for(Statement& notify, char const* e
                       "the second word names the user who runs the script, and is not an argument. If that user does not exist, "
                       "keepalived never runs the script, and the hook fails");
     }
+    report_if_disabled(notify, command, &user);
     // The attribute `user` names no group, and only root can read the file into which a command with a secret is moved.
     if (user.words.size() > 1 || !find_secrets(join_words(command)).empty()) {
         command = as_user(command, &user);
@@ -280,10 +290,15 @@ void KeepalivedNode::add_hooks(Statement& owner, VrrpGroup& group) {
         {"notify_stop", "shutdown"},
         {"notify", is_group ? "start stop fail" : "start stop fail shutdown"}};
     for (auto const& [keyword, events] : transitions) {
-        Statement* const notify = owner.take(keyword);
-        std::optional<Element> hook = notify != nullptr ? hook_for(*notify, events) : std::nullopt;
+        std::optional<Element> hook;
+        for (Statement* const notify : owner.take_all(keyword)) {
+            if (hook)
+                draft_.list(*notify, Level::note, "keepalived uses only the first such script, and so does the import");
+            else
+                hook = hook_for(*notify, events);
+        }
         if (!hook) continue;
-        if (notify->keyword == "notify") {
+        if (std::string_view(keyword) == "notify") {
             hook->set("arguments", is_group ? "keepalived-group" : "keepalived").set("instance", owner.word());
             hook->set("priority", is_group ? "" : owner.take_word("priority"));
         }

@@ -25,6 +25,9 @@ ExpandedFile expand_keepalived(InputFile const& file, std::string const& config_
 // The top-level statements are the children of the result. Their words still contain backslashes.
 Statement parse_keepalived_blocks(std::vector<Line> const& lines, Draft& draft);
 
+// Removes the lines that keepalived ignores, and replaces invalid numbers as keepalived does (keepalived_mistakes.cpp).
+void follow_keepalived_on_mistakes(Statement& root, Draft& draft);
+
 // Splits the first word of a script statement into the program and its arguments, and resolves backslashes.
 std::vector<std::string> split_keepalived_command(std::string_view text);
 

@@ -1,7 +1,9 @@
 // Imports Pacemaker: reads the properties, the nodes and the resources, and calls the other steps in their order.
 #include "clusterd/core/model/text.hpp"
+#include "config/import/formats.hpp"
 #include "config/import/pacemaker_cluster.hpp"
 #include "config/import/pacemaker_syntax.hpp"
+#include "config/import/pasted_text.hpp"
 #include "config/text/characters.hpp"
 #include "config/text/spelling.hpp"
 #include "config/text/values.hpp"
@@ -41,6 +43,7 @@ constexpr KnownKeywords known_pacemaker_keywords[] = {
     {"symmetrical", Level::note, "an order always applies to the start and, in reverse, to the stop"},
     {"description", Level::ignored, "this is a comment"},
     {"template", Level::ignored, "no resource uses this template"},
+    {"move", Level::differs, "the import keeps the constraint that pcs 0.10 leaves behind, but later versions remove it"},
     {"tag", Level::ignored, "clusterd has no tags"},
     {"alert", Level::differs, "clusterd's <alert> passes other variables than Pacemaker. Adapt the script and add an <alert>"},
     {"acl_* user role", Level::note, "user groups control who may use clusterctl"},
@@ -49,6 +52,24 @@ constexpr KnownKeywords known_pacemaker_keywords[] = {
     {"xml", Level::differs, "XML inside crm's text is not read. Import the output of 'cibadmin --query' instead"},
     {"allow-migrate", Level::differs, "clusterd has no live migration; a move stops the resource and starts it on the other node"},
 };
+
+Statement parse_pacemaker(InputFile const& file, Format format, Draft& draft) {
+    if (format == Format::keepalived) throw Refusal{{file.path}, "this is a keepalived.conf. Use 'clusterctl import FILE'"};
+    if (format == Format::cib) return parse_cib(file);
+    std::vector<Finding> findings;
+    InputFile const plain = with_plain_characters(file, PastedFor::pacemaker, findings);
+    for (Finding const& finding : findings) draft.report(finding.place, finding.level, finding.message);
+    try {
+        if (format == Format::commands) return parse_commands(plain, draft);
+        return format == Format::pcs_config ? parse_pcs_config(plain, draft) : parse_crm(plain);
+    } catch (Refusal& refusal) {
+        std::string_view text = plain.text;
+        for (int line = 1; line < refusal.place.line; ++line) pop_line(text);
+        if (auto const odd = first_character(pop_line(text), CharacterClass::fullwidth); odd && refusal.place.line > 0)
+            refusal.message += ". The line has " + character_advice(*odd);
+        throw;
+    }
+}
 
 }  // namespace
 
@@ -124,7 +145,7 @@ void PacemakerCluster::read_properties() {
         for (Statement& set : owner.children)
             if (is_one_of(set.keyword, "instance_attributes meta_attributes")) sets_by_id_.emplace(set.word(), &set);
     add_settings(root_, "cluster_property_set", properties_);
-    draft_.cluster_name = properties_.take_value("cluster-name");
+    draft_.cluster_name = properties_.take_value("cluster-name", draft_.cluster_name);
     fencing_enabled_ = is_true(properties_.take_value("stonith-enabled", "true"));
     for (char const* const name : {"maintenance-mode", "stop-all-resources"}) {
         if (Statement* const mode = properties_.take(name); mode != nullptr && is_true(mode->word()))
@@ -149,8 +170,10 @@ void PacemakerCluster::read_nodes() {
     for (Statement* const node : root_.take_all("node")) {
         std::string const name = node->take_word("uname", node->word());
         node->words = {name};
+        std::vector<std::string> addresses;
+        for (Statement const* const address : node->take_all("addr")) addresses.push_back(address->word());
         bool const is_member = is_one_of(node->take_word("type", "member"), "member normal");
-        if (is_member && !node_index(name) && draft_.nodes.size() < 2) draft_.nodes.push_back({name, {}});
+        if (is_member && !node_index(name) && draft_.nodes.size() < 2) draft_.nodes.push_back({name, addresses});
         if (!is_member || !node_index(name)) {
             draft_.list(*node, Level::differs,
                         "this node is left out, because the cluster's two nodes are others. Choose them with --node");
@@ -226,7 +249,8 @@ void PacemakerCluster::translate() {
     read_nodes();
     read_primitives();
     if (primitives_.empty())
-        throw Refusal{draft_.whole_file(), "the configuration has no primitive, so there is nothing to import"};
+        throw Refusal{draft_.whole_file(),
+                      "the configuration has no primitive, or deletes all of them again, so there is nothing to import"};
     read_containers();
     for (Primitive& primitive : primitives_) translate_agent(primitive);
     for (Statement* const location : root_.take_all("rsc_location")) read_location(*location);
@@ -244,9 +268,11 @@ void PacemakerCluster::translate() {
 }
 
 Result<Imported> import_pacemaker(InputFile const& file, ImportOptions const& options) {
+    auto const format = recognise_format(file);
+    if (!format) return format.failure();
     try {
-        Statement root = trim(checked_text(file)).starts_with('<') ? parse_cib(file) : parse_crm(file);
         Draft draft(options, file.path);
+        Statement root = parse_pacemaker(decoded_input(file), *format, draft);
         PacemakerCluster(root, draft).translate();
         return draft.finish();
     } catch (Refusal const& refusal) {

@@ -24,6 +24,8 @@ struct NativeType {
 };
 
 bool adjust_address(Primitive& primitive, Element& element, Draft& draft) {
+    for (char const* const flag : {"lvs_support", "lvs_ipv6_addrlabel", "noprefixroute"})
+        if (is_true(primitive.parameters.peek(flag))) return false;
     std::string const address = element.get("address");
     std::string const length = primitive.parameters.peek("cidr_netmask");
     std::string const prefix = address + "/" + (!length.empty() ? length : address.find(':') == std::string::npos ? "32" : "128");
@@ -125,8 +127,10 @@ bool adjust_mirror(Primitive& primitive, Element& /*element*/, Draft& draft) {
 }
 
 constexpr NativeType native_types[] = {
-    {"IPaddr IPaddr2", "ip-address", "ip:address nic:interface cidr_netmask iflabel",
-     "broadcast arp_* send_arp_opts run_arping nodad preferred_lft flush_routes", adjust_address},
+    {"IPaddr IPaddr2", "ip-address", "ip:address nic:interface cidr_netmask iflabel lvs_support lvs_ipv6_addrlabel noprefixroute",
+     "broadcast arp_* send_arp_opts run_arping nodad preferred_lft flush_routes clusterip_hash mac unique_clone_address "
+     "monitor_retries lvs_ipv6_addrlabel_value",
+     adjust_address},
     {"IPv6addr", "ip-address", "ipv6addr:address nic:interface cidr_netmask", "", adjust_address},
     {"Filesystem", "filesystem", "device:device directory:mount fstype:type options:options run_fsck",
      "force_unmount fast_stop statusfile_prefix", adjust_filesystem},
@@ -253,7 +257,12 @@ void PacemakerCluster::protect(Primitive& primitive) {
         // Nothing is known about an agent from elsewhere, and Pacemaker waited for fencing before it recovered any resource.
         needs_protection = draft_.fences_both_nodes || ocf_outlives_permit({}, resource).has_value();
     }
-    if (!needs_protection || (element.tag == "filesystem" && element.get("device").starts_with("/dev/drbd"))) return;
+    bool const on_drbd = element.tag == "filesystem" && element.get("device").starts_with("/dev/drbd");
+    if (!needs_protection || (on_drbd && primitive.on_mirror)) return;
+    if (on_drbd)
+        draft_.remark(*primitive.statement, Level::note,
+                      "this resource depends on no DRBD resource, so DRBD must promote the device itself. Add a <mirror>, so that "
+                      "clusterd knows which copy is current");
     element.set("protection", draft_.fences_both_nodes ? "fence" : "permit");
     if (draft_.fences_both_nodes) return;
     draft_.remark(*primitive.statement, had_fencing_ ? Level::differs : Level::note,

@@ -1,11 +1,28 @@
 // Reads the CIB's XML. See pacemaker_syntax.hpp.
+#include "clusterd/core/model/text.hpp"
 #include "config/import/pacemaker_syntax.hpp"
+#include "config/import/pasted_text.hpp"
+#include "config/text/characters.hpp"
+#include "config/text/encoding.hpp"
 #include "config/text/scan.hpp"
 
 #include <tinyxml2.h>
 
 namespace clusterd::importing {
 namespace {
+
+// Removes prompts, and indentation that is not ASCII.
+std::string without_pasted_margins(std::string_view text) {
+    std::string kept;
+    while (!text.empty()) {
+        std::string_view line = trim(pop_line(text));
+        while (!line.empty() && character_at(line, 0).kind >= CharacterClass::space)
+            line = trim(line.substr(character_at(line, 0).bytes));
+        if (line.starts_with('<') || !(after_prompt(line) || is_one_of(line, "#* ```*"))) kept += line;
+        kept += '\n';
+    }
+    return decode_config(kept).text;
+}
 
 class CibReader {
 public:
@@ -69,7 +86,7 @@ private:
 }  // namespace
 
 Statement parse_cib(InputFile const& file) {
-    std::string_view const text = checked_text(file);
+    std::string const text = scan_xml(file.text) ? without_pasted_margins(file.text) : file.text;
     // The scan enforces the limits before tinyxml2, which recurses, sees the text.
     if (auto const problem = scan_xml(text)) throw Refusal{{file.path, problem->line}, problem->message};
     tinyxml2::XMLDocument document;

@@ -49,6 +49,9 @@ struct Primitive {
     std::set<std::size_t> depends;
     std::size_t joined = 0;  // Following these indexes leads to the one primitive that represents the whole group.
     bool stopped = false;
+    bool on_mirror = false;                     // It is a <mirror>, or depends on one.
+    std::set<std::size_t> followers;            // These resources can run only where this one runs.
+    std::int64_t probe_score = infinite_score;  // This is the least score that a failing probe costs.
     std::array<std::int64_t, 2> scores{};
     std::array<bool, 2> allowed{};  // A location constraint has a score of 0 or more for the node.
     std::vector<Element> checks;    // These become health checks of the group.
@@ -70,6 +73,7 @@ struct Relation {
     Reference second;
     bool is_order = false;
     std::int64_t score = infinite_score;  // An optional order has the score 0.
+    bool first_follows = false;           // This is a colocation of two resources, whose direction is therefore clear.
 };
 
 class PacemakerCluster {
@@ -105,10 +109,17 @@ private:
 
     // pacemaker_locations.cpp
     void read_location(Statement& location);
-    void read_location_rule(Statement& rule, std::vector<std::size_t> const& targets);
-    bool add_probe_checks(Statement& rule, std::string const& attribute, std::vector<std::size_t> const& targets);
+    void read_location_for(Statement& location, std::string const& role, std::vector<std::size_t> const& targets);
+    void read_location_rule(Statement& rule, std::string const& role, std::vector<std::size_t> const& targets);
+    bool accept_role(Statement& constraint, std::string const& role, std::vector<std::size_t> const& targets);
+    void report_partial_ban(std::vector<std::size_t> const& members, std::size_t node, Element const& group);
+    void report_lost_scores(std::vector<std::size_t> const& members, std::int64_t inertia, Element const& group);
+    bool has_location(std::size_t member);
     void add_score(std::vector<std::size_t> const& targets, std::size_t node, std::int64_t score);
     void place_group(std::vector<std::size_t> const& members, Element& group);
+
+    // pacemaker_probes.cpp
+    bool add_probe_checks(Statement& rule, std::string const& attribute, std::vector<std::size_t> const& targets);
 
     // pacemaker_groups.cpp
     std::vector<std::size_t> resolve(std::string const& id, Statement& constraint);
@@ -121,6 +132,8 @@ private:
     bool add_dependency(std::size_t dependent, std::size_t needed);
     void apply_order(Relation const& order);
     void apply_colocation(Relation const& colocation);
+    void follow_replica(Relation const& colocation);
+    void report_tighter_colocation(Relation const& colocation);
     void relate_groups(Relation const& relation, std::size_t subject, char const* attribute, std::string const& value);
     void write_groups();
     void write_group(std::vector<std::size_t> const& members, Element& group);

@@ -1,6 +1,7 @@
 // Reads the text of `crm configure show`, as described in crm(8). See pacemaker_syntax.hpp.
 #include "clusterd/core/model/text.hpp"
 #include "config/import/pacemaker_syntax.hpp"
+#include "config/import/pasted_text.hpp"
 #include "config/text/characters.hpp"
 #include "config/text/words.hpp"
 
@@ -20,9 +21,10 @@ public:
     explicit CrmStatement(std::vector<CrmToken> tokens) : tokens_(std::move(tokens)) {}
 
     void add_to(Statement& root) {
+        accept("sudo");
         accept("crm");
         accept("configure");
-        if (done() || is_one_of(peek(), "commit verify")) return;
+        if (done() || is_one_of(peek(), "commit verify show status end quit exit bye")) return;
         std::string const keyword = ascii_lower(next());
         if (is_one_of(keyword, "fencing_topology fencing-topology")) return fencing_levels(root);
         Statement& statement = root.add(place(), keyword);
@@ -301,6 +303,19 @@ private:
     std::size_t at_ = 0;
 };
 
+// The line without its prompt. The result is empty for a comment, and for a shell's command other than crm.
+std::string_view crm_part(std::string_view line) {
+    auto const command = after_prompt(line);
+    if (!command) return line.starts_with('#') ? "" : line;
+    return line.starts_with("crm(") || command->find("crm configure ") != std::string_view::npos ? *command : "";
+}
+
+bool begins_crm_statement(std::string_view text) {
+    std::string_view const line = trim(pop_line(text));
+    return is_one_of(line.substr(0, line.find(' ')),
+                     "#* crm* node primitive group clone ms location colocation order property rsc_* op_defaults commit");
+}
+
 // Reads one statement with its continuation lines, and advances `text` and `number`.
 std::vector<CrmToken> pop_crm_tokens(std::string_view& text, std::string const& path, int& number) {
     constexpr std::size_t longest_line = 8192;
@@ -309,7 +324,12 @@ std::vector<CrmToken> pop_crm_tokens(std::string_view& text, std::string const& 
     for (bool continues = true; continues;) {
         std::string_view line = trim(pop_line(text));
         Place const place{path, ++number};
-        if (tokens.empty() && pending.empty() && line.starts_with('#')) break;
+        if (tokens.empty() && pending.empty()) {
+            line = crm_part(line);
+            if (line.empty()) break;
+        } else if (line.empty() && !text.empty() && !begins_crm_statement(text)) {
+            continue;  // Web pages put blank lines after a backslash.
+        }
         continues = line.ends_with('\\') && !text.empty();
         pending += trim_end(line, "\\");
         if (pending.size() > longest_line) throw Refusal{place, "the line is longer than 8,192 bytes, which is the limit"};
@@ -324,6 +344,12 @@ std::vector<CrmToken> pop_crm_tokens(std::string_view& text, std::string const& 
 }
 
 }  // namespace
+
+void add_crm_statement(std::vector<std::string> const& words, Place const& place, Statement& root) {
+    std::vector<CrmToken> tokens;
+    for (std::string const& word : words) tokens.push_back({place, word});
+    CrmStatement(std::move(tokens)).add_to(root);
+}
 
 Statement parse_crm(InputFile const& file) {
     std::string_view text = checked_text(file);

@@ -84,7 +84,10 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
     fence.set("node", draft_.nodes[node].name).set("agent", is_plugin ? "fence_legacy" : device.type);
     std::string const action = parameters.take_value("pcmk_reboot_action", properties_.take_value("stonith-action"));
     if (is_one_of(action, "off poweroff")) fence.set("action", "off");
-    fence.set("timeout", pacemaker_duration(parameters.take_value("pcmk_reboot_timeout")));
+    std::string const usual_timeout = properties_.take_value("stonith-timeout", "60");
+    char const* const own_timeout =
+        fence.get("action") == "off" && parameters.has("pcmk_off_timeout") ? "pcmk_off_timeout" : "pcmk_reboot_timeout";
+    fence.set("timeout", pacemaker_duration(parameters.take_value(own_timeout, usual_timeout)));
     std::string const argument = parameters.take_value("pcmk_host_argument", "plug");
     if (fence_method_reports_early(device.type, parameters.peek("method"))) {
         Statement& method = *parameters.take("method");
@@ -105,8 +108,6 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
         // Pacemaker gives a plugin the node's own name, even if there is a pcmk_host_map.
         add("plugin", device.type);
         if (!parameters.has("nodename")) add("nodename", draft_.nodes[node].name);
-        // clusterd does not know how long a plugin needs, so Pacemaker's limit stays in effect.
-        if (fence.get("timeout").empty()) fence.set("timeout", pacemaker_duration(properties_.take_value("stonith-timeout", "60")));
         draft_.remark(*device.statement, Level::note,
                       "clusterd runs this plugin through fence_legacy, as Pacemaker does. Keep the packages pacemaker and "
                       "cluster-glue installed, and only disable Pacemaker's services");
@@ -114,6 +115,9 @@ void PacemakerCluster::add_fence(Primitive& device, std::size_t node, std::strin
                !is_one_of(device.type, single_machine_agents)) {
         add(argument, plug);
     }
+    // The agents' common library switches its own short timeouts off when Pacemaker calls it.
+    if (!is_plugin && !is_one_of(device.type, "fence_xvm fence_virt fence_legacy") && !parameters.has("disable_timeout"))
+        add("disable_timeout", "true");
     device.fences.push_back(fence);
 }
 

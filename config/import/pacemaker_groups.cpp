@@ -81,13 +81,14 @@ std::vector<std::vector<Reference>> PacemakerCluster::reference_sets(Statement& 
 void PacemakerCluster::read_relation(Statement& constraint, bool is_order) {
     std::int64_t const score = relation_score(constraint, is_order);
     std::vector<std::vector<Reference>> const sets = reference_sets(constraint, is_order);
+    bool const first_follows = !is_order && sets.size() == 2 && constraint.take_all("resource_set").size() != 1;
     auto const has_kind = [&](Reference const& side, Primitive::Kind kind) {
         return std::any_of(side.primitives.begin(), side.primitives.end(),
                            [&](std::size_t index) { return primitives_[index].kind == kind; });
     };
     auto const add = [&](Reference const& first, Reference const& second) {
         draft_.spend(50 + 10 * (first.primitives.size() + second.primitives.size()));
-        Relation relation{&constraint, first, second, is_order, score};
+        Relation relation{&constraint, first, second, is_order, score, first_follows};
         bool const lost = has_kind(first, Primitive::Kind::dropped) || has_kind(second, Primitive::Kind::dropped);
         for (Reference* const side : {&relation.first, &relation.second}) {
             std::erase_if(side->primitives,
@@ -126,11 +127,17 @@ void PacemakerCluster::form_groups() {
             lacks_member = lacks_member || primitives_[index].kind == Primitive::Kind::dropped;
             if (primitives_[index].kind != Primitive::Kind::resource) continue;
             primitives_[index].stopped = primitives_[index].stopped || lacks_member;
-            if (previous) join(index, *previous);
-            if (previous) add_dependency(index, *previous);
+            if (previous) {
+                join(index, *previous);
+                add_dependency(index, *previous);
+                primitives_[*previous].followers.insert(index);
+            }
             previous = index;
         }
     }
+    for (Relation const& relation : relations_)
+        if (relation.first_follows && relation.score == infinite_score && !primitives_[relation.first.primitives[0]].promotable)
+            primitives_[relation.second.primitives[0]].followers.insert(relation.first.primitives[0]);
     join_related();
 }
 
@@ -198,6 +205,40 @@ void PacemakerCluster::apply_order(Relation const& order) {
     if (order.score == 0) draft_.remark(statement, Level::note, "the order becomes a dependency, so it is no longer optional");
 }
 
+// The resources are in one group. Reports if Pacemaker left them more freedom.
+void PacemakerCluster::report_tighter_colocation(Relation const& colocation) {
+    Statement const& statement = *colocation.statement;
+    for (Reference const* const side : {&colocation.first, &colocation.second}) {
+        bool const promotable = primitives_[side->primitives[0]].promotable;
+        Reference const& opposite = side == &colocation.first ? colocation.second : colocation.first;
+        bool const names_role = !side->qualifier.empty() && side->qualifier != "started";
+        if (names_role && !(promotable && is_one_of(side->qualifier, "master promoted")))
+            draft_.remark(statement, Level::differs, "the resource has no such role, so the role is left out");
+        else if (promotable && !names_role && !primitives_[opposite.primitives[0]].plain_clone())
+            draft_.remark(
+                statement, Level::differs,
+                "without a role, Pacemaker accepts the replica's node too, but a group always runs with the promoted instance");
+    }
+    if (colocation.score < infinite_score)
+        draft_.remark(statement, has_location(colocation.first.primitives[0]) ? Level::differs : Level::note,
+                      "the score lets Pacemaker part the resources, but they are in one group, so they never part");
+}
+
+void PacemakerCluster::follow_replica(Relation const& colocation) {
+    bool const forward = names_replica(colocation.second);
+    std::size_t const follower = (forward ? colocation.first : colocation.second).primitives[0];
+    std::size_t const replicated = (forward ? colocation.second : colocation.first).primitives[0];
+    if (primitives_[replicated].element.get("promotable").empty()) {
+        relate_groups(colocation, follower, "apart", groups_.at(representative(replicated)).get("name"));
+        return draft_.remark(*colocation.statement, Level::differs,
+                             "a group cannot follow this resource's replica, so the groups only prefer different nodes");
+    }
+    relate_groups(colocation, follower, "follows-replica", primitives_[replicated].element.get("name"));
+    if (colocation.score == infinite_score)
+        draft_.remark(*colocation.statement, Level::differs,
+                      "if there is no replica, Pacemaker stops the resource, but clusterd keeps it running");
+}
+
 void PacemakerCluster::apply_colocation(Relation const& colocation) {
     Statement const& statement = *colocation.statement;
     std::size_t const first = colocation.first.primitives[0];
@@ -205,18 +246,17 @@ void PacemakerCluster::apply_colocation(Relation const& colocation) {
     bool const same_group = representative(first) == representative(second);
     if (colocation.score == 0) return draft_.remark(statement, Level::ignored, "the score is 0");
     if (same_group && colocation.score > 0 && !names_replica(colocation.first) && !names_replica(colocation.second)) {
-        if (colocation.score < infinite_score)
-            draft_.remark(statement, Level::note, "the resources are in one group, so they never part");
+        report_tighter_colocation(colocation);
     } else if (same_group) {
         draft_.remark(statement, Level::differs, "other constraints keep these resources on one node, so this one is left out");
     } else if (colocation.score < 0) {
         relate_groups(colocation, first, "apart", groups_.at(representative(second)).get("name"));
-        if (colocation.score <= -infinite_score)
-            draft_.remark(statement, Level::differs, "if only one node is left, clusterd runs both groups there");
+        draft_.remark(statement, Level::differs,
+                      colocation.score <= -infinite_score
+                          ? "if only one node is left, clusterd runs both groups there"
+                          : "Pacemaker weighs this score against all others and may move either side, but 'apart' has no score");
     } else if (names_replica(colocation.second) || names_replica(colocation.first)) {
-        bool const forward = names_replica(colocation.second);
-        relate_groups(colocation, forward ? first : second, "follows-replica",
-                      primitives_[forward ? second : first].element.get("name"));
+        follow_replica(colocation);
     } else {
         draft_.remark(statement, Level::differs,
                       "the clone belongs to another group, so a failure of the clone does not move this group");
@@ -255,6 +295,9 @@ void PacemakerCluster::write_group(std::vector<std::size_t> const& members, Elem
         std::string depends;
         for (std::size_t const needed : primitive.depends)
             depends += (depends.empty() ? "" : " ") + primitives_[needed].element.get("name");
+        primitive.on_mirror = primitive.element.tag == "mirror" || std::ranges::any_of(primitive.depends, [&](std::size_t needed) {
+                                  return primitives_[needed].on_mirror;
+                              });
         protect(primitive);
         group.children.push_back(primitive.element.set("depends", depends));
         checks.insert(checks.end(), primitive.checks.begin(), primitive.checks.end());

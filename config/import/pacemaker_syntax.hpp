@@ -1,4 +1,4 @@
-// Reads a Pacemaker configuration in either of its notations into one tree.
+// Reads a Pacemaker configuration in any of its notations into one tree.
 //
 // The tree has the names of the CIB, with these simplifications:
 // * Nodes, resources, constraints, sets of properties, fencing levels and alerts are all children of the root.
@@ -8,11 +8,16 @@
 // * An nvpair is a child that has the pair's name as its keyword. All other children of a set of pairs begin with $.
 #pragma once
 
-#include "config/import/statement.hpp"
+#include "config/import/draft.hpp"
 
 namespace clusterd::importing {
 
 Statement parse_cib(InputFile const& file);
 Statement parse_crm(InputFile const& file);
+Statement parse_commands(InputFile const& file, Draft& draft);
+Statement parse_pcs_config(InputFile const& file, Draft& draft);
+
+// Adds the statement that these arguments of crm make.
+void add_crm_statement(std::vector<std::string> const& words, Place const& place, Statement& root);
 
 }  // namespace clusterd::importing

@@ -1,4 +1,4 @@
-// The tree into which all three input formats are parsed.
+// The tree into which all input formats are parsed.
 //
 // A statement begins as pending. The translators consume the statements that they understand, and Draft::list_rest() reports all
 // others. A translator therefore cannot drop a statement by forgetting it.

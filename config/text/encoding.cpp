@@ -53,10 +53,15 @@ DecodedText converted_to_utf8(std::string_view bytes, std::string_view encoding)
     return undecodable(text, "this line has bytes that are not valid " + std::string(encoding) + "; save the file as UTF-8");
 }
 
-// Editors and templates put blank lines before the declaration. They move behind it, so that line numbers stay the same.
+// Editors and templates put blank lines and comments before the declaration. They move behind it, so that line numbers stay the
+// same.
 void move_declaration_to_start(std::string& text) {
     std::size_t const start = text.starts_with(utf8_mark) ? utf8_mark.size() : 0;
-    std::size_t const begin = text.find_first_not_of(" \t\r\n", start);
+    std::size_t begin = text.find_first_not_of(" \t\r\n", start);
+    while (begin != std::string::npos && text.compare(begin, 4, "<!--") == 0) {
+        std::size_t const close = text.find("-->", begin + 4);
+        begin = close == std::string::npos ? close : text.find_first_not_of(" \t\r\n", close + 3);
+    }
     if (begin == std::string::npos || begin == start || text.compare(begin, 5, "<?xml") != 0) return;
     std::size_t const end = text.find("?>", begin);
     if (end != std::string::npos) std::rotate(text.data() + start, text.data() + begin, text.data() + end + 2);

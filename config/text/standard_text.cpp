@@ -62,6 +62,16 @@ std::string respelled_value(Attribute const& row, std::string_view value) {
     return has_reference ? std::string(value) : standard_spelling(row, value);
 }
 
+// The length of the markup at the start of `text` that only tells an editor how to check or show the file, or 0.
+std::size_t editor_hint_length(std::string_view text) {
+    if (!text.starts_with("<?") && !text.starts_with("<!")) return 0;
+    std::size_t const end = text.find_first_of("<>[", 1);
+    if (end == std::string_view::npos || text[end] != '>') return 0;
+    for (std::string_view const start : {"<?xml-", "<?oxy", "<?eclipse", "<?altova", "<!DOCTYPE cluster>", "<!DOCTYPE xml>"})
+        if (text.starts_with(start)) return end + 1;
+    return 0;
+}
+
 class Respeller {
 public:
     explicit Respeller(std::string_view text) : rest_(text) { out_.reserve(text.size()); }
@@ -71,6 +81,8 @@ public:
         while (!rest_.empty()) {
             if (rest_.starts_with("<!--"))
                 copy_through("-->", 4);
+            else if (std::size_t const length = editor_hint_length(rest_); length > 0)
+                keep_only_lines(length);
             else if (rest_.starts_with("<?"))
                 copy_through("?>", 2);
             else if (rest_.starts_with("</"))
@@ -88,6 +100,11 @@ private:
         std::string_view const part = rest_.substr(0, bytes);
         out_ += part;
         rest_.remove_prefix(part.size());
+    }
+
+    void keep_only_lines(std::size_t bytes) {
+        out_.append(static_cast<std::size_t>(std::ranges::count(rest_.substr(0, bytes), '\n')), '\n');
+        rest_.remove_prefix(bytes);
     }
 
     void copy_through(std::string_view end, std::size_t from) {

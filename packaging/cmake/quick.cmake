@@ -1,5 +1,5 @@
 # Code that is not shipped is compiled by clang with a precompiled header and linked by mold, if these programs and ccache are
-# installed. docs/building.md says which presets do so.
+# installed. docs/internals/build.md says which presets do so.
 set(CLUSTERD_QUICK OFF CACHE STRING "What clang and mold build: ALL, TESTS (only the tests' own code) or OFF")
 
 set(quick_launcher "")

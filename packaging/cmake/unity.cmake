@@ -1,5 +1,5 @@
 # Unity builds: the source files of a folder are compiled together, so that its headers are parsed and its templates are
-# instantiated once instead of once per file. docs/building.md describes the effect.
+# instantiated once instead of once per file. docs/internals/build.md describes the effect.
 #
 # CMake's own UNITY_BUILD is not used because it writes absolute paths into the generated files. With relative paths, a
 # clone in another directory finds its objects in the compiler cache.

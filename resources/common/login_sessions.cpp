@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cctype>
 #include <filesystem>
-#include <fstream>
 #include <set>
 #include <sstream>
 
@@ -27,11 +26,11 @@ std::set<std::string> words_outside_comments(std::string const& script) {
     return words;
 }
 
-std::string beginning_of(std::string const& path) {
+std::string beginning_of(std::string const& path, std::size_t most = std::size_t{1} << 20) {
     std::error_code error;
     if (!std::filesystem::is_regular_file(path, error)) return {};
     UniqueFd const file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    auto const text = os::read_up_to(file.get(), std::size_t{1} << 20);
+    auto const text = os::read_up_to(file.get(), most);
     return text ? *text : std::string();
 }
 
@@ -52,11 +51,13 @@ bool ocf_agent_opens_sessions(std::string const& path) {
 }
 
 bool command_opens_sessions(std::string const& command) {
-    std::string program;
-    std::istringstream(command) >> program;
-    std::string magic(2, '\0');
-    if (program.starts_with('/')) std::ifstream(program).read(magic.data(), 2);
-    return opens_sessions(command + "\n" + (magic == "#!" ? beginning_of(program) : ""));
+    std::string text = command;
+    std::ranges::replace_if(text, [](char c) { return std::string_view("'\";&|()").find(c) != std::string_view::npos; }, ' ');
+    std::istringstream words(text);
+    for (std::string word; words >> word;)
+        if (word.starts_with('/') && (word.ends_with(".sh") || beginning_of(word, 2) == "#!"))
+            text.append("\n").append(beginning_of(word));
+    return opens_sessions(text);
 }
 
 }  // namespace clusterd

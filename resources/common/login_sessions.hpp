@@ -12,7 +12,7 @@ inline constexpr char no_system_bus[] = "DBUS_SYSTEM_BUS_ADDRESS=unix:path=/run/
 
 // Whether the script at `path` switches users in that way and does not use D-Bus itself. Reads at most 1 MiB.
 bool ocf_agent_opens_sessions(std::string const& path);
-// The same for a command line, and for the script that it names by an absolute path.
+// The same for a command line, and for the scripts that it names by absolute paths.
 bool command_opens_sessions(std::string const& command);
 
 }  // namespace clusterd

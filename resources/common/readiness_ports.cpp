@@ -5,13 +5,12 @@
 #include "config/text/values.hpp"
 #include "config/types.hpp"
 #include "resources/common/readiness_parts.hpp"
+#include "resources/common/tcp_listeners.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <map>
-#include <sstream>
 
 namespace clusterd {
 namespace {
@@ -34,19 +33,11 @@ void add_checked_port(HealthSpec const& check, InspectionRequest const& request,
     if (port != 0 && (is_loopback || has_host(request.addresses) || has_host(request.dns_names))) ports[port] |= is_loopback;
 }
 
-void report_listeners(char const* table, NeededPorts& ports, Inspection& found) {
-    std::ifstream file(table);
-    for (std::string line; std::getline(file, line);) {
-        std::istringstream words(line);
-        std::string skipped;
-        std::string local;
-        std::string state;
-        words >> skipped >> local >> skipped >> state;
-        std::size_t const colon = local.find(':');
-        if (state != "0A" || colon == std::string::npos) continue;
-        auto const needed = ports.find(std::strtoul(local.c_str() + colon + 1, nullptr, 16));
+void report_listeners(NeededPorts& ports, Inspection& found) {
+    for (TcpListener const& listener : list_tcp_listeners()) {
+        auto const needed = ports.find(listener.port);
         if (needed == ports.end()) continue;
-        std::string const address = local.substr(0, colon);  // in hexadecimal, in words of the host's byte order
+        std::string const& address = listener.address;
         bool const is_wildcard = address.find_first_not_of('0') == std::string::npos;
         bool const is_loopback = address == "0100007F" || address == "00000000000000000000000001000000";
         if (!is_wildcard && !(is_loopback && needed->second)) continue;
@@ -67,8 +58,7 @@ void inspect_ports(ResourceSpec const& resource, InspectionRequest const& reques
     bool const is_server = descriptor_of(resource).is_server;
     for (HealthSpec const& check : resource.health)
         if (is_server || check.type == "tcp") add_checked_port(check, request, ports);
-    for (char const* table : {"/proc/net/tcp", "/proc/net/tcp6"})
-        if (!ports.empty()) report_listeners(table, ports, found);
+    if (!ports.empty()) report_listeners(ports, found);
 }
 
 }  // namespace clusterd

@@ -48,6 +48,7 @@ void read_rest(std::string_view text) {
     if (auto const a = parse_node_addresses(text)) (void)node_addresses_json(*a);  // from the daemon, and from the peer
     (void)parse_quorum_vote(text);
     if (auto const s = clients::parse_survey(text); s && !clients::parse_survey(clients::survey_json(*s))) std::abort();
+    (void)clients::parse_gaps(text);
     (void)clients::parse_summary(text);
     (void)clients::parse_acceptance(text);
     if (auto const p = parse_quorum_place(text); p && *parse_quorum_place(quorum_place_json(*p)) != *p) std::abort();  // from clusterctl, and from the peer

@@ -1,6 +1,7 @@
 // Any bytes as a server's configuration, as the output of a tool, or as a machine's survey: read, and never a crash.
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
+#include "clusterd/programs/agent/starts/line_formats.hpp"
 #include "clusterd/wire/machine_facts.hpp"
 #include "resources/common/server_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
@@ -19,8 +20,12 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     clusterd::mirrors::note_used_by_drbd(text, used);
     if (auto const request = clusterd::parse_mirror_request(text); request && request->record.name.find('/') != std::string::npos)
         std::abort();
+    if (auto const assignment = clusterd::unit_assignment(text); assignment && assignment->first.empty()) std::abort();
+    if (clusterd::last_logged_error(text).find('\n') != std::string_view::npos) std::abort();
     namespace machine = clusterd::machine;
     machine::references_in(machine::effective_lines("/postgresql.auto.conf", text));
+    machine::included_paths(text);
+    machine::document_roots(text);
     machine::firewall_rules(text);
     machine::configured_routes(text, "default");
     if (machine::without_words(std::string(text), {"alpha", "10.0.0.1"}).size() > size) std::abort();

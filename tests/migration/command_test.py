@@ -34,6 +34,16 @@ class ImportCommand(unittest.TestCase):
             self.assertIn('preferred="alpha"', done.stdout)
         self.assertEqual(list(self.directory.iterdir()), [])
 
+    def test_the_format_is_recognised_or_named(self):
+        for kind, name in (("keepalived", "router.conf"), ("pacemaker", "group.crm")):
+            done = self.run_import(DATA / name, *OPTIONS)
+            self.assertEqual((done.returncode, done.stdout), (0, self.run_import(kind, DATA / name, *OPTIONS).stdout))
+        self.assertIn("haresources", self.run_import("-", text="alpha 10.0.0.100/24 nginx").stderr)
+        self.assertIn("not recognised", self.run_import("-", text="hello").stderr)
+        for words in ([], ["keepalived"]):
+            done = self.run_import(*words)
+            self.assertEqual((done.returncode, "FILE is missing" in done.stderr, "apply" in done.stderr), (2, True, False))
+
     def test_the_exit_code_tells_the_worst_finding(self):
         text = "vrrp_instance web {\n interface eth0\n virtual_ipaddress { 10.77.0.100 }\n novel\n}\n"
         done = self.run_import("keepalived", "-", *OPTIONS, text=text)
@@ -79,7 +89,9 @@ class ImportCommand(unittest.TestCase):
                             ("sh", "/usr/sbin/systemctl stop keepalived")):
             healthy = self.directory / "is healthy"
             script.write_text(f'#!/bin/{shell}\nsystemctl start exim\nif [ ! -e "$1" ]; then {stop}; fi\n')
+            script.chmod(0o755)
             text = f"vrrp_script s {{\n script \"{script} '{healthy}'\"\n}}\n"
+            text = "global_defs { script_user root }\n" + text
             text += "vrrp_instance web {\n virtual_ipaddress { 10.77.0.100 dev eth0 }\n track_script { s }\n}\n"
             done = self.run_import("keepalived", "-", *OPTIONS, text=text)
             self.assertEqual(done.returncode, 0, done.stderr)

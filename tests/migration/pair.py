@@ -46,11 +46,11 @@ class Pair(Pacemaker):
         if self.manager == "clusterd":
             self.lab.write_config(self.imported())
 
-    def imported(self, *options, live=False, check=True):
+    def imported(self, live=False, check=True):
         """The import must find no difference. The longer permit is for a busy test machine."""
         files = [] if live else [f"/run/lab/{name}" for name in self.files]
         vote = [] if self.fenced else ["--gateway", GATEWAY]
-        done = self.alpha.ctl("import", self.peer, *files, *([] if live else NODE_OPTIONS), *vote, "--cluster", "lab", *options)
+        done = self.alpha.ctl("import", self.peer, *files, *([] if live else NODE_OPTIONS), *vote, "--cluster", "lab")
         if check and done.returncode != 0:
             raise LabError(f"clusterctl import exited with {done.returncode}: {done.stderr}")
         return done.stdout.replace("</cluster>", '  <timing suspect="1s" permit="3s"/>\n</cluster>')

@@ -55,11 +55,11 @@ class Machine:
 
     # ---- its disk
 
-    def make_disk(self):
+    def make_disk(self, lower="/"):
         """The overlay: all of this machine's files, without what its services are and where it mounts what."""
         for each in ("up", "work", "root"):
             os.makedirs(os.path.join(self.directory, each))
-        run(["mount", "-t", "overlay", "overlay", "-o", f"lowerdir=/,upperdir={self.directory}/up,workdir={self.directory}/work",
+        run(["mount", "-t", "overlay", "overlay", "-o", f"lowerdir={lower},upperdir={self.directory}/up,workdir={self.directory}/work",
              "-o", "redirect_dir=on", self.root])  # The rebuild of a database renames directories.
         self.write("/etc/machine-id", uuid.uuid4().hex + "\n")
         self.write("/etc/fstab", "")

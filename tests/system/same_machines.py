@@ -1,5 +1,8 @@
 """Debian's nginx, HAProxy, Samba and PostgreSQL are set up by `setup` and `add` alone, and keep a changed configuration and a new
-certificate through a power cut. `clusterctl compare` reports what is not copied. Played by containers.py --same-machines."""
+certificate through a power cut. `clusterctl compare` reports what is not copied. Played by containers.py --same-machines.
+
+TEST_ROOT in the environment names another root for the containers, with systemd, D-Bus, sshd, the four servers and the libraries
+of the package (see tests/distributions/root)."""
 import json
 import os
 import shutil
@@ -11,10 +14,12 @@ from tools import run, wait_for
 from tutorial import TutorialWorld
 
 WEB, PROXY, SHARE, DATABASE = (f"10.0.0.{number}" for number in range(100, 104))
-PG = "/etc/postgresql/15/main"
+ROOT = os.environ.get("TEST_ROOT", "")
+CLUSTER = os.listdir(ROOT + "/etc/postgresql")[0] + "/main"
+PG = "/etc/postgresql/" + CLUSTER
 SETUP = " ".join([*BASIC, "--yes --timing 6s --group web --quorum-disk", QUORUM])
 PSQL = "cd /; runuser -u postgres -- psql -Xqc"
-SITE = """server { listen 80; listen 443 ssl; return 200 "first";
+SITE = """server { listen 80; listen 443 ssl; root /var/www/html; return 200 "first";
   ssl_certificate /etc/letsencrypt/live/shop/fullchain.pem; ssl_certificate_key /etc/letsencrypt/live/shop/privkey.pem; }
 """
 FRONTEND = """frontend shop
@@ -32,6 +37,9 @@ install -o postgres -m 644 c /etc/ssl/db.crt; install -o postgres -m 600 k /etc/
 
 class SameWorld(TutorialWorld):
     revisions = (2,)
+
+    def make_disk(self, node):
+        node.make_disk(ROOT or "/")
 
     def shell(self, name, commands, code=0):
         print(f"   {name}# {commands}", flush=True)
@@ -80,8 +88,11 @@ def prepare(world):
 def failed_setup(world):
     listing = "find /etc/nginx /etc/letsencrypt /var/tmp/clusterd-setup* -printf '%p %m %l\\n' | sort"
     before = world.type("beta", listing)
-    world["beta"].write("/etc/systemd/system/nginx.service.d/fail.conf", "[Service]\nExecStartPre=/bin/false\n")
+    world["beta"].write("/etc/systemd/system/nginx.service.d/fail.conf",
+                        "[Service]\nExecStartPre=/bin/sh -c 'echo edit >/etc/nginx/note; false'\n")
     has(world.shell("alpha", SETUP, 1), "Copying /etc/nginx to beta", "All changes were undone")
+    has(world.shell("beta", "cat /etc/nginx/note; rm /etc/nginx/note"), "edit")
+    world.type("alpha", "rm -f /etc/nginx/note")
     expect(world.type("beta", listing) == before, "beta's own files", world.type("beta", listing))
     shutil.rmtree(world["beta"].root + "/etc/systemd/system/nginx.service.d")
     world["beta"].systemctl("daemon-reload")
@@ -92,7 +103,7 @@ def set_up(world):
     has(world.shell("alpha", f"clusterctl add service haproxy --yes --address {PROXY}"),
         'trial="yes"', "replaces these files on beta: /etc/haproxy/haproxy.cfg.", 'validate="/usr/sbin/haproxy -c -f')
     world.shell("alpha", f"clusterctl add share /srv/docs --protocol smb --set guest=yes --yes --address {SHARE}")
-    world.shell("alpha", "clusterctl add database postgres --cluster 15/main --password-file /etc/clusterd/secrets/pg --yes "
+    world.shell("alpha", f"clusterctl add database postgres --cluster {CLUSTER} --password-file /etc/clusterd/secrets/pg --yes "
                          f"--address {DATABASE}")
     no_problem(world)
     has(world.shell("beta", "clusterctl compare"), "No difference between alpha and beta needs attention")
@@ -104,7 +115,7 @@ def differences(world):
 
 
 def alter_system(world):
-    path = "/var/lib/postgresql/15/main/postgresql.auto.conf"
+    path = f"/var/lib/postgresql/{CLUSTER}/postgresql.auto.conf"
     world.shell("alpha", f"{PSQL} 'ALTER SYSTEM SET work_mem = 7777'")
     status_has(world, path + " differs")
     has(world.shell("beta", "clusterctl check-standby", 1), path)
@@ -116,6 +127,13 @@ def alter_system(world):
     no_problem(world)
     world.shell("alpha", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare", 1)
     world.shell("beta", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare --forget {path}; clusterctl compare")
+
+
+def web_content(world):
+    world.shell("alpha", "echo offer >/var/www/html/offer.html")
+    status_has(world, "/var/www/html differs")
+    has(world.shell("beta", "clusterctl compare", 1), "alpha | offer.html")
+    world.shell("beta", "echo offer >/var/www/html/offer.html; clusterctl compare")
 
 
 def other_kinds(world):
@@ -161,9 +179,10 @@ echo 'hostssl all postgres 10.0.0.0/24 trust' >>{PG}/pg_hba.conf; echo 'lock_tim
 
 STEPS = [
     ("Only alpha has the sites and the certificates", prepare),
-    ("A failed setup restores beta's files", failed_setup),
+    ("A failed setup restores beta's files, and keeps an edit", failed_setup),
     ("Set up four servers", set_up),
     ("ALTER SYSTEM on one node is reported, and can be acknowledged", alter_system),
+    ("Web content on one node is reported", web_content),
     ("Packages, units, users, routes, kernel settings and firewalls", other_kinds),
     ("Change everything on the owner, and cut its power", change_and_cut_power),
 ]

@@ -27,7 +27,8 @@ def fetch_page(source):
     with contextlib.closing(http.client.HTTPConnection(SERVICE, timeout=3, source_address=(source, 0))) as connection:
         try:
             connection.request("GET", "/")
-            return connection.getresponse().status
+            response = connection.getresponse()
+            return response.status if response.read() or response.status != 200 else "an empty page"
         except (OSError, http.client.HTTPException) as error:
             return str(error)
 
@@ -68,7 +69,7 @@ class WebPair(PackageWorld):
 
 
 @contextlib.contextmanager
-def running_pair(bin_dir, package):
+def running_pair(bin_dir, package, world_class=WebPair):
     """The process must have been started with OWN_NAMESPACES."""
     if run(["ip", "-brief", "link", "show", "up"]).stdout:
         raise LabError("a pair needs a new network namespace")
@@ -76,7 +77,7 @@ def running_pair(bin_dir, package):
         signal.signal(number, lambda received, _: sys.exit(128 + received))
     with contextlib.suppress(FileNotFoundError):  # Another pair may be removing the same leftovers.
         remove_leftovers()
-    world = WebPair(bin_dir, package)
+    world = world_class(bin_dir, package)
     try:
         world.up()
         yield world

@@ -68,15 +68,19 @@ Result<Done> for_each_socket(SocketVisitor visitor) {
     DiagSocket const socket = open_diag_socket();
     if (!socket) return failure();
     std::vector<char> buffer(diag_buffer_size);
-    for (std::uint8_t const family : std::array<std::uint8_t, 2>{AF_INET, AF_INET6}) {
-        DiagRequest const request = diag_request(SOCK_DIAG_BY_FAMILY, NLM_F_REQUEST | NLM_F_DUMP, family);
-        if (mnl_socket_sendto(socket.get(), &request, sizeof request) < 0) return failure();
-        for (int status = MNL_CB_OK; status != MNL_CB_STOP;) {
-            ssize_t const size = mnl_socket_recvfrom(socket.get(), buffer.data(), buffer.size());
-            if (size < 0) return failure();
-            status = mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0, visit_diag_message, &visitor);
-            if (status == MNL_CB_ERROR) return failure();
-        }
+    // The older form of the request lists IPv4 and IPv6 in one walk through the kernel's table.
+    struct {
+        nlmsghdr header;
+        inet_diag_req body;
+    } request{};
+    request.header = {.nlmsg_len = sizeof request, .nlmsg_type = TCPDIAG_GETSOCK, .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP};
+    request.body.idiag_states = waiting_states;
+    if (mnl_socket_sendto(socket.get(), &request, sizeof request) < 0) return failure();
+    for (int status = MNL_CB_OK; status != MNL_CB_STOP;) {
+        ssize_t const size = mnl_socket_recvfrom(socket.get(), buffer.data(), buffer.size());
+        if (size < 0) return failure();
+        status = mnl_cb_run(buffer.data(), static_cast<std::size_t>(size), 0, 0, visit_diag_message, &visitor);
+        if (status == MNL_CB_ERROR) return failure();
     }
     return Done{};
 }

@@ -112,6 +112,8 @@ private:
     void read(std::string const& path) {
         std::string const text = text_of_file(path);
         if (text.find('\0') != std::string::npos) return;
+        for (std::string const& root : document_roots(text))
+            if (!is_left_out(plain_path(root))) found_.document_roots.insert(plain_path(root));
         auto const lines = effective_lines(path, text);
         for (Reference& reference : references_in(lines)) references_.push_back(std::move(reference));
         for (std::string const& line : lines)

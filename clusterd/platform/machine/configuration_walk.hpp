@@ -22,6 +22,7 @@ struct ConfigurationWalk {
     std::map<std::string, FoundFile> files;
     std::map<std::string, std::uint32_t> stamps;  // Each is taken before the file is read.
     std::set<std::string> users;                  // The accounts that the files name for the server.
+    std::set<std::string> document_roots;
     bool is_complete = true;
 };
 

@@ -4,6 +4,7 @@
 #include "clusterd/platform/machine/configuration_walk.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/machine/writers.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "config/file_sets.hpp"
@@ -47,17 +48,11 @@ std::set<std::string> paths_to_copy(ConfigurationWalk const& walk, std::vector<s
 
 // A test runs as root only for a set that root alone can write. PostgreSQL's test must not run as root, and reads no certificate.
 // The other servers' tests would always fail without root.
-bool can_be_tested(std::string const& path, std::string const& type, ConfigurationWalk const& walk) {
+bool can_be_tested(std::string const& path, std::string const& type, Footprint const& footprint) {
     if (type == "postgres") return path.starts_with("/etc/postgresql/");
-    auto const others_can_write = [](std::string const& file) {
-        struct stat status{};
-        return ::stat(file.c_str(), &status) == 0 &&
-               (status.st_uid != 0 || (status.st_mode & (status.st_gid == 0 ? S_IWOTH : S_IWOTH | S_IWGRP)) != 0);
-    };
-    for (std::filesystem::path above = path; above.has_relative_path(); above = above.parent_path())
-        if (others_can_write(above)) return false;
-    return std::ranges::none_of(walk.files,
-                                [&](auto const& file) { return lies_within(file.first, path) && others_can_write(file.first); });
+    std::vector<std::string> read(footprint.configuration.begin(), footprint.configuration.end());
+    read.push_back(path);
+    return !find_other_writers(read);
 }
 
 std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::string>& notes) {
@@ -73,7 +68,7 @@ std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::
     for (std::string const& path : paths_to_copy(walk, notes)) {
         if (std::ranges::any_of(sets, [&](ProposedSet const& set) { return lies_within(path, set.path); })) continue;
         sets.push_back({.path = path,
-                        .validate = can_be_tested(path, order.type, walk) ? footprint.validate : "",
+                        .validate = can_be_tested(path, order.type, footprint) ? footprint.validate : "",
                         .reloads = footprint.reloads});
         for (std::string const& local : footprint.local)
             if (local.starts_with(path + "/")) sets.back().excluded.push_back(local.substr(path.size() + 1));
@@ -88,6 +83,16 @@ std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::
     return sets;
 }
 
+Result<std::string> content_or_target(std::string const& path, struct stat const& status) {
+    std::error_code error;
+    if (S_ISLNK(status.st_mode)) return std::filesystem::read_symlink(path, error).string();
+    return os::read_file(path, 256U << 20U);
+}
+
+std::string digest_with_mode(std::string const& content, struct stat const& status) {
+    return digest_of(std::to_string(status.st_mode) + " " + content);
+}
+
 void list_files(ProposedSet const& set, std::string const& path, std::vector<std::string> const& addresses,
                 std::vector<ListedFile>& files) {
     struct stat status{};
@@ -97,12 +102,10 @@ void list_files(ProposedSet const& set, std::string const& path, std::vector<std
         for (auto const& entry : unit_files::entries_of_directory(path)) list_files(set, entry, addresses, files);
         return;
     }
-    std::error_code error;
-    auto const read = S_ISLNK(status.st_mode) ? Result<std::string>(std::filesystem::read_symlink(path, error).string())
-                                              : os::read_file(path, 256U << 20U);
+    auto const read = content_or_target(path, status);
     if (!read) return;
     auto const has_address = [&](std::string const& line) { return without_words(line, addresses) != line; };
-    files.push_back({path, digest_of(std::to_string(status.st_mode) + " " + *read),
+    files.push_back({path, digest_with_mode(*read, status),
                      std::ranges::any_of(effective_lines(path, std::string_view(*read).substr(0, longest_text)), has_address)});
 }
 
@@ -123,6 +126,13 @@ Proposal propose_files(ProposalOrder const& order) {
             set.path + " has too many files to preview, so it is not copied. Add its <files> element with 'clusterctl edit'.");
     }
     return proposal;
+}
+
+std::string listed_digest(std::string const& path) {
+    struct stat status{};
+    if (::lstat(path.c_str(), &status) != 0) return {};
+    auto const read = content_or_target(path, status);
+    return digest_with_mode(read ? *read : fmt::format("{} {}", status.st_size, status.st_mtime), status);
 }
 
 Result<Done> include_cluster_shares() {

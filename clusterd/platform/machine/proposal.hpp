@@ -12,4 +12,7 @@ inline constexpr char const* samba_include_line = "include = /run/samba/clusterd
 // Adds that line to smb.conf, unless Samba's configuration has it.
 Result<Done> include_cluster_shares();
 
+// ListedFile::digest of a file or link, or an empty text if it is missing.
+std::string listed_digest(std::string const& path);
+
 }  // namespace clusterd::machine

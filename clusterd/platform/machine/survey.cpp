@@ -1,6 +1,7 @@
 #include "clusterd/platform/machine/survey.hpp"
 
 #include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/site_content.hpp"
 #include "clusterd/platform/machine/stamp.hpp"
 #include "clusterd/platform/machine/system.hpp"
 #include "clusterd/platform/machine/texts.hpp"
@@ -20,6 +21,7 @@ namespace {
 
 // The worker parses and compares the facts between two heartbeats.
 constexpr std::size_t most_facts = 2000;
+constexpr std::size_t most_sites = 16;
 
 Fact user_fact(std::string const& name) {
     Fact fact{.kind = FactKind::user, .name = name, .need = Need::all_words, .paired = true};
@@ -41,6 +43,13 @@ Fact user_fact(std::string const& name) {
 std::string release_series(std::string const& version) {
     auto const parts = words_between(version.substr(version.find(':') + 1), ".-+~");
     return parts.size() < 2 ? version : parts[0] + "." + parts[1];
+}
+
+// Such a resource may mount a filesystem that the configuration does not name.
+bool may_mount_unseen(ResourceSpec const& resource) {
+    auto const unit = resource.attributes.find("unit");
+    return resource.type == "ocf" || resource.type == "script" || resource.type == "zfs" ||
+           (unit != resource.attributes.end() && unit->second.ends_with("mount"));
 }
 
 class Surveyor {
@@ -166,13 +175,40 @@ private:
             if (comes_from_a_package(path)) need = Need::all_words;
             if (!file.is_directory) add_file({.name = path, .need = need, .paired = file.is_root && file.origin != Origin::usual});
         }
+        for (std::string const& root : walk.document_roots) add_site(root);
         walk.users.insert(subject_->footprint.users.begin(), subject_->footprint.users.end());
         for (std::string const& user : walk.users)
             if (user != "root") add(user_fact(user));
     }
 
+    bool is_kept_equal(std::string const& path) const {
+        return std::ranges::any_of(sets_, [&](FilesSpec const& set) { return covers(set, path); });
+    }
+
+    void add_site(std::string const& root) {
+        auto const admits = [this](std::string const& path) {
+            if (is_kept_equal(path) ||
+                std::ranges::any_of(mounts_, [&](std::string const& mount) { return lies_within(path, mount); }))
+                return false;
+            watch_path(survey_, path);
+            return true;
+        };
+        if (++sites_ > most_sites || !admits(root)) return;
+        std::vector<std::string> words = own_words_;
+        for (NodeSpec const& node : spec_.nodes) words.push_back(node.name);
+        // One node's name may be a part of the other's.
+        std::ranges::sort(words, std::greater());
+        SiteContent const site = list_site(root, words, admits);
+        std::error_code error;
+        add({.name = root,
+             .value = std::filesystem::exists(root, error) ? digest_of(fmt::format("{}", fmt::join(site.lines, "\n"))) : "",
+             .need = std::ranges::any_of(subject_->group->resources, may_mount_unseen) ? Need::nothing : Need::equal,
+             .essence = site.essence,
+             .paired = true});
+    }
+
     void add_file(Fact fact) {
-        if (std::ranges::any_of(sets_, [&](FilesSpec const& set) { return covers(set, fact.name); })) return;
+        if (is_kept_equal(fact.name)) return;
         std::error_code error;
         auto const size = std::filesystem::file_size(fact.name, error);
         if (error) return add(std::move(fact));
@@ -201,6 +237,7 @@ private:
     std::set<std::tuple<FactKind, std::string, std::string>> listed_;
     std::set<std::string> watched_;
     std::set<FactKind> unknown_;
+    std::size_t sites_ = 0;
     Survey survey_;
 };
 
@@ -229,6 +266,11 @@ Contents read_contents(Contents wanted) {
     std::size_t room = 256U << 10U;
     for (FileLines& file : wanted.files) {
         std::error_code error;
+        if (std::filesystem::is_directory(file.path, error)) {
+            file.shown = true;
+            file.lines = list_site(file.path, {}, [](std::string const&) { return true; }).lines;
+            continue;
+        }
         auto const text =
             std::filesystem::exists(file.path, error) ? os::read_file(file.path, room) : Result<std::string>(std::string());
         file.shown = text && text->find('\0') == std::string::npos && text->find("-----BEGIN ") == std::string::npos &&

@@ -95,7 +95,8 @@ std::optional<std::map<std::string, std::string>> packages_of_files(std::set<std
     std::map<std::string, std::string> packages;
     if (!has_dpkg() || paths.empty()) {
         for (std::string const& path : paths)
-            if (auto const name = output_of({"rpm", "-qf", "--qf", "%{NAME}", "--", path})) packages[path] = *name;
+            if (auto const name = output_of({"rpm", "-qf", "--qf", "%{NAME}\n", "--", path}))
+                packages[path] = name->substr(0, name->find('\n'));
         return packages;
     }
     std::vector<std::string> command{"dpkg-query", "-S", "--"};

@@ -41,6 +41,25 @@ std::string word_after(std::vector<std::string> const& words, std::string_view k
     return words.end() - found > 1 ? found[1] : "";
 }
 
+// The last word of each short statement that begins with one of the directives. Values with variables are left out.
+std::vector<std::string> values_of_directives(std::string_view text, Names directives) {
+    std::vector<std::string> values;
+    while (!text.empty()) {
+        std::string_view const line = trim(pop_line(text));
+        if (line.starts_with(';')) continue;
+        for (std::string const& statement : words_between(line.substr(0, line.find('#')), ";{}")) {
+            std::string_view rest = trim(statement);
+            std::string directive(rest.substr(0, rest.find_first_of(" \t=:")));
+            for (char& letter : directive) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+            if (!is_one_of(directive, directives) || mentions(rest, {"$", "%"})) continue;
+            rest = trim(rest.substr(directive.size()), " \t=:");
+            auto const words = words_between(rest, mentions(rest, {"\"", "'"}) ? "\"'" : " \t");
+            if (words.size() == (directive == "loadmodule" ? 2U : 1U)) values.push_back(words.back());
+        }
+    }
+    return values;
+}
+
 }  // namespace
 
 std::vector<std::string> words_between(std::string_view text, std::string_view separators) {
@@ -89,6 +108,21 @@ std::vector<Reference> references_in(std::vector<std::string> const& lines) {
         }
     }
     return found;
+}
+
+std::vector<std::string> included_paths(std::string_view text) {
+    auto paths = values_of_directives(
+        text, {"include", "includeoptional", "include_dir", "include_if_exists", "include-toplevel", "!include", "!includedir",
+               "!include_try", ".include", "conf-file", "conf-dir", "load_module", "loadmodule", "loadfile", "lua-load"});
+    // dnsmasq lists extensions after a comma.
+    for (std::string& path : paths) path.resize(std::min(path.size(), path.find(',')));
+    return paths;
+}
+
+std::vector<std::string> document_roots(std::string_view text) {
+    auto roots = values_of_directives(text, {"root", "documentroot", "server.document-root"});
+    std::erase_if(roots, [](std::string const& root) { return !root.starts_with('/'); });
+    return roots;
 }
 
 std::vector<std::string> firewall_rules(std::string_view listing) {

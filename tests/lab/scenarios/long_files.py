@@ -40,6 +40,21 @@ def files_through_power_cuts(run):
     run.settled()
 
 
+@scenario(disk="file", fresh=True, **config.PATIENT)
+def files_arrive_before_a_planned_start(run):
+    """A group that is moved right after an edit starts with that edit, in both directions, although the validation is slow."""
+    reader = '<process name="reader" command="/bin/sh -c \'cp /run/lab/site/page /run/lab/seen; exec sleep 999\'"/>'
+    write(run.alpha, "site/page", "first")
+    run.lab.write_config(with_files('validate="/bin/sleep 0.5"').replace("<files", reader + "<files"))
+    run.start_both()
+    for old, new in ((run.alpha, run.beta), (run.beta, run.alpha)):
+        become_equal(run)
+        write(old, "site/page", f"from {old.name}")
+        old.ctl("move", "web", check=True)
+        arrives(new, "seen", f"from {old.name}")
+    run.alpha.ctl("remove", "reader", "--yes", check=True)
+
+
 def add_account(node, number):
     write(node, "passwd", pathlib.Path("/etc/passwd").read_text() + f"shop:x:{number}:0::/:/bin/false\n")
     node.run(["mount", "--bind", "/run/lab/passwd", "/etc/passwd"])

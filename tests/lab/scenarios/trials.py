@@ -12,6 +12,10 @@ def outcome(node):
     return [each["outcome"] for each in node.status()["groups"][0].get("trials", [])]
 
 
+def status_text(node):
+    return " ".join(node.ctl("status").stdout.split())
+
+
 @scenario(fresh=True, **config.PATIENT)
 def trial_finds_a_typo(run):
     """A trial finds a typo in the standby's nginx.conf, and quotes nginx. The finding ends with the typo, and no file is left."""
@@ -23,9 +27,9 @@ def trial_finds_a_typo(run):
     run.expect([(each["node"], each["outcome"]) for each in trials] == [("beta", "failed")], f"the trial should fail: {trials}")
     for node in (run.alpha, run.beta):
         wait_for(f"{node.name} to quote nginx",
-                 lambda node=node: 'unknown directive "worker_procesess"' in node.ctl("status").stdout, limit=30)
+                 lambda node=node: 'unknown directive "worker_procesess"' in status_text(node), limit=30)
     run.beta.run(["sed", "-i", "s/worker_procesess/worker_processes/", CONFIGURATION])
     wait_for("the repeated trial to pass", lambda: outcome(run.alpha) == ["passed"], limit=120, every=0.2)
-    wait_for("the finding to end", lambda: "unknown directive" not in run.alpha.ctl("status").stdout, limit=30)
-    run.expect("beta passed a trial start" in run.alpha.ctl("status").stdout, "status should show the pass")
+    wait_for("the finding to end", lambda: "unknown directive" not in status_text(run.alpha), limit=30)
+    run.expect("beta passed a trial start" in status_text(run.alpha), "status should show the pass")
     run.beta.run(["test", "!", "-e", "/run/lab/nginx/nginx.pid"])

@@ -15,11 +15,11 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 
 Result<exporting::ExportResult> exported(std::string const& elements, std::vector<std::string> const& nodes = {"gamma=10.0.0.3"}) {
-    auto const parsed = parse_config(R"(<cluster name="shop"><node name="alpha"><link address="10.0.0.1"/></node>)"
-                                     R"(<node name="beta"><link address="10.0.0.2"/></node><quorum disk="/dev/q"/>)" +
-                                         elements + "</cluster>",
-                                     "shop.xml");
-    return exporting::export_pacemaker(parsed.spec.value(), parsed.telling, nodes);
+    std::string const xml = R"(<cluster name="shop"><node name="alpha"><link address="10.0.0.1"/></node>)"
+                            R"(<node name="beta"><link address="10.0.0.2"/></node><quorum disk="/dev/q"/>)" +
+                            elements + "</cluster>";
+    auto const parsed = parse_config(xml, "shop.xml");
+    return exporting::export_pacemaker(parsed.spec.value(), parsed.telling, xml, nodes);
 }
 
 std::vector<std::string> notes_of(exporting::ExportResult const& result) {
@@ -37,6 +37,14 @@ TEST(ExportPacemaker, MembersAreListedAfterWhatTheyDependOn) {
     EXPECT_THAT(result->files.at("corosync.conf"), ContainsRegex("name: gamma\n +nodeid: 3\n +ring0_addr: 10.0.0.3\n"));
     EXPECT_THAT(result->files.at("corosync.conf"), Not(HasSubstr("two_node")));
     EXPECT_TRUE(result->stopped_groups.empty());
+}
+
+TEST(ExportPacemaker, ADescriptionIsKeptAndAnyOtherSettingIsListed) {
+    auto const result = exported(R"(<group name="web" description="The shop" ride-out="2s">)"
+                                 R"(<dummy name="a" description="A &amp; B" isolate="yes"/></group>)");
+    EXPECT_THAT(result->files.at("cib.xml"), ContainsRegex(R"(description="The shop".*description="A &amp; B")"));
+    EXPECT_THAT(notes_of(*result), Contains(HasSubstr("web: The attribute ride-out")));
+    EXPECT_THAT(notes_of(*result), Contains(HasSubstr("a: The attribute isolate")));
 }
 
 TEST(ExportPacemaker, TheAddressFollowsThePromotedServer) {

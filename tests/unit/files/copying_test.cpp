@@ -160,6 +160,38 @@ TEST_F(Copying, ValidatesAsRootOnlyWhatRootAloneCanWrite) {
     EXPECT_EQ(user(), "65534");
 }
 
+TEST_F(Copying, FindsOtherUsersFilesThatTheTreeIncludes) {
+    if (::geteuid() != 0) GTEST_SKIP() << "needs root";
+    auto const user = [&] { return run_validation({.path = tree(0), .validate = "sh -c 'id -u; exit 1'"}).output; };
+    ASSERT_EQ(::chown((tree(1) / "first").c_str(), 1, 1), 0);
+    put(1, "outer.conf", "Include first\ninclude outer.conf\n");
+    put(0, "sites-available/shop", "server { include \"" + tree(1).string() + "/*.conf\"; }\n");
+    put(0, "first", "# include ../tree1/first;\nssl_certificate " + tree(1).string() + "/first;\n");
+    EXPECT_EQ(user(), "0");
+    fs::create_symlink("sites-available/shop", tree(0) / "enabled");
+    EXPECT_EQ(user(), "1");
+}
+
+TEST_F(Copying, SyncsManyFilesTogetherAndLeavesNoneHalfWritten) {
+    for (std::size_t number = 0; number < files_in_a_batch; ++number)
+        put(0, std::to_string(number), "file " + std::to_string(number));
+    disks[0].syncs = disks[1].syncs = 0;
+    // Each file takes six steps, and the last one gives it its name.
+    disks[1].steps_left = static_cast<int>(files_in_a_batch * 11 / 2);
+    EXPECT_THROW(exchange(), PowerCut);
+    EXPECT_EQ(listing(1)["0"], "file 0");
+    EXPECT_FALSE(listing(1).contains("99"));
+    EXPECT_LT(disks[0].syncs + disks[1].syncs, 20);
+    disks[1].steps_left = -1;
+    boot(1);
+    EXPECT_EQ(listing(1), listing(0));
+}
+
+TEST(ChangesInWords, NamesDeletions) {
+    EXPECT_EQ(changes_in_words("/e", {{"a", Entry{}}}), "the deletion of /e/a");
+    EXPECT_EQ(changes_in_words("/e", {{"a", Entry{}}, {"b", Entry{.kind = EntryKind::file}}}), "/e/b, and the deletion of /e/a");
+}
+
 TEST_F(Copying, FindsOtherUsersFilesInsideTheWordsOfTheValidateCommand) {
     if (::geteuid() != 0) GTEST_SKIP() << "needs root";
     std::string const file = tree(1) / "first";

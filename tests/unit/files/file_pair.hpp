@@ -23,6 +23,7 @@ struct PowerCut {};
 class FailingDisk : public Disk {
 public:
     int steps_left = -1;
+    int syncs = 0;
 
     void write(int fd, std::string_view bytes, std::string const& shown) override {
         unsynced_[inode_of(fd)] = UniqueFd(::dup(fd));
@@ -31,7 +32,13 @@ public:
     }
     void sync(int fd, std::string const& /*shown*/) override {
         step();
+        ++syncs;
         unsynced_.erase(inode_of(fd));
+    }
+    bool sync_filesystem(int fd, std::string const& shown) override {
+        sync(fd, shown);
+        unsynced_.clear();
+        return true;
     }
     void rename(int directory, std::string const& from, std::string const& to, std::string const& shown) override {
         step();

@@ -35,8 +35,8 @@ std::string instance(std::string const& more) {
 }
 
 std::string tracking(int priority, std::string const& weight) {
-    return instance("priority " + std::to_string(priority) + "\ntrack_script {\n proxy\n}") +
-           "vrrp_script proxy {\n script \"pidof haproxy\"\n interval 1.5\n" + weight + "\n}\n";
+    return "vrrp_script proxy {\n script \"pidof haproxy\"\n interval 1.5\n" + weight + "\n}\n" +
+           instance("priority " + std::to_string(priority) + "\ntrack_script {\n proxy\n}");
 }
 
 TEST(ImportKeepalived, TheUsualPairBecomesAGroupWithAWeightedCheck) {
@@ -50,14 +50,14 @@ TEST(ImportKeepalived, TheUsualPairBecomesAGroupWithAWeightedCheck) {
 
 TEST(ImportKeepalived, AWeightThatCannotMoveTheAddressUnderKeepalivedDiffers) {
     EXPECT_THAT(findings_of(keepalived({tracking(150, "weight -50"), tracking(100, "weight -50")})),
-                HasSubstr("a.conf:6: differs"));
+                HasSubstr("a.conf:11: differs"));
     EXPECT_EQ(findings_of(keepalived({tracking(150, "weight -51"), tracking(100, "weight -51")})), "");
     EXPECT_EQ(findings_of(keepalived({tracking(150, ""), tracking(100, "")})), "");
 }
 
 TEST(ImportKeepalived, WeightsThatCanNeverMoveTheAddressBecomeZero) {
     std::string const sticky =
-        instance("nopreempt\ntrack_script { proxy }") + "vrrp_script proxy {\nscript \"pidof exim\"\nweight -120\n}";
+        "vrrp_script proxy {\nscript \"pidof exim\"\nweight -120\n}\n" + instance("nopreempt\ntrack_script { proxy }");
     for (auto const& files : {std::vector{sticky}, {sticky, sticky}, {tracking(150, "weight -49"), tracking(100, "weight -49")}}) {
         Imported const imported = keepalived(files);
         EXPECT_EQ(findings_of(imported), "");
@@ -69,7 +69,7 @@ TEST(ImportKeepalived, WeightsThatCanNeverMoveTheAddressBecomeZero) {
 
 TEST(ImportKeepalived, AWeightStaysIfAFileOrTheOtherNodeCanOutweighThePriorities) {
     auto const with_file = [](std::string const& priority) {
-        return instance("track_file { drain }\npriority " + priority) + "track_file drain {\nfile /run/drain\nweight -1\n}";
+        return "track_file drain {\nfile /run/drain\nweight -1\n}\n" + instance("track_file { drain }\npriority " + priority);
     };
     EXPECT_THAT(keepalived({with_file("150"), with_file("100")}).xml, HasSubstr(R"(weight="1")"));
     EXPECT_THAT(keepalived({tracking(100, "weight -5"), tracking(150, "weight -60")}).xml, HasSubstr(R"(weight="5")"));
@@ -99,7 +99,7 @@ TEST(ImportKeepalived, NoWeightMovesTheAddressFromThePriority255) {
 
 TEST(ImportKeepalived, AWeightDiffersIfOnlyOneNodePreempts) {
     auto const file = [](std::string const& more) {
-        return instance("track_script { proxy }\n" + more) + "vrrp_script proxy {\nscript \"pidof exim\"\nweight -20\n}";
+        return "vrrp_script proxy {\nscript \"pidof exim\"\nweight -20\n}\n" + instance("track_script { proxy }\n" + more);
     };
     EXPECT_THAT(findings_of(keepalived({file("priority 110\nnopreempt"), file("")})),
                 HasSubstr("does not move it to the node that has nopreempt"));
@@ -173,8 +173,7 @@ TEST(ImportKeepalived, TheFileIsAssignedToTheNodeThatHasItsAddress) {
 
 TEST(ImportKeepalived, ASyncGroupHasOneOwnerAndIgnoresItsInstancesWeights) {
     Imported const imported = keepalived({tracking(100, "weight 2") + R"(vrrp_sync_group both {
-    group { web }
-    group { inside }
+    group { web inside }
     notify /bin/tell
 }
 vrrp_instance inside {
@@ -256,11 +255,11 @@ TEST(ImportKeepalived, AnUnknownSchedulerIsIgnoredWithANote) {
 
 TEST(ImportKeepalived, ACommandInTypographicQuotesIsListedAndLeftOut) {
     for (std::string const command : {"“/bin/tell up”", "“/bin/tell”", "‘/bin/tell up’", "\"/bin/tell up”"}) {
-        Imported const imported = keepalived(
-            {instance("notify_master " + command + "\ntrack_script { probe }") + "vrrp_script probe {\nscript " + command + "\n}"});
+        Imported const imported = keepalived({"vrrp_script probe {\nscript " + command + "\n}\n" +
+                                              instance("notify_master " + command + "\ntrack_script { probe }")});
         EXPECT_THAT(imported.xml, Not(HasSubstr("/bin/tell"))) << command;
-        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:4: note: notify_master: keepalived does not accept"));
-        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:8: note: script: keepalived does not accept"));
+        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:7: note: notify_master: keepalived does not accept"));
+        EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:2: note: script: keepalived does not accept"));
     }
     EXPECT_THAT(keepalived({instance("notify_master \"/bin/tell “up”\"")}).xml, HasSubstr("<hook"));
 }
@@ -285,38 +284,39 @@ TEST(ImportKeepalived, TrackingTheOwnInterfaceAddsNoCheck) {
 
 TEST(ImportKeepalived, AScriptThatCannotBeReadGetsAReminder) {
     auto const notes = [](std::string const& command) {
-        return findings_of(keepalived({instance("track_script { probe }") + "vrrp_script probe {\nscript \"" + command + "\"\n}"}),
-                           Level::note);
+        return findings_of(
+            keepalived({"vrrp_script probe {\nscript \"" + command + "\"\n}\n" + instance("track_script { probe }")}), Level::note);
     };
-    EXPECT_THAT(notes("/opt/probe"), HasSubstr("a.conf:7: note: script: the import cannot read this script"));
+    EXPECT_THAT(notes("/opt/probe"), HasSubstr("a.conf:2: note: script: the import cannot read this script"));
     EXPECT_THAT(notes("/bin/bash /opt/probe.sh"), HasSubstr("cannot read this script"));
     EXPECT_THAT(notes("/usr/bin/pidof exim"), Not(HasSubstr("cannot read this script")));
 }
 
 TEST(ImportKeepalived, ACommandThatStopsKeepalivedDiffers) {
     auto const findings = [](std::string const& command) {
-        return findings_of(keepalived({instance("track_script { probe }") + "vrrp_script probe {\nscript \"" + command + "\"\n}"}));
+        return findings_of(
+            keepalived({"vrrp_script probe {\nscript \"" + command + "\"\n}\n" + instance("track_script { probe }")}));
     };
     for (char const* const command :
          {"pidof exim || systemctl stop keepalived.service", "sh -c 'killall -0 exim || /usr/bin/killall keepalived'",
           "/etc/init.d/keepalived stop", "service keepalived restart", "kill $(cat /run/keepalived.pid)"})
-        EXPECT_THAT(findings(command), HasSubstr("a.conf:7: differs: script: the command stops or restarts keepalived")) << command;
+        EXPECT_THAT(findings(command), HasSubstr("a.conf:2: differs: script: the command stops or restarts keepalived")) << command;
     for (char const* const command : {"killall -0 keepalived", "/etc/keepalived/probe stop",
-                                      "pidof keepalived || systemctl stop exim", "pkill -HUP keepalived"})
+                                      "sh -c 'pidof keepalived || systemctl stop exim'", "pkill -HUP keepalived"})
         EXPECT_EQ(findings(command), "") << command;
     EXPECT_THAT(findings_of(keepalived({instance("notify_fault \"pkill keepalived\"")})), HasSubstr("4: differs: notify_fault"));
 }
 
 Imported with_script(std::string const& script, std::string const& settings = "", std::string const& more = "") {
     std::string const check = "vrrp_script probe {\nscript \"/opt/probe 'a b'\"\n" + settings + "\n}\n";
-    return value_of(try_keepalived({instance("track_script { probe }") + check + more}, two_nodes(), {{"/opt/probe", script}}));
+    return value_of(try_keepalived({check + instance("track_script { probe }") + more}, two_nodes(), {{"/opt/probe", script}}));
 }
 
 TEST(ImportKeepalived, AScriptThatStopsKeepalivedTakesEveryGroupOffTheNode) {
     Imported const imported = with_script("#!/bin/bash -e\npidof exim || systemctl stop keepalived >/dev/null 2>&1 # give up\n",
                                           "weight -5", "vrrp_instance mail {\ninterface eth0\nvirtual_ipaddress { 10.0.0.6 }\n}");
     EXPECT_EQ(findings_of(imported), "");
-    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:7: note: script: line 2 of the script stops keepalived"));
+    EXPECT_THAT(findings_of(imported, Level::note), HasSubstr("a.conf:2: note: script: line 2 of the script stops keepalived"));
     EXPECT_THAT(imported.xml, testing::ContainsRegex("command=\"/bin/bash -e -c '[^']* systemctl[(][)] [^']*' /opt/probe 'a b'\""));
     EXPECT_THAT(imported.xml, testing::ContainsRegex(R"(name="web".*"keepalived-stopped".*name="mail".*"keepalived-stopped")"));
 }
@@ -328,7 +328,7 @@ TEST(ImportKeepalived, AStopThatCannotBeReplacedDiffers) {
           "#!/bin/sh\nsystemctl start keepalived", "#!/bin/sh\n/tmp/$(id)/killall keepalived",
           "#!/usr/bin/python3\nos.system('pkill keepalived')", "#!/bin/zsh\npkill keepalived"}) {
         Imported const imported = with_script(script);
-        EXPECT_THAT(findings_of(imported), HasSubstr("a.conf:7: differs: script: line 2 of the script")) << script;
+        EXPECT_THAT(findings_of(imported), HasSubstr("a.conf:2: differs: script: line 2 of the script")) << script;
         EXPECT_THAT(imported.xml, Not(HasSubstr("keepalived-stopped"))) << script;
     }
     EXPECT_THAT(findings_of(with_script("sudo pkill keepalived", "user nobody")), HasSubstr("differs: script: line 1"));

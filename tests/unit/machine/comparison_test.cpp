@@ -45,6 +45,21 @@ protected:
     Decision decision;
 };
 
+TEST_F(TwoMachines, WebContentIsReportedExceptForNodeNamesAndCaches) {
+    std::filesystem::create_directories(root + "/www/cache");
+    write("/etc/main.conf", "server { root " + root + "/www/; }\n");
+    write("/www/style.css", "filter: alpha(opacity=50)");
+    write("/www/index.html", "beta\n");
+    Survey const beta = survey("beta");
+    write("/www/index.html", "alpha\n");
+    write("/www/cache/page", "cached");
+    EXPECT_EQ(reported(survey("alpha"), beta), Texts{});
+    write("/www/offer.html", "new");
+    EXPECT_EQ(reported(survey("alpha"), beta), Texts{"www"});
+    spec.groups[0].files.push_back({.path = root + "/www"});
+    EXPECT_EQ(reported(survey("alpha"), beta), Texts{});
+}
+
 TEST_F(TwoMachines, ASettingAndItsCertificateAreReportedUnlessFilesCoversThem) {
     write("/etc/main.conf", "ssl_certificate " + root + "/site.crt;\n");
     Survey const beta = survey("beta");

@@ -107,6 +107,14 @@ TEST(Diagnosis, HealthyPairHasNoFindings) {
     EXPECT_TRUE(diagnosis.findings.empty());
 }
 
+TEST(Diagnosis, FailedRequestsAreNotCalledRunning) {
+    Status s = healthy_pair();
+    s.warn(Cause::http_status_changed, "web responds with HTTP status 301 instead of the usual 200", "", "web");
+    EXPECT_THAT(diagnosis_of(s).headline, HasSubstr("running, but"));
+    s.warn(Cause::http_status_changed, "shop responds with HTTP status 404 instead of the usual 200", "", "web");
+    EXPECT_THAT(diagnosis_of(s).headline, HasSubstr("REQUESTS FAIL"));
+}
+
 TEST(Diagnosis, WaitingResourceIsNamedWhateverItsState) {
     for (auto const state : {GroupState::online, GroupState::offline, GroupState::online_pending}) {
         Status s = healthy_pair();

@@ -57,6 +57,16 @@ TEST_F(FailedStartLedger, ACheckThatNeverPassedMustPass) {
     EXPECT_FALSE(remembers());
 }
 
+TEST_F(FailedStartLedger, ARepairWithoutAnotherStartCounts) {
+    web().health.emplace_back();
+    start(ResourceState::online);
+    check(Health::failed);
+    count_failure();
+    check(Health::ok);
+    stop();
+    EXPECT_FALSE(remembers());
+}
+
 TEST_F(FailedStartLedger, AnOrderedFailureAndAnEmergencyStopDoNotCount) {
     start(ResourceState::online);
     count_failure();

@@ -68,7 +68,8 @@ Ledger Archive::load() const {
 }
 
 void Archive::save(Ledger const& ledger) {
-    for (Hash const& content : added_) disk_.sync(open(file_name(content), O_RDONLY).get(), path_);
+    if (added_.size() < files_in_a_batch || !disk_.sync_filesystem(directory_.get(), path_))
+        for (Hash const& content : added_) disk_.sync(open(file_name(content), O_RDONLY).get(), path_);
     while (!added_.empty()) {
         disk_.rename(directory_.get(), file_name(*added_.begin()), hex_text(*added_.begin()), path_);
         durable_.insert(added_.extract(added_.begin()));

@@ -7,6 +7,9 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/magic.h>
+#include <sys/vfs.h>
+#include <unistd.h>
 #include <cstdio>
 
 namespace clusterd::files {
@@ -19,6 +22,17 @@ void Disk::write(int fd, std::string_view bytes, std::string const& shown) {
 
 void Disk::sync(int fd, std::string const& shown) {
     if (::fsync(fd) != 0) fail_to("write", shown);
+}
+
+bool Disk::sync_filesystem(int fd, std::string const& shown) {
+    struct statfs filesystem{};
+    if (::fstatfs(fd, &filesystem) != 0) return false;
+    auto const type = static_cast<std::uint32_t>(filesystem.f_type);
+    if (type != EXT4_SUPER_MAGIC && type != XFS_SUPER_MAGIC && type != BTRFS_SUPER_MAGIC) return false;
+    if (::syncfs(fd) != 0) fail_to("write", shown);
+    // Without a journal, syncfs may leave its last writes in the disk's cache.
+    sync(fd, shown);
+    return true;
 }
 
 void Disk::rename(int directory, std::string const& from, std::string const& to, std::string const& shown) {

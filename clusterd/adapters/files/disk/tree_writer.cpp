@@ -8,9 +8,6 @@
 namespace clusterd::files {
 namespace {
 
-// These files are all written before the first is renamed, so a full disk does not separate a certificate from its key.
-constexpr std::size_t files_in_a_batch = 64;
-
 std::string temporary_name(Place const& place) {
     return std::string(temporary_prefix) + hex_text(hash_of(place.name)).substr(0, 24);
 }
@@ -107,9 +104,23 @@ UniqueFd TreeWriter::create_temporary(Place const& place, Entry const& entry) {
     return made;
 }
 
+void TreeWriter::sync_staged() {
+    std::set<dev_t> synced;
+    for (Staged const& each : staged_) {
+        if (!each.file) continue;
+        struct stat status{};
+        if (::fstat(each.file.get(), &status) != 0) fail_to("write", each.place.shown);
+        if (synced.contains(status.st_dev)) continue;
+        if (staged_.size() == files_in_a_batch && disk_.sync_filesystem(each.file.get(), each.place.shown))
+            synced.insert(status.st_dev);
+        else
+            disk_.sync(each.file.get(), each.place.shown);
+    }
+}
+
+// All files of a batch are written before the first is renamed, so a full disk does not separate a certificate from its key.
 void TreeWriter::publish_staged() {
-    for (Staged const& each : staged_)
-        if (each.file) disk_.sync(each.file.get(), each.place.shown);
+    sync_staged();
     for (auto& [path, place, file] : staged_) {
         file.reset();
         if (may_replace(path, place))

@@ -25,6 +25,7 @@ private:
     void clear_away(std::string const& path, Entry const& entry);
     void put(std::string const& path, Entry const& entry);
     UniqueFd create_temporary(Place const& place, Entry const& entry);
+    void sync_staged();
     void publish_staged();
     void sync_directory(std::string const& real_path);
 

@@ -151,6 +151,14 @@ std::string paths_in_words(std::string const& root, Paths const& paths) {
     return text;
 }
 
+std::string changes_in_words(std::string const& root, Changes const& changes) {
+    Paths written, deleted;
+    for (auto const& [path, entry] : changes) (entry.exists() ? written : deleted).insert(path);
+    std::string text = paths_in_words(root, written);
+    if (!deleted.empty()) text += (text.empty() ? "the deletion of " : ", and the deletion of ") + paths_in_words(root, deleted);
+    return text;
+}
+
 char const* tree_state_in_words(TreeState state) {
     if (state == TreeState::emptied) return "is empty";
     return state == TreeState::unmounted ? "has lost a mounted filesystem" : "is missing";

@@ -49,6 +49,8 @@ private:
 
 // "/etc/a, /etc/b, /etc/c and 2 more"
 std::string paths_in_words(std::string const& root, Paths const& paths);
+// "/etc/a, and the deletion of /etc/b"
+std::string changes_in_words(std::string const& root, Changes const& changes);
 // "is missing"
 char const* tree_state_in_words(TreeState state);
 

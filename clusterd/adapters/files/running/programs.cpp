@@ -1,7 +1,7 @@
 #include "clusterd/adapters/files/running/programs.hpp"
 
-#include "clusterd/adapters/files/running/writers.hpp"
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/writers.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/run_child.hpp"
 #include "config/text/words.hpp"
@@ -41,7 +41,7 @@ std::string drop_validation_rights(std::vector<std::string>& argv, std::vector<s
     for (std::string const& word : argv)
         for (std::string const& path : paths_in_argument(word))
             if (std::filesystem::is_regular_file(path, error)) paths.push_back(path);
-    auto const writers = find_other_writers(paths);
+    auto const writers = machine::find_other_writers(paths);
     if (!writers) return {};
     constexpr uid_t nobody = 65534;
     passwd user{}, *found = nullptr;

@@ -68,15 +68,14 @@ Replica& SetKeeper::replica() {
     hooks.visit = [this](int directory, std::string const& path) { watcher_.watch_directory(directory, path); };
     hooks.writing = [this](bool begins) { note(begins ? NoteKind::writing : NoteKind::whole); };
     hooks.written = [this](Changes const& changes, std::string const& origin) {
-        Paths paths;
-        for (auto const& [path, entry] : changes) paths.insert(path);
-        note(NoteKind::event, fmt::format("{}: {}", paths_in_words(set_.files.path, paths), origin));
+        note(NoteKind::event, fmt::format("{}: {}", changes_in_words(set_.files.path, changes), origin));
         reload_due_ = boot_now();
         reloaded_invocation_.clear();
     };
     hooks.concluded = [this] {
         current_until_ = forever;
         took_over_ = took_over_blindly_ = false;
+        if (delivery_is_seen_) end_delivery();
     };
     replica_.reset();
     replica_ = std::make_unique<Replica>(set_.files, archive_path_, disk_, std::move(hooks));
@@ -158,6 +157,7 @@ void SetKeeper::take(Parcel const& parcel) {
     } else if (parcel.kind == ParcelKind::request) {
         outputs_.parcel(server_.answer(parcel, [this](std::string const& request) {
             if (!has_peer()) throw Interrupted("clusterd is not ready");
+            if (request.starts_with(LookCall::letter)) delivery_is_seen_ = true;
             return replica().serve(request);
         }));
     }
@@ -242,7 +242,22 @@ Parcel SetKeeper::round_trip(Parcel parcel) {
     throw Failure("the files could not be read or written within 3 min; check that node's disks");
 }
 
+void SetKeeper::begin_delivery(std::int64_t request) {
+    end_delivery();
+    delivery_ = request;
+    delivery_is_seen_ = self_ == 0;
+    watcher_.read_events();
+    if (has_peer() && watcher_.may_have_changed()) scan();
+    if (!has_peer() || !replica_ || replica_->ledger().offered.empty()) return end_delivery();
+    compare_due_ = boot_now();
+}
+
+void SetKeeper::end_delivery() {
+    if (auto const request = std::exchange(delivery_, std::nullopt)) note(NoteKind::answer, "{}", *request);
+}
+
 void SetKeeper::answer(JobRequest const& request) {
+    if (request.verb == "deliver") return begin_delivery(request.id);
     SetReport report{.name = set_.files.name, .path = set_.files.path, .group = set_.group};
     try {
         if (request.verb == "log")

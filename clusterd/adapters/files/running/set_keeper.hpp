@@ -42,6 +42,8 @@ private:
     Exchange new_exchange();
     Parcel round_trip(Parcel parcel);
     void answer(JobRequest const& request);
+    void begin_delivery(std::int64_t request);
+    void end_delivery();
     void answer_with_peer(JobRequest const& request, SetReport& report);
     void publish_findings();
     void note(NoteKind kind, std::string text = {}, std::int64_t id = 0) const;
@@ -68,6 +70,9 @@ private:
     Instant interrupted_since_ = forever;
     Instant current_until_ = long_ago;  // Forever while the session of the last comparison lasts.
     bool took_over_ = false, took_over_blindly_ = false;
+
+    std::optional<std::int64_t> delivery_;  // The request that waits until the peer has this node's changes.
+    bool delivery_is_seen_ = false;         // The next comparison to end includes these changes.
 
     std::string error_, reload_error_, reloaded_invocation_;
     std::vector<SetFinding> compared_;

@@ -21,6 +21,7 @@ public:
     void scan_begins();
     void watch_directory(int directory, std::string const& path);
     Instant scan_due() const;
+    bool may_have_changed() const { return first_event_ != forever || must_poll_; }
 
 private:
     int add_watch(std::string const& path);

@@ -5,11 +5,13 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/agent/clients/knocker.hpp"
 #include "clusterd/programs/agent/clients/own_network.hpp"
+#include "clusterd/programs/agent/clients/remote_clients.hpp"
 #include "clusterd/programs/agent/clients/requests.hpp"
 #include "clusterd/programs/agent/clients/served_ports.hpp"
 
 #include <algorithm>
 #include <array>
+#include <set>
 #include <stdexcept>
 
 namespace clusterd::clients {
@@ -55,7 +57,45 @@ void knock_along(KnockPaths const& paths, Survey& survey, Knocker& knocker) {
 void count_arrivals(KnockPaths const& paths, Survey& survey, Knocker& knocker) {
     knocker.receive();
     for (Port& port : survey.ports)
-        for (KnockPath const& path : paths) (port.*path.result).arrived = knocker.has_arrived(knock_id(survey, port, path));
+        for (KnockPath const& path : paths) {
+            Knock& knock = port.*path.result;
+            knock.arrived_at = knocker.arrival_port(knock_id(survey, port, path));
+            knock.arrived = knock.arrived_at != 0;
+        }
+}
+
+// The first address of a client's /24 stands in for the client, so that no rate limit or ban counts a knock against a real one.
+// The result is empty if a knock from the peer's address fails too, because the source is then not the reason.
+std::vector<Admission> admissions(Network const& network, Knocker::Order const& from_peer, Knocker& knocker) {
+    std::set<std::string> clients(network.clients.begin(), network.clients.end());
+    clients.insert(any_client);
+    std::vector<Admission> results;
+    Knocker::Order order = from_peer;
+    for (std::string const& client : clients) {
+        if (client.find(':') != std::string::npos) continue;
+        ++order.id;
+        order.from = client.substr(0, client.rfind('.')) + ".0";
+        if (auto const result = knocker.rehearse(order)) results.emplace_back(*result).client = client;
+    }
+    if (!std::ranges::all_of(results, &Admission::reply) && !knocker.rehearse(from_peer).value_or(Admission{}).reply)
+        results.clear();
+    return results;
+}
+
+void rehearse_remote_clients(Survey& survey, bool as_owner, Knocker& knocker) {
+    constexpr std::uint32_t first_id = 1U << 18U, most_rehearsed_ports = 8;
+    auto const has_router = [](Routing const& routing) { return !routing.v6 && !routing.gateways.empty(); };
+    if (std::ranges::none_of(survey.network.routing, has_router)) return;
+    std::uint32_t count = 0;
+    for (Port& port : survey.ports) {
+        if (!port.listening || port.to_floating.response != Response::open || port.address.find(':') != std::string::npos) continue;
+        if (port.owner_address.empty() || port.standby_address.empty() || ++count > most_rehearsed_ports) continue;
+        std::uint32_t const id = first_id | count << 8U;
+        if (as_owner)
+            port.owner_admits = admissions(survey.network, {id, port.standby_address, port.address, port.number}, knocker);
+        else
+            port.standby_admits = admissions(survey.network, {id, port.owner_address, port.standby_address, port.number}, knocker);
+    }
 }
 
 void prepare_knocks(Survey& survey, OwnAddresses const& own, std::string Port::* own_address, Knocker& knocker) {
@@ -69,6 +109,7 @@ void prepare_knocks(Survey& survey, OwnAddresses const& own, std::string Port::*
 void look_as_owner(Survey& survey, Knocker& knocker) {
     OwnAddresses const own(survey.network.floating);
     examine_network(survey.network, own);
+    examine_remote_clients(survey.network, own);
     complete_ports(survey);
     std::erase_if(survey.ports, [&own](Port const& port) { return !port.address.empty() && !own.find(port.address); });
     Instant const end = boot_now() + time_for_requests;
@@ -115,9 +156,11 @@ void run_clients_job(JobChannel& channel) {
             case Step::knock:
                 knock_along(paths_of_owner, *survey, knocker);
                 count_arrivals(paths_of_standby, *survey, knocker);
+                rehearse_remote_clients(*survey, true, knocker);
                 break;
             case Step::count:
                 count_arrivals(paths_of_owner, *survey, knocker);
+                rehearse_remote_clients(*survey, false, knocker);
                 break;
             case Step::store:
                 store_notes(*survey);

@@ -3,6 +3,7 @@
 
 #include "clusterd/platform/net/netlink.hpp"
 
+#include <functional>
 #include <map>
 
 namespace clusterd::clients {
@@ -28,10 +29,24 @@ struct KernelRoute {
 // Nothing if the tables cannot be read, or have tens of thousands of routes.
 std::optional<std::vector<KernelRoute>> kernel_routes();
 
+struct ChosenRoute {
+    int error = 0;  // The errno that a sender would get.
+    IpPrefix to = {};
+    std::optional<IpAddress> gateway = {};
+    int link = 0;             // It is 0 for a route with several next hops.
+    std::uint32_t table = 0;  // It is 0 for the main table.
+    bool is_static = false;
+};
+ChosenRoute chosen_route(IpAddress const& from, IpAddress const& to);
+
+// The kernel's TCP metrics have both addresses of the connections that have ended, however short they were.
+void each_past_connection(std::function<void(IpAddress const& local, IpAddress const& remote)> const& each);
+
 // An address without a MAC address is one that the kernel has asked for, so far in vain.
 using NeighbourTable = std::map<std::pair<int, IpAddress>, std::optional<net::Mac>>;
-NeighbourTable neighbour_table();
+NeighbourTable neighbour_table(bool only_permanent = false);
 
 std::optional<std::uint32_t> carrier_drops(int link);
+bool has_received_packets(int link);
 
 }  // namespace clusterd::clients

@@ -6,6 +6,7 @@
 
 #include <linux/filter.h>
 #include <netinet/in.h>
+#include <netinet/ip.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <algorithm>
@@ -17,7 +18,7 @@
 namespace clusterd::clients {
 namespace {
 
-constexpr std::uint32_t knock_mark = 0xc1d00000, knock_mark_mask = 0xfff80000;
+constexpr std::uint32_t knock_mark = 0xc1d00000, knock_mark_mask = 0xfff00000;
 constexpr std::uint32_t sequence_offset = 4, flags_offset = 13;
 constexpr std::uint32_t acknowledgement_offset = 8;  // The payload of a datagram has the same offset.
 
@@ -67,13 +68,18 @@ struct KnockEnd {
     sockaddr_in6 v6{};
 };
 
-tcphdr syn_of(Knocker::Order const& order, KnockEnd const& from, KnockEnd const& to) {
+tcphdr syn_of(Knocker::Order const& order, KnockEnd const& from, KnockEnd const& to, bool is_reply = false) {
     tcphdr syn{};
     syn.th_sport = from.v6.sin6_port;
     syn.th_dport = htons(static_cast<std::uint16_t>(order.port));
     syn.th_seq = marked(order.id);
     syn.th_off = sizeof syn / 4;
     syn.th_flags = TH_SYN;
+    if (is_reply) {
+        std::swap(syn.th_sport, syn.th_dport);
+        syn.th_ack = htonl(ntohl(syn.th_seq) + 1);
+        syn.th_flags = TH_SYN | TH_ACK;
+    }
     syn.th_win = htons(64240);
     std::uint32_t sum = IPPROTO_TCP + sizeof syn;
     for (auto const part :
@@ -103,7 +109,43 @@ bool send_knock(Knocker::Order const& order) {
     return ::send(sender.get(), &syn, sizeof syn, MSG_DONTWAIT) > 0;
 }
 
+// The kernel routes the packet as a multicast to all hosts, whatever its header says. It loops a copy back through the interface's
+// input rules, and drops the original because its TTL is 0. TCP ignores such a copy, and no rule that rejects it sends an error.
+bool loop_back(Knocker::Order const& order, int client_port, bool is_reply) {
+    KnockEnd const client(order.from, client_port);
+    KnockEnd const server(order.to, 0);
+    struct {
+        iphdr ip;
+        tcphdr tcp;
+    } packet{{}, syn_of(order, client, server, is_reply)};
+    packet.ip.version = IPVERSION;
+    packet.ip.ihl = sizeof packet.ip / 4;
+    packet.ip.protocol = IPPROTO_TCP;
+    std::memcpy(&packet.ip.saddr, (is_reply ? server : client).address_bytes().data(), sizeof packet.ip.saddr);
+    std::memcpy(&packet.ip.daddr, (is_reply ? client : server).address_bytes().data(), sizeof packet.ip.daddr);
+    sockaddr_in all_hosts{};
+    all_hosts.sin_family = AF_INET;
+    all_hosts.sin_addr.s_addr = htonl(INADDR_ALLHOSTS_GROUP);
+    UniqueFd const sender(::socket(AF_INET, SOCK_RAW | SOCK_CLOEXEC, IPPROTO_RAW));
+    return ::setsockopt(sender.get(), IPPROTO_IP, IP_MULTICAST_IF, server.address_bytes().data(), sizeof(in_addr)) == 0 &&
+           ::sendto(sender.get(), &packet, sizeof packet, MSG_DONTWAIT, reinterpret_cast<sockaddr const*>(&all_hosts),
+                    sizeof all_hosts) > 0;
+}
+
 }  // namespace
+
+std::optional<Admission> Knocker::rehearse(Order const& order) {
+    // A new port keeps connection tracking from taking the knock for part of an earlier one. Linux's clients use lower ports.
+    int const client_port = 61000 + static_cast<int>(boot_now().ns / 1000 % 4500);
+    arrived_.erase(order.id);
+    if (!loop_back(order, client_port, false)) return std::nullopt;
+    Instant const deadline = boot_now() + std::chrono::milliseconds(10);
+    receive();
+    while (!arrived_.contains(order.id) && ms_left(deadline) > 0 && wait_for(sockets_[{false, false}].get(), POLLIN, deadline))
+        receive();
+    if (!arrived_.contains(order.id)) return Admission{};
+    return Admission{.request = true, .reply = loop_back(order, client_port, true)};
+}
 
 void Knocker::watch(bool v6, bool udp) {
     UniqueFd& socket = sockets_[{v6, udp}];
@@ -156,7 +198,7 @@ void Knocker::take(std::string_view segment, bool udp) {
     if (is_response)
         responses_[id] = (header.th_flags & TH_SYN) != 0 ? Response::open : Response::reset;
     else
-        arrived_.insert(id);
+        arrived_[id] = ntohs(header.th_dport);
 }
 
 Response Knocker::response(std::uint32_t id) const {

@@ -6,7 +6,7 @@
 #include "clusterd/wire/client_survey.hpp"
 
 #include <map>
-#include <set>
+#include <optional>
 #include <utility>
 
 namespace clusterd::clients {
@@ -14,7 +14,7 @@ namespace clusterd::clients {
 class Knocker {
 public:
     struct Order {
-        std::uint32_t id = 0;   // At most 18 bits.
+        std::uint32_t id = 0;   // At most 19 bits.
         std::string from = {};  // If it is empty, the routing table decides.
         std::string to = {};
         int port = 0;
@@ -27,7 +27,10 @@ public:
     void knock(std::vector<Order> const& orders);
     void receive();
     Response response(std::uint32_t id) const;
-    bool has_arrived(std::uint32_t id) const { return arrived_.contains(id); }
+    int arrival_port(std::uint32_t id) const { return arrived_.contains(id) ? arrived_.at(id) : 0; }
+    // Shows this node's own firewall a TCP knock from any IPv4 address, and then the reply. Neither packet leaves the node.
+    // The knock seems to arrive on the interface that has the address `order.to`. The result is empty if it cannot be sent.
+    std::optional<Admission> rehearse(Order const& order);
 
 private:
     void take(std::string_view segment, bool udp);
@@ -35,7 +38,7 @@ private:
 
     std::map<std::pair<bool, bool>, UniqueFd> sockets_;  // By the arguments of watch().
     std::map<std::uint32_t, Response> responses_;
-    std::set<std::uint32_t> arrived_;
+    std::map<std::uint32_t, int> arrived_;
 };
 
 }  // namespace clusterd::clients

@@ -103,6 +103,9 @@ void examine_gateway(Routing& routing, KernelRoute const& route, Network const& 
     if (!routing.v6) {
         auto const holder = net::who_else_has(*route.gateway, *link, gateway_patience);
         gateway.answers_probe = holder && *holder;
+        // A redundant router may answer from several MAC addresses, so only a permanent entry is compared.
+        auto const pinned = neighbour_table(true)[{route.link, *route.gateway}];
+        if (gateway.answers_probe && pinned && pinned != *holder) gateway.pinned_mac = net::format_mac(*pinned);
     }
     if (!gateway.answers_probe) {
         prompt_resolution(*route.gateway, route.link);
@@ -167,6 +170,26 @@ void list_own_addresses(Network& network, OwnAddresses const& own) {
             network.own_addresses.push_back(text);
 }
 
+void find_arp_obstacles(Network& network, net::Link const& link) {
+    // A tunnel has no MAC address, and a dummy interface has no neighbours.
+    if (!link.resolves && link.mac != net::Mac{} && has_received_packets(link.index))
+        network.obstacles.push_back({"ARP is switched off for " + link.name, "ip link set " + link.name + " arp on"});
+    for (std::string const& name : {link.name, std::string("all")}) {
+        std::string const setting = "net/ipv4/conf/" + name + "/arp_ignore";
+        if (auto const value = os::read_file("/proc/sys/" + setting, 16); link.resolves && value && value->starts_with('8'))
+            network.obstacles.push_back({"arp_ignore=8 suppresses all ARP replies of " + link.name, "sysctl " + setting + "=0"});
+    }
+}
+
+void find_obstacles(Network& network, AddressesOnLinks const& towards_clients, OwnAddresses const& own) {
+    if (auto const loopback = net::find_link("lo"); loopback && *loopback && !(*loopback)->up)
+        network.obstacles.push_back({"the loopback interface is down", "ip link set lo up"});
+    else if (!own.find("127.0.0.1"))
+        network.obstacles.push_back({"the loopback interface lacks 127.0.0.1", "ip address add 127.0.0.1/8 dev lo"});
+    for (auto const& [address, entry] : towards_clients)
+        if (auto const link = address.v6 ? std::nullopt : connected_link(entry.link)) find_arp_obstacles(network, *link);
+}
+
 }  // namespace
 
 OwnAddresses::OwnAddresses(std::vector<std::string> const& floating) {
@@ -197,10 +220,17 @@ void examine_network(Network& network, OwnAddresses const& own) {
     for (std::string const& address : network.floating)
         if (auto const found = own.beside(address); found && used.size() < most_network_items) used[found->address] = *found;
     examine_routing(network, used);
+    find_obstacles(network, used, own);
     // A network manager may remove the addresses of an interface without a carrier. The cable is then the fault.
     std::set<int> interfaces;
-    for (InterfaceDrops const& earlier : std::exchange(network.drops, {}))
-        if (auto const index = ::if_nametoindex(earlier.name.c_str())) interfaces.insert(static_cast<int>(index));
+    std::map<int, std::string> former_names;
+    for (InterfaceDrops const& earlier : std::exchange(network.drops, {})) {
+        std::string const& name = earlier.former_name.empty() ? earlier.name : earlier.former_name;
+        if (auto const index = ::if_nametoindex(name.c_str()))
+            interfaces.insert(static_cast<int>(index));
+        else
+            former_names[earlier.index] = name;
+    }
     for (std::string const& address : network.links) {
         if (auto const found = own.find(address))
             used[found->address] = *found;
@@ -212,8 +242,12 @@ void examine_network(Network& network, OwnAddresses const& own) {
         find_strangers(network, entry, neighbours);
         interfaces.insert(entry.link);
     }
+    for (auto const& [index, name] : former_names)
+        if (!network.missing_links.empty()) interfaces.insert(index);
+    if (network.missing_links.empty()) former_names.clear();
     for (int const index : interfaces)
-        if (auto const drops = carrier_drops(index)) network.drops.push_back({net::link_name(index), *drops});
+        if (auto const drops = carrier_drops(index))
+            network.drops.push_back({net::link_name(index), *drops, index, former_names[index]});
 }
 
 }  // namespace clusterd::clients

@@ -2,10 +2,15 @@
 #include "clusterd/programs/agent/clients/requests.hpp"
 
 #include "agents/curl.hpp"
+#include "agents/plain_http.hpp"
+#include "agents/plain_http_response.hpp"
 #include "clusterd/platform/guard/guard_events.hpp"
 #include "clusterd/platform/net/connection.hpp"
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/unique_fd.hpp"
 
+#include <netinet/in.h>
+#include <poll.h>
 #include <algorithm>
 #include <array>
 
@@ -13,6 +18,7 @@ namespace clusterd::clients {
 namespace {
 
 constexpr std::chrono::milliseconds request_patience(2000);
+constexpr in_addr_t outsider_address = 0x7f4d5001;  // 127.77.80.1 is always usable, and few allow lists have it.
 
 class GuardWithoutPrograms final : public GuardClient {
 public:
@@ -37,6 +43,41 @@ CheckOutcome run_once(HealthSpec const& check) {
     return make_agent(check, resource, guard, events)->check(boot_now() + request_patience);
 }
 
+struct FetchedPage {
+    int status = 0;
+    std::int64_t size = -1;
+};
+
+// Unlike a health check, this measures the page and can choose its source address. The result is empty if the response needs
+// libcurl.
+std::optional<FetchedPage> fetch_page(PlainHttpRequest const& request, in_addr_t source = INADDR_ANY) {
+    using State = PlainHttpResponse::State;
+    Instant const deadline = boot_now() + request_patience;
+    UniqueFd const socket(::socket(request.server.address.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    int const fd = socket.get();
+    sockaddr_in from{};
+    from.sin_family = AF_INET;
+    from.sin_addr.s_addr = htonl(source);
+    if (!socket || (source != INADDR_ANY && ::bind(fd, reinterpret_cast<sockaddr const*>(&from), sizeof from) != 0))
+        return FetchedPage{};
+    (void)::connect(fd, reinterpret_cast<sockaddr const*>(&request.server.address), request.server.size);
+    if (!wait_for(fd, POLLOUT, deadline) || ::send(fd, request.text.data(), request.text.size(), MSG_NOSIGNAL) < 0)
+        return FetchedPage{};
+    PlainHttpResponse response(false);
+    State state = State::incomplete;
+    std::array<char, 8192> bytes{};
+    while (state == State::incomplete && ms_left(deadline) > 0 && wait_for(fd, POLLIN, deadline)) {
+        ssize_t const count = ::recv(fd, bytes.data(), bytes.size(), 0);
+        if (count < 0) break;
+        state = count == 0 ? response.connection_closed() : response.receive({bytes.data(), static_cast<std::size_t>(count)});
+    }
+    if (state == State::unusual) return std::nullopt;
+    if (state != State::complete) return FetchedPage{};
+    HttpExpectation any_response;
+    any_response.status = {100, 599};
+    return FetchedPage{response.judge(any_response).http_status, static_cast<std::int64_t>(response.body_received())};
+}
+
 // The server's own certificate is the first of the chain.
 std::int64_t certificate_date(CURL* easy, std::string_view label) {
     curl_certinfo* chain = nullptr;
@@ -50,7 +91,16 @@ std::int64_t certificate_date(CURL* easy, std::string_view label) {
 }  // namespace
 
 void request_as_owner(Port& port) {
-    if (port.check == "http") port.owner_status = run_once(check_of(port)).http_status;
+    if (port.check != "http") return;
+    HealthSpec const check = check_of(port);
+    auto const request = plain_http_request(Attributes(check.attributes));
+    auto const page = request && request->text.starts_with("GET ") ? fetch_page(*request) : std::nullopt;
+    port.owner_status = page ? page->status : run_once(check).http_status;
+    if (!request || !page || page->status == 0) return;
+    port.page_size = page->size;
+    // Pages other than the front page are often restricted on purpose.
+    if (!port.address.empty() && request->text.starts_with("GET / ") && request->server.address.ss_family == AF_INET)
+        port.outsider_status = fetch_page(*request, outsider_address).value_or(FetchedPage{}).status;
 }
 
 void request_as_standby(Port& port) {

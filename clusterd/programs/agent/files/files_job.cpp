@@ -78,7 +78,7 @@ void run_files_job(JobChannel& channel) {
     if (sodium_init() < 0) throw files::Failure("libsodium cannot be initialised");
     // Each set keeps a batch of files open while it writes.
     if (rlimit open_files{}; ::getrlimit(RLIMIT_NOFILE, &open_files) == 0) {
-        open_files.rlim_cur = std::min<rlim_t>(open_files.rlim_max, 16384);
+        open_files.rlim_cur = std::min<rlim_t>(open_files.rlim_max, 32768);
         ::setrlimit(RLIMIT_NOFILE, &open_files);
     }
     for (files::FilesJob job(channel, *setup);;) job.take(channel.receive());

@@ -15,6 +15,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"preflight", run_preflight_job});
+    all.push_back({"clues", run_clues_job});
     all.push_back({"self-check", run_self_check_job});
     all.push_back({"compare", run_compare_job});
     all.push_back({"trial", run_trial_job});

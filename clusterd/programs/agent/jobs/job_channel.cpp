@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <fcntl.h>
+#include <malloc.h>
 #include <poll.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -49,6 +50,7 @@ int run_job(std::string_view name) {
     }
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::prctl(PR_SET_NAME, ("job-" + std::string(name)).c_str());
+    ::mallopt(M_ARENA_MAX, 1);  // malloc_trim cannot shorten the heaps of other threads.
     (void)std::signal(SIGPIPE, SIG_IGN);
     std::ofstream("/proc/self/oom_score_adj") << "0";  // The worker's protection is not for its jobs.
     try {

@@ -2,6 +2,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
+#include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "config/node_name.hpp"
 #include "resources/common/inspection_tools.hpp"
 
@@ -62,15 +63,43 @@ void check_own_node_name(SelfCheckRequest const& request, SelfCheckResult& resul
     }
 }
 
+std::string why_setting_stops_clusterd(UnitSetting const& setting, SystemdManager& systemd) {
+    if (setting.key == "User" && setting.value != "root" && setting.value != "0") return "clusterd must run as root";
+    if (setting.key == "PrivateNetwork" && (setting.value == "yes" || setting.value == "true"))
+        return "clusterd needs the machine's network";
+    if (setting.key != "Requires" && setting.key != "Requisite" && setting.key != "BindsTo") return what_setting_lacks(setting);
+    std::istringstream units(setting.value);
+    for (std::string unit; units >> unit;) {
+        if (unit == "sysinit.target") continue;
+        if (auto const state = systemd.state(unit); state && state->load != "loaded") return unit + " is missing or masked";
+    }
+    return {};
+}
+
+void check_own_settings(SystemdManager& systemd, SelfCheckResult& result) {
+    std::vector<std::string> files = drop_ins_of_unit(own_unit_name);
+    std::string const replacement = "/etc/systemd/system/clusterd.service";
+    std::error_code error;
+    files.insert(files.begin(), std::filesystem::exists(replacement, error) ? replacement : "/lib/systemd/system/clusterd.service");
+    for (UnitSetting const& setting : read_unit_settings(files)) {
+        if (setting.value.starts_with("/usr/sbin/clusterd ")) continue;  // check_own_programs() reports that program.
+        if (std::string const why = why_setting_stops_clusterd(setting, systemd); !why.empty())
+            result.needs.push_back({.what = fmt::format("{} sets {}=, but {}", setting.file, setting.key, why),
+                                    .todo = "Provide what is missing, or correct that file and run 'systemctl daemon-reload'."});
+    }
+}
+
 }  // namespace
 
 void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result) {
     if (read_inspected_file("/proc/self/cgroup").value_or("").find("/clusterd.service") == std::string::npos) return;
     check_own_node_name(request, result);
+    check_next_boot(request, result);
     auto const systemd = SystemdManager::connect(boot_now() + std::chrono::seconds(5));
     if (!systemd) return;
     auto const state = (*systemd)->state(own_unit_name);
     if (!state) return;
+    if (!result.installing) check_own_settings(**systemd, result);
     auto const report = [&](char const* problem, char const* verb) {
         result.needs.push_back({.what = fmt::format("the unit {} {}", own_unit_name, problem),
                                 .todo = fmt::format("Run on {}: systemctl {} clusterd", request.node, verb)});

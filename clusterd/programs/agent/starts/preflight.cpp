@@ -5,7 +5,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/systemd_manager.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
-#include "config/file_sets.hpp"
+#include "config/credential_files.hpp"
 #include "config/parse.hpp"
 #include "resources/common/readiness.hpp"
 #include "resources/common/readiness_parts.hpp"
@@ -39,8 +39,8 @@ public:
             for (ResourceSpec const& resource : group.resources)
                 if (wanted.contains(resource.name) && resource.possible[at(*self)]) check(resource, requests.of(resource, false));
         }
-        for (std::string const& path : shared_secret_files(config))
-            if (access(path.c_str(), F_OK) != 0) result_.absent_secrets.push_back(path);
+        for (CredentialFile const& file : credential_files(config.spec, parsed.telling))
+            if (access(file.path.c_str(), F_OK) != 0) result_.absent_secrets.push_back(file.path);
         return result_;
     }
 

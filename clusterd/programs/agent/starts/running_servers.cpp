@@ -1,6 +1,7 @@
 // Examines the processes of the resources that run on this node: their programs, and the TCP ports on which they listen.
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/common/tcp_listeners.hpp"
 
 #include <fmt/format.h>
 
@@ -68,24 +69,12 @@ void check_server_program(StartProblem problem, ServerProcesses const& processes
     result.replaced.push_back(std::move(problem));
 }
 
-// By the socket's name in /proc/PID/fd. The kernel lists the listeners before the connections.
+// By the socket's name in /proc/PID/fd.
 std::map<std::string, ServerPort> tcp_listeners() {
     std::map<std::string, ServerPort> listeners;
-    for (char const* const table : {"/proc/net/tcp", "/proc/net/tcp6"}) {
-        std::ifstream file(table);
-        std::string line;
-        for (std::getline(file, line); std::getline(file, line);) {
-            std::istringstream words(line);
-            ServerPort listener;
-            std::string skipped;
-            std::string state;
-            std::string inode;
-            std::getline(words >> skipped >> std::ws, listener.address, ':') >> std::hex >> listener.port >> skipped >> state;
-            if (state != "0A") break;
-            words >> skipped >> skipped >> skipped >> skipped >> skipped >> inode;
-            if (listener.port < first_ephemeral_port) listeners["socket:[" + inode + "]"] = listener;
-        }
-    }
+    for (TcpListener const& each : list_tcp_listeners())
+        if (each.port < first_ephemeral_port)
+            listeners[fmt::format("socket:[{}]", each.inode)] = {.address = each.address, .port = each.port};
     return listeners;
 }
 

@@ -10,8 +10,11 @@ namespace clusterd {
 void run_preflight_job(JobChannel& channel);
 // Reads a SelfCheckRequest, and sends a SelfCheckResult.
 void run_self_check_job(JobChannel& channel);
+// Reads a unit's name, and sends its clues (site_clues.hpp) as one line of text.
+void run_clues_job(JobChannel& channel);
 
 // The parts of the self-check that have files of their own.
+void check_next_boot(SelfCheckRequest const& request, SelfCheckResult& result);
 void check_own_programs(SelfCheckRequest const& request, SelfCheckResult& result);
 void check_own_unit(SelfCheckRequest const& request, SelfCheckResult& result);
 void check_running_servers(SelfCheckRequest const& request, SelfCheckResult& result);

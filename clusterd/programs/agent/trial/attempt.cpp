@@ -5,6 +5,8 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
+#include "clusterd/programs/agent/starts/site_clues.hpp"
+#include "clusterd/programs/agent/starts/unit_settings.hpp"
 #include "clusterd/programs/agent/trial/excuses.hpp"
 #include "clusterd/programs/agent/trial/sandbox_guard.hpp"
 #include "clusterd/programs/agent/trial/sandbox_systemd.hpp"
@@ -48,6 +50,17 @@ std::string new_lines_of_error_logs(LogSizes before) {
     return lines;
 }
 
+// The values may be secret.
+std::string remark_on_drop_ins(std::string const& unit) {
+    std::string remark;
+    for (std::string const& file : drop_ins_of_unit(unit)) {
+        std::set<std::string> keys;
+        for (UnitSetting const& setting : read_unit_settings({file})) keys.insert(setting.key);
+        if (!keys.empty()) remark += fmt::format("; the drop-in {} sets {}", file, listed(keys));
+    }
+    return remark;
+}
+
 struct Surroundings {
     SandboxGuard& guard;
     std::unique_ptr<SystemdManager> systemd;
@@ -80,7 +93,7 @@ private:
     TrialStatus status(char const* outcome, std::string message) const { return {resource_.name, outcome, std::move(message)}; }
 
     TrialStatus judge(std::string const& message, std::string const& excuse, char const* if_excused) const {
-        if (excuse.empty()) return status(trial_outcome::failed, message);
+        if (excuse.empty()) return status(trial_outcome::failed, message + remark_on_drop_ins(unit_));
         return status(if_excused, fmt::format("the sandbox lacks {}, which may explain this: {}", excuse, message));
     }
 
@@ -164,17 +177,31 @@ private:
         return {};
     }
 
+    std::string with_clues(std::string message) const {
+        for (std::string const& clue : site_clues(unit_)) message += "; " + clue;
+        return message;
+    }
+
+    // A check that expects another value of a header quotes the actual one.
+    bool gets_empty_page(HealthSpec check) const {
+        check.attributes["header"] = "Content-Length: none";
+        AgentPtr const agent = make_agent(check, resource_, around_.guard, around_.guard.events());
+        return agent->check(boot_now() + check_patience).message.find("Content-Length is \"0\"") != std::string::npos;
+    }
+
     // A check that accepts any status passes even if the site's files are missing. They may be on a mount that the sandbox hides.
     std::optional<TrialStatus> compare_with_owner(HealthSpec const& check, CheckOutcome const& outcome) const {
         int const usual = Attributes(check.attributes).number("usual-status", outcome.http_status);
-        if (outcome.http_status / 100 != 4 || usual >= 400) return std::nullopt;
+        bool const is_empty = outcome.http_status == 200 && check.attributes.contains("usual-content") && gets_empty_page(check);
+        if (!is_empty && (outcome.http_status / 100 != 4 || usual >= 400)) return std::nullopt;
         auto const mount = std::ranges::find_if(around_.hidden, [](std::string const& path) {
             return !is_within_any(path, {"/run", "/dev", "/boot", "/efi", "/etc", "/snap", "/tmp", "/var/lib"});
         });
-        return judge(
-            fmt::format("it responds with HTTP status {} instead of the usual {}; check the site's files and their permissions",
-                        outcome.http_status, usual),
-            mount == around_.hidden.end() ? "" : *mount, trial_outcome::started);
+        std::string const symptom =
+            is_empty ? "it responds with an empty page, which usually has content"
+                     : fmt::format("it responds with HTTP status {} instead of the usual {}", outcome.http_status, usual);
+        return judge(with_clues(symptom) + "; check the site's files and their permissions",
+                     mount == around_.hidden.end() ? "" : *mount, trial_outcome::started);
     }
 
     // Returns nothing if the check passes.
@@ -196,7 +223,8 @@ private:
             if (outcome.result != Health::failed)
                 return status(trial_outcome::started,
                               fmt::format("its {} check could not be run: {}", check.type, outcome.message));
-            return judge(fmt::format("its {} check failed: {}", check.type, outcome.message), excuse, trial_outcome::started);
+            return judge(with_clues(fmt::format("its {} check failed: {}", check.type, outcome.message)), excuse,
+                         trial_outcome::started);
         }
     }
 

@@ -2,6 +2,7 @@
 #include "clusterd/programs/agent/trial/change_watch.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/agent/trial/steps.hpp"
 
 #include <sys/fanotify.h>
@@ -31,9 +32,24 @@ bool ChangeWatch::add(std::string const& path, unsigned events) {
 }
 
 void ChangeWatch::add_system_files() {
-    for (char const* path :
-         {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/lib/systemd/system", "/run/systemd/system", "/etc"})
+    for (char const* path : {"/var/lib/dpkg/status", "/var/lib/rpm/rpmdb.sqlite", "/lib/systemd/system", "/run/systemd/system",
+                             "/run/systemd/system.control", "/etc"})
         add_tree(path);
+    add("/run/systemd", IN_CREATE);  // system.control appears with the first `systemctl set-property --runtime`.
+    for (char const* path :
+         {"/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/local/bin", "/usr/local/sbin", "/usr/local/lib"})
+        add(path, content_events);
+    for (auto const& path : unit_files::entries_of_directory("/usr/lib"))
+        if (path.native().find("-linux-") != std::string::npos) add(path, content_events);
+}
+
+void ChangeWatch::add_code_of(std::vector<pid_t> const& processes) {
+    for (pid_t const pid : processes) {
+        std::string const mappings = file_text("/proc/" + std::to_string(pid) + "/maps");
+        for (std::string_view const line : split_lines(mappings))
+            if (std::size_t const path = line.find('/'); path != std::string_view::npos && line.find(" r-xp ") < path)
+                add_file(std::string(line.substr(path)));
+    }
 }
 
 void ChangeWatch::add_tree(std::string const& path) {
@@ -60,6 +76,7 @@ void ChangeWatch::add_paths_named_in(std::string const& tree) {
         files.push_back(it->path());
     for (std::string const& file : files) {
         if (!std::filesystem::is_regular_file(file, error)) continue;
+        if (std::filesystem::is_symlink(file, error)) add_named_path(std::filesystem::canonical(file, error));
         auto text = os::read_file(file, largest_searched_file);
         if (!text) continue;
         std::ranges::replace_if(

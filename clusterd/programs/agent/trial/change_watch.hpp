@@ -3,6 +3,7 @@
 
 #include "clusterd/platform/os/unique_fd.hpp"
 
+#include <sys/types.h>
 #include <set>
 #include <string>
 #include <vector>
@@ -13,13 +14,15 @@ class ChangeWatch {
 public:
     explicit ChangeWatch(int inotify_fd);
 
-    // /etc, the units and the package database.
+    // /etc, the units, the directories of programs and libraries, and the package database.
     void add_system_files();
     void add_tree(std::string const& path);
     // The paths that the small files of this tree name, such as a document root or a log.
     void add_paths_named_in(std::string const& tree);
     // Notices when the path, or a directory above it, is removed or gets other permissions.
     void add_named_path(std::string const& path);
+    // The programs, libraries and modules that these processes have loaded.
+    void add_code_of(std::vector<pid_t> const& processes);
     // Called in the sandbox. Without fanotify, only the files above are watched.
     void observe_reads(std::vector<std::string> const& overlays) const;
     // Called outside, while the sandbox exists.

@@ -133,7 +133,10 @@ private:
             return Error{"the sandbox ended unexpectedly"};
         auto const line = lines_.next();
         if (!line) return std::nullopt;
-        if (line->starts_with(has_result)) return line->substr(1);
+        if (line->starts_with(has_result)) {
+            watch_.add_code_of(processes_in(cgroup_.path()));
+            return line->substr(1);
+        }
         if (!line->starts_with(wants_id_maps)) throw std::runtime_error(line->substr(1));
         map_ids_of(first_process_);
         (void)os::write_all(link_.get(), "\n");

@@ -146,8 +146,8 @@ private:
         copy_directories("/run", 4);
         fs::create_directories(inside("/run/systemd"));
         std::error_code without_systemd;
-        fs::copy("/run/systemd/system", inside("/run/systemd/system"),
-                 fs::copy_options::recursive | fs::copy_options::copy_symlinks, without_systemd);
+        for (char const* const units : {"/run/systemd/system", "/run/systemd/system.control"})
+            fs::copy(units, inside(units), fs::copy_options::recursive | fs::copy_options::copy_symlinks, without_systemd);
     }
 
     void make_dev() {

@@ -8,9 +8,11 @@
 #include "config/attributes.hpp"
 #include "config/known_servers.hpp"
 #include "config/parse.hpp"
+#include "resources/common/inspection_tools.hpp"
 
 #include <sys/wait.h>
 #include <unistd.h>
+#include <map>
 
 namespace clusterd {
 namespace {
@@ -21,12 +23,32 @@ void watch_what_it_needs(trial::ChangeWatch& watch, GroupSpec const& group) {
     for (ResourceSpec const& resource : group.resources) {
         std::string const unit = Attributes(resource.attributes).text("unit");
         if (unit.empty()) continue;
-        for (char const* const parent : {"/var/lib/", "/var/log/", "/var/spool/", "/usr/sbin/"})
+        for (char const* const parent : {"/var/lib/", "/var/log/", "/var/spool/", "/usr/share/"})
             watch.add_named_path(parent + unit.substr(0, unit.find_first_of("@.")));
         if (KnownServer const* const server = known_server(unit))
             for (std::string_view const path : server->paths) watch.add_paths_named_in(std::string(path));
     }
     for (FilesSpec const& files : group.files) watch.add_paths_named_in(files.path);
+}
+
+// Empty if the loader finds everything. It does not run the program.
+std::string loader_complaint(std::string const& program) {
+    std::string const listed = run_for_inspection({"ldd", program}).output;
+    for (std::string_view const line : split_lines(listed))
+        if (line.find("not found") != std::string_view::npos || line.find("error while loading") != std::string_view::npos)
+            return program + " cannot load a library: " + std::string(trim(line));
+    return {};
+}
+
+// A missing library can keep the sandbox's own programs from starting, so the servers' programs are examined beforehand.
+std::map<std::string, std::string> loader_complaints(trial::TrialPlan const& plan) {
+    std::map<std::string, std::string> by_resource;
+    for (trial::Candidate const& candidate : plan.candidates) {
+        std::string const unit = Attributes(candidate.resource.attributes).text("unit");
+        if (known_server(unit) == nullptr) continue;
+        by_resource[candidate.resource.name] = loader_complaint("/usr/sbin/" + unit.substr(0, unit.find_first_of("@.")));
+    }
+    return by_resource;
 }
 
 std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
@@ -43,9 +65,14 @@ std::string conduct_trial(TrialOrder const& order, int cancel_fd) {
     auto const work = [&](std::vector<std::string> const& hidden) {
         return trial_report_json({.groups = {{order.group, trial::attempt_starts(plan, hidden)}}});
     };
+    auto complaints = loader_complaints(plan);
     auto const report = trial::run_in_sandbox(plan.sandbox, work, cancel_fd, watch);
     if (package_manager_is_at_work()) return trial_report_json({.postponed = true});
-    return report ? *report : not_run(report.error());
+    if (report) return *report;
+    TrialReport without_sandbox = uniform_report(order, trial_outcome::not_run, report.error());
+    for (TrialStatus& each : without_sandbox.groups[0].trials)
+        if (!complaints[each.resource].empty()) each = {each.resource, trial_outcome::failed, complaints[each.resource]};
+    return trial_report_json(without_sandbox);
 }
 
 }  // namespace

@@ -81,7 +81,7 @@ Candidate candidate_for(GroupSpec const& group, ResourceSpec const& resource, st
     return candidate;
 }
 
-// Gives each http check the attribute `usual-status`, if the clients' view has noted one on the owner.
+// Gives each http check the attributes `usual-status` and `usual-content`, as far as the clients' view has noted them on the owner.
 void add_usual_statuses(ResourceSpec& resource, TrialOrder const& order) {
     auto const text = os::read_file(order.state_dir + clients::notes_file_name, 8U << 20U);
     auto const stored = clients::parse_survey(text ? *text : "");
@@ -89,8 +89,13 @@ void add_usual_statuses(ResourceSpec& resource, TrialOrder const& order) {
     for (HealthSpec& check : resource.health) {
         std::vector<clients::CheckAttribute> attributes;
         for (auto const& [name, value] : check.attributes) attributes.push_back({name, value});
-        auto const note = std::ranges::find(stored->notes, clients::usual_status_key(order.group, attributes), &clients::Note::key);
-        if (note != stored->notes.end()) check.attributes["usual-status"] = note->value;
+        std::string const page = clients::usual_status_key(order.group, attributes);
+        auto const noted = [&](std::string const& prefix) {
+            auto const note = std::ranges::find(stored->notes, prefix + page, &clients::Note::key);
+            return note == stored->notes.end() ? std::string() : note->value;
+        };
+        if (!noted("").empty()) check.attributes["usual-status"] = noted("");
+        if (!noted("content, ").empty() && noted("empty, ").empty()) check.attributes["usual-content"] = "yes";
     }
 }
 
@@ -100,6 +105,8 @@ void add_to_sandbox(SandboxPlan& sandbox, ResourceSpec const& resource, std::str
     if (resource.traits.floating_address)
         sandbox.addresses.push_back({addresses_on(given.text("address"), node), interface_on(given.text("interface"), node)});
     if (descriptor_of(resource).mounts) sandbox.shared_mounts.push_back(given.text("mount"));
+    if (given.text("agent").ends_with(":Filesystem") && given.text("param:directory").starts_with('/'))
+        sandbox.shared_mounts.push_back(given.text("param:directory"));
     if (resource.type == "zfs")
         if (auto const mounts = os::read_mount_table())
             for (os::MountEntry const& mount : *mounts)

@@ -59,7 +59,7 @@ constexpr Habit known_habits[] = {
     {"reload|daemon-reload|cluster sync|sync",
      "To activate a changed file, use 'clusterctl apply /etc/clusterd/cluster.xml'. To load an upgraded clusterd, use "
      "'systemctl reload clusterd'."},
-    {"load|import|push|commit|cib-push|cluster cib-push|config apply|configure load", "Use 'clusterctl apply {}'.", "FILE"},
+    {"load|push|commit|cib-push|cluster cib-push|config apply|configure load", "Use 'clusterctl apply {}'.", "FILE"},
     {"rollback|revert|undo|config checkpoint",
      "'clusterctl show config --history' lists earlier revisions, and 'clusterctl apply --revision N' restores a revision."},
     {"verify|validate|lint|test|configtest|cluster verify|configure verify|config check", "Use 'clusterctl check {}'.", "[FILE]"},

@@ -5,6 +5,7 @@
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/credential_files.hpp"
 
 #include <fmt/format.h>
 
@@ -65,7 +66,10 @@ Result<Preflight> request_preflight(Options const& options, PreflightRequest req
     return parse_start_check<Preflight>(reply.body);
 }
 
-void excuse_copied_secrets(PreflightOfNode& node, PreflightOfNode const& peer) {
+void excuse_copied_secrets(PreflightOfNode& node, PreflightOfNode const& peer, Spec const& active) {
+    // Such a file is copied only when the configuration first names it.
+    for (CredentialFile const& file : credential_files(active, {}))
+        if (file.may_differ) std::erase(node.absent_secrets, file.path);
     std::erase_if(node.absent_secrets, [&peer](std::string const& path) {
         return !peer.error.empty() || std::ranges::count(peer.absent_secrets, path) != 0;
     });
@@ -85,7 +89,8 @@ Preflight ask_both_nodes(Options const& options, ConfigVersion const& active, Co
     Preflight preflight;
     for (NodeIndex const node : {NodeIndex::a, NodeIndex::b}) {
         if (answer)
-            excuse_copied_secrets(preflight.nodes.emplace_back(answer->nodes.at(at(node))), answer->nodes.at(at(other(node))));
+            excuse_copied_secrets(preflight.nodes.emplace_back(answer->nodes.at(at(node))), answer->nodes.at(at(other(node))),
+                                  active.spec);
         else
             preflight.nodes.push_back({.node = name_of(active.spec, node), .error = answer.error()});
     }

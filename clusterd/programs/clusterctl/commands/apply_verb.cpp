@@ -109,7 +109,9 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (auto const change = compare(counts.spec, file.spec); !change.fixed.empty())
         throw Stop{exit_refused, fmt::format("refused: these settings cannot be changed while the cluster is running: {}", fmt::join(change.fixed, ", "))};
     advise_renumbering(options, counts.spec, file.spec);
-    share_credentials(options, credential_files(file.spec, file.telling), credential_files(counts.spec, counts.telling));
+    bool const asks = !how.yes && isatty(STDIN_FILENO) == 1;  // A script has agreed by calling the command.
+    auto const share_secrets = [&] { share_credentials(options, credential_files(file.spec, file.telling), credential_files(counts.spec, counts.telling)); };
+    if (!asks) share_secrets();
     std::optional<NewQuorumDisk> disk;
     if (file.spec.quorum_disk && (file.spec.quorum_disk != counts.spec.quorum_disk || file.spec.witness != counts.spec.witness))
         disk.emplace(options, counts.spec, file.spec, NewQuorumDisk::Wishes{how.init_quorum, how.force, how.confirm.count() != 0});
@@ -117,7 +119,8 @@ int apply_checked(Options const& options, CheckedFile file, std::string const& s
     if (!options.json && disk && disk->needs_initialising()) std::printf("%s will be initialised for this cluster.\n", printable(*file.spec.quorum_disk).c_str());
     warn_about_own_addresses(options, file.spec);
     bool const risky = show_preflight(options, ask_both_nodes(options, {counts.xml, counts.spec}, {file.xml, file.spec}));
-    if (!how.yes && isatty(STDIN_FILENO) == 1 && !agreed(risky)) throw Stop{exit_failed, "not applied; nothing was changed"};  // a script has agreed by calling it
+    if (asks && !agreed(risky)) throw Stop{exit_failed, "not applied; nothing was changed"};
+    if (asks) share_secrets();
     if (disk) disk->prepare(file.xml.size());
     Command command;
     command.verb = Verb::apply;

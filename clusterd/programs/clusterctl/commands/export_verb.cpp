@@ -25,11 +25,12 @@ struct ExportRequest {
     std::vector<std::string> nodes;
 };
 
-Configuration configuration_to_export(ExportRequest const& request, Options const& options) {
+CheckedFile configuration_to_export(ExportRequest const& request, Options const& options) {
     if (!request.file.empty()) return checked_file(request.file, MachineChecks::skipped);
-    ParseResult parsed = parse_config(Daemon(options.socket).get("/v1/config"), "the active configuration", Standing::counts);
+    std::string const xml = Daemon(options.socket).get("/v1/config");
+    ParseResult parsed = parse_config(xml, "the active configuration", Standing::counts);
     if (!parsed.spec) throw Stop{exit_failed, "this clusterctl cannot read the active configuration; use the daemon's version"};
-    return {std::move(*parsed.spec), std::move(parsed.telling)};
+    return {{std::move(*parsed.spec), std::move(parsed.telling)}, xml, 0, {}};
 }
 
 // Existing files are never replaced, because the administrator may have edited them after an earlier export.
@@ -71,8 +72,8 @@ void print_export(std::filesystem::path const& directory, exporting::ExportResul
 }
 
 int export_to_pacemaker(ExportRequest const& request, Options const& options) {
-    Configuration const configuration = configuration_to_export(request, options);
-    auto const result = exporting::export_pacemaker(configuration.spec, configuration.telling, request.nodes);
+    CheckedFile const configuration = configuration_to_export(request, options);
+    auto const result = exporting::export_pacemaker(configuration.spec, configuration.telling, configuration.xml, request.nodes);
     if (!result) throw Stop{exit_usage, result.error()};
     write_export(request.directory, *result);
     (options.json ? print_export_json : print_export)(request.directory, *result);

@@ -3,15 +3,16 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/commands/input_file.hpp"
+#include "clusterd/programs/clusterctl/importing/local_files.hpp"
 #include "clusterd/programs/clusterctl/importing/running_pacemaker.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
 #include "clusterd/wire/api.hpp"
+#include "config/import/formats.hpp"
 #include "config/import/statement.hpp"
 #include "config/text/values.hpp"
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <glob.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <algorithm>
@@ -68,18 +69,6 @@ importing::InputFile read_import_input(std::string const& path) {
     if (std::filesystem::is_directory(path, ignored))
         throw Stop{exit_failed, path + " is a directory. Name the configuration file"};
     return {input_name(path), read_input(path)};
-}
-
-std::vector<std::string> matching_files(std::string const& pattern) {
-    // Each pair of braces multiplies the number of patterns that glob() searches for.
-    if (std::count(pattern.begin(), pattern.end(), '{') > 4) return {};
-    glob_t found{};
-    std::vector<std::string> paths;
-    if (glob(pattern.c_str(), GLOB_BRACE | GLOB_MARK, nullptr, &found) == 0)
-        paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-    globfree(&found);
-    std::erase_if(paths, [](std::string const& path) { return path.ends_with('/'); });
-    return paths;
 }
 
 // An existing file is never replaced, because a running cluster could be using the secret in that file.
@@ -158,25 +147,36 @@ int finish_import(Result<importing::Imported> const& imported, ImportArguments c
     return code;
 }
 
-int import_keepalived_files(ImportArguments const& arguments, Options const& options) {
-    importing::ImportOptions const import_options = checked_import_options(arguments);
+enum class Manager : std::uint8_t { any, keepalived, pacemaker };
+
+Manager recognised_manager(importing::InputFile const& file) {
+    auto const format = importing::recognise_format(file);
+    if (!format) throw Stop{exit_failed, format.error()};
+    if (*format == importing::Format::unknown)
+        throw Stop{exit_failed, file.path +
+                                    ": the format is not recognised. The import reads keepalived.conf, Pacemaker's CIB, pcs and "
+                                    "crm commands, and the output of 'pcs config' and 'crm configure show'"};
+    return *format == importing::Format::keepalived ? Manager::keepalived : Manager::pacemaker;
+}
+
+int import_files(Manager manager, ImportArguments const& arguments, Options const& options) {
+    importing::ImportOptions import_options = checked_import_options(arguments);
+    if (arguments.files.empty() && manager != Manager::pacemaker)
+        throw Stop{exit_usage,
+                   "FILE is missing. Usage: clusterctl import FILE. For a running Pacemaker, use 'clusterctl import pacemaker'"};
     if (arguments.files.size() > 2)
         throw Stop{exit_usage, "give one file, or one file for each of the two nodes. Included files are read automatically"};
     std::vector<importing::InputFile> files;
     for (std::string const& path : arguments.files) files.push_back(read_import_input(path));
-    importing::IncludedFiles const included{
-        matching_files, [](std::string const& path) { return os::read_file(path, importing::max_input_bytes); }};
-    return finish_import(importing::import_keepalived(files, import_options, included), arguments, options);
-}
-
-int import_pacemaker_file(ImportArguments const& arguments, Options const& options) {
-    importing::ImportOptions import_options = checked_import_options(arguments);
-    if (arguments.files.size() > 1) throw Stop{exit_usage, "give one file, because both nodes have the same CIB"};
-    importing::InputFile const file = arguments.files.empty() ? query_cib() : read_import_input(arguments.files[0]);
+    if (manager == Manager::any) manager = recognised_manager(files[0]);
+    if (manager == Manager::keepalived)
+        return finish_import(importing::import_keepalived(files, import_options, local_files()), arguments, options);
+    if (files.size() > 1) throw Stop{exit_usage, "give one file, because both nodes have the same CIB"};
+    if (files.empty()) files.push_back(query_cib());
     if (arguments.files.empty() && import_options.nodes.empty()) {
         if (auto const nodes = query_corosync_nodes(); nodes.size() == 2) import_options.nodes = nodes;
     }
-    return finish_import(importing::import_pacemaker(file, import_options), arguments, options);
+    return finish_import(importing::import_pacemaker(files[0], import_options), arguments, options);
 }
 
 void add_import_options(Syntax const& verb, ImportArguments& arguments) {
@@ -208,24 +208,33 @@ void add_import(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const arguments = std::make_shared<ImportArguments>();
     Syntax const import_verb =
         app.add_subcommand("import", "Translate a keepalived or Pacemaker configuration, and print the result");
-    import_verb.require_subcommand();
+    import_verb
+        .add_option("FILE", arguments->files,
+                    "The configuration, whose format is recognised. For keepalived, give both nodes' files")
+        .type_name("FILE");
+    add_import_options(import_verb, *arguments);
+    import_verb.callback([&options, &chosen, arguments, import_verb] {
+        if (import_verb.has_subcommand()) return;
+        chosen = [&options, arguments] { return import_files(Manager::any, with_trailing_files(*arguments), options); };
+    });
 
     Syntax const keepalived =
         import_verb.add_subcommand("keepalived", "Translate one node's keepalived.conf, or the files of both nodes");
     keepalived.add_option("FILE", arguments->files, "The files, in the order of the --node options").required().type_name("FILE");
     add_import_options(keepalived, *arguments);
     keepalived.callback([&options, &chosen, arguments] {
-        chosen = [&options, arguments] { return import_keepalived_files(with_trailing_files(*arguments), options); };
+        chosen = [&options, arguments] { return import_files(Manager::keepalived, with_trailing_files(*arguments), options); };
     });
 
     Syntax const pacemaker = import_verb.add_subcommand("pacemaker", "Translate a Pacemaker configuration");
     pacemaker
-        .add_option("FILE", arguments->files, "A CIB in XML, or the output of 'crm configure show' (default: the running cluster)")
+        .add_option("FILE", arguments->files,
+                    "A CIB, pcs commands, or the output of 'pcs config' or 'crm configure show' (default: the running cluster)")
         .expected(0, 1)
         .type_name("FILE");
     add_import_options(pacemaker, *arguments);
     pacemaker.callback([&options, &chosen, arguments] {
-        chosen = [&options, arguments] { return import_pacemaker_file(with_trailing_files(*arguments), options); };
+        chosen = [&options, arguments] { return import_files(Manager::pacemaker, with_trailing_files(*arguments), options); };
     });
 }
 

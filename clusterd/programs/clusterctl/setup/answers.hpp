@@ -26,6 +26,10 @@ struct Answers {
     std::string fence_timeout;
     std::string shares_data;
     std::string overwrite;
+    bool open_ports = false;
+
+    std::string from = {};  // The old manager of a cut-over.
+    bool undo = false, accept_differences = false;
 
     bool yes = false, dry_run = false, join = false, skip_test = false, keep_key = false;
     bool no_files = false;

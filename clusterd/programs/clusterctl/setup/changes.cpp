@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/programs/clusterctl/setup/file_rights.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
@@ -44,6 +45,8 @@ void restore_unit_links(std::vector<std::string> const& enabled_units, UnitLinks
     run_systemctl({"daemon-reload"});
 }
 
+}  // namespace
+
 // A stopped clusterd leaves its address firewall and its drop-ins in place on purpose.
 void remove_daemon_leftovers() {
     ProgramResult const tables = run_program({"nft", "list", "tables"}, std::chrono::seconds(30));
@@ -76,8 +79,6 @@ void erase_quorum_disk(std::string const& path, DiskHeader const& made) {
         value_or_stop(disk->write(offset, BlockBuffer(static_cast<std::size_t>(std::min(step, end - offset)))));
 }
 
-}  // namespace
-
 void Changes::write_file(std::string const& name, std::string const& content, bool secret) {
     if (name.empty() || name.starts_with('.') || name.find('/') != std::string::npos)
         throw Stop{exit_failed, "'" + name + "' is not the name of a file in /etc/clusterd"};
@@ -90,13 +91,16 @@ void Changes::write_file(std::string const& name, std::string const& content, bo
     value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));
 }
 
-void Changes::install_file(std::string const& path, std::string const& content, bool secret) {
-    if (auto const present = os::read_file(path, longest_setup_line); present && *present == content) return;
+std::vector<std::string> Changes::install_file(std::string const& path, std::string const& content, bool secret,
+                                               std::vector<std::string> const& rights) {
+    std::vector<std::string> warnings;
+    if (auto const present = os::read_file(path, longest_setup_line); present && *present == content) return warnings;
     fs::path directory;
     for (fs::path const& part : fs::path(path).parent_path()) {
         directory /= part;
-        if (!fs::exists(directory) && fs::create_directory(directory))
-            undo_steps_.emplace_back([directory] { fs::remove(directory); });
+        if (fs::exists(directory) || !fs::create_directory(directory)) continue;
+        undo_steps_.emplace_back([directory] { fs::remove(directory); });
+        give_rights(directory, rights, warnings);
     }
     if (fs::exists(fs::symlink_status(path))) {
         std::string saved = path + ".replaced";
@@ -106,6 +110,8 @@ void Changes::install_file(std::string const& path, std::string const& content, 
     }
     undo_steps_.emplace_back([path] { fs::remove(path); });
     value_or_stop(os::replace_file(path, content, {.mode = secret ? mode_t{0600} : mode_t{0644}}));
+    give_rights(path, rights, warnings);
+    return warnings;
 }
 
 std::vector<std::string> Changes::add_witness(std::string const& address, std::string const& cluster) {

@@ -1,17 +1,14 @@
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 
-#include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/machine/proposal.hpp"
-#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/saved_tree.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/edit/files_element.hpp"
 #include "config/file_sets.hpp"
 
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 
 namespace clusterd::tool::setup {
 namespace {
@@ -36,40 +33,11 @@ std::vector<FilesSpec> unequal_sets(machine::FirstCopy const& copy) {
     return sets;
 }
 
-// A copy of a file or tree. It is deleted with the object, unless restoring it has failed.
-class SavedTree {
-public:
-    explicit SavedTree(std::string const& path) : path_(std::filesystem::weakly_canonical(path)) {
-        if (::mkdtemp(directory_.data()) == nullptr)
-            throw Stop{exit_failed, "cannot create a directory in /var/tmp: " + errno_text()};
-    }
-    SavedTree(SavedTree const&) = delete;
-    SavedTree& operator=(SavedTree const&) = delete;
-    ~SavedTree() {
-        std::error_code ignored;
-        if (!needed_) std::filesystem::remove_all(directory_, ignored);
-    }
-
-    void save() const { copy(path_, directory_ + "/saved"); }
-
-    void restore() {
-        needed_ = true;
-        std::error_code ignored;
-        std::filesystem::remove_all(path_, ignored);
-        copy(directory_ + "/saved", path_);
-        needed_ = false;
-    }
-
-private:
-    static void copy(std::string const& from, std::string const& to) {
-        if (std::filesystem::exists(std::filesystem::symlink_status(from)) && !machine::output_of({"cp", "-aT", "--", from, to}))
-            throw Stop{exit_failed, "cannot copy " + from + " to " + to};
-    }
-
-    std::string path_;
-    std::string directory_ = "/var/tmp/clusterd-setup-XXXXXX";
-    bool needed_ = false;
-};
+void save_set_on_peer(Session& session, FilesSpec const& set) {
+    session.step = "save the service's files";
+    machine::Proposal const arriving = proposal_of(*session.nodes[0], {.sets = {{.path = set.path}}});
+    session.nodes[1]->call({.action = Action::save_files, .target = set.path, .content = to_json(arriving)});
+}
 
 }  // namespace
 
@@ -95,14 +63,13 @@ void plan_file_copies(Session& session) {
 }
 
 void save_peer_files(Session& session) {
-    for (FilesSpec const& set : unequal_sets(session.plan.copy)) {
-        session.step = "save the service's files";
-        session.nodes[1]->call({.action = Action::save_files, .target = set.path});
-    }
+    for (FilesSpec const& set : unequal_sets(session.plan.copy)) save_set_on_peer(session, set);
 }
 
 void make_first_copy(Session& session) {
     for (FilesSpec const& set : unequal_sets(session.plan.copy)) {
+        // The push also replaces what was edited on the peer while the pair started.
+        save_set_on_peer(session, set);
         session.step = "copy the service's files";
         session.dialog.say("Copying " + set.path + " to " + session.plan.nodes[1]);
         run_clusterctl({"files", "push", set.name, "--from", session.plan.nodes[0], "--yes"});
@@ -113,8 +80,8 @@ std::string find_service_files(std::string const& json) {
     return to_json(machine::propose_files(value_or_stop(machine::from_json<machine::ProposalOrder>(json))));
 }
 
-void Changes::save_files(std::string const& path) {
-    auto const saved = std::make_shared<SavedTree>(path);
+void Changes::save_files(std::string const& path, std::string const& arriving) {
+    auto const saved = std::make_shared<SavedTree>(path, value_or_stop(machine::from_json<machine::Proposal>(arriving)).files);
     saved->save();
     undo_steps_.emplace_back([saved] { saved->restore(); });
 }

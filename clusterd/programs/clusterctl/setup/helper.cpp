@@ -4,17 +4,22 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
+#include "clusterd/programs/clusterctl/client/ask_duty.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/programs/clusterctl/cutover/node_actions.hpp"
 #include "clusterd/programs/clusterctl/setup/background_drill.hpp"
 #include "clusterd/programs/clusterctl/setup/changes.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
+#include "clusterd/programs/clusterctl/setup/file_rights.hpp"
+#include "clusterd/programs/clusterctl/setup/host_firewall.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
 #include "clusterd/programs/clusterctl/setup/network_probes.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 #include "clusterd/programs/clusterctl/setup/software.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+#include "clusterd/wire/mirror_step.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -43,7 +48,14 @@ Response read_file_to_copy(std::string const& path) {
     using std::filesystem::perms;
     std::string const content = value_or_stop(os::read_file(path, longest_setup_line / 4));
     bool const secret = (std::filesystem::status(path).permissions() & perms::others_read) == perms::none;
-    return {.text = encode_content(content), .numbers = {secret ? 1 : 0}};
+    return {.text = encode_content(content), .list = rights_along(path), .numbers = {secret ? 1 : 0}};
+}
+
+std::string peer_disk_of_mirror(std::string const& name) {
+    Daemon daemon(Options().socket);
+    auto const seen =
+        parse_mirror_reply(try_duty(daemon, "mirror/step", mirror_json(MirrorRequest{.record = {.name = name}})).body);
+    return seen && seen->record ? seen->record->peer_disk : "";
 }
 
 Response run_for_the_user(std::vector<std::string> const& arguments) {
@@ -84,6 +96,9 @@ public:
 
     bool has_changes_to_undo() const { return !changes_.empty() && outcome_.end != HelperOutcome::End::kept; }
 
+    // The lock of an abandoned cut-over would block the way back.
+    bool must_notice_silence() const { return in_cutover_ || has_changes_to_undo(); }
+
     HelperOutcome finish() {
         if (!has_changes_to_undo()) return outcome_;
         ::syslog(LOG_WARNING, "clusterctl setup was interrupted or is out of reach. Its changes on this machine are being undone.");
@@ -106,6 +121,8 @@ private:
                 return {.list = packages_of_paths(request.list)};
             case Action::read_file:
                 return read_file_to_copy(request.target);
+            case Action::find_peer_disk:
+                return {.text = peer_disk_of_mirror(request.target)};
             case Action::find_holder:
                 return {.text = other_holder_of(request.target, request.source)};
             case Action::find_files:
@@ -125,6 +142,10 @@ private:
             case Action::stop_echoes:
                 echoes_.clear();
                 return {};
+            case Action::find_firewalls:
+                return {.list = active_firewalls()};
+            case Action::find_source:
+                return {.text = source_address_for(request.target)};
             case Action::probe_link:
                 return {.numbers = {in_microseconds(probe_link(request.source, request.target, request.number))}};
             case Action::probe_address:
@@ -158,12 +179,16 @@ private:
                 return {};
             case Action::install_file:
                 report_("Writing " + request.target);
-                changes_.install_file(request.target, value_or_stop(decode_content(request.content)), request.flag);
-                return {};
+                return {.list = changes_.install_file(request.target, value_or_stop(decode_content(request.content)), request.flag,
+                                                      request.list)};
             case Action::run_command:
                 // The survivor of a replacement has nothing to undo.
                 if (changes_.empty()) outcome_.end = HelperOutcome::End::kept;
                 return run_for_the_user(request.list);
+            case Action::open_port:
+                report_(fmt::format("Opening port {} for {}", request.number, request.source));
+                changes_.open_port(request.source, request.number, request.list);
+                return {};
             case Action::add_witness:
                 report_("Starting the witness, and adding the pair " + request.source);
                 return {.list = changes_.add_witness(request.target, request.source)};
@@ -177,7 +202,7 @@ private:
                 changes_.release_units(request.list, request.flag);
                 return {};
             case Action::save_files:
-                changes_.save_files(request.target);
+                changes_.save_files(request.target, request.content);
                 return {};
             case Action::start_daemon:
                 report_("Starting clusterd");
@@ -192,6 +217,9 @@ private:
             case Action::stop_drill:
                 drill_.reset();
                 return {};
+            case Action::cut_over:
+                in_cutover_ = true;
+                return perform_cutover_action(request, changes_);
             case Action::stop_daemon:
                 changes_.stop_daemon();
                 return {};
@@ -225,6 +253,7 @@ private:
     std::function<void(std::string const&)> report_;
     HelperOutcome outcome_;
     UniqueFd lock_;
+    bool in_cutover_ = false;
     std::list<LinkEcho> echoes_;
     Changes changes_;
     std::optional<BackgroundDrill> drill_;
@@ -240,7 +269,7 @@ HelperOutcome serve_setup(Channel& channel, std::function<void(std::string const
     Instant last_contact = boot_now();
     while (!interrupted && !channel.has_ended()) {
         auto const line = channel.receive(std::chrono::seconds(1));
-        if (!line && helper.has_changes_to_undo() && boot_now() - last_contact > helper_silence_limit) break;
+        if (!line && helper.must_notice_silence() && boot_now() - last_contact > helper_silence_limit) break;
         if (!line) continue;
         // An empty line only shows that setup is still there.
         if (!line->empty()) {

@@ -7,6 +7,7 @@
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -53,7 +54,7 @@ void add_pair_to_witness(Session& session) {
     plan.files.push_back({"witness-header", added.list.at(1) + "\n"});
     plan.files.push_back({"witness.crt", added.list.at(2), false});
     session.step = "reach the witness";
-    check_witness_port(session);
+    test_witness_with_offer(session, [&] { check_witness_port(session); });
 }
 
 void initialise_vote(Session& session) {
@@ -107,15 +108,6 @@ Diagnosis diagnosis_of(Status const& status) {
     return diagnose(status, [](std::int64_t wall_ms) { return local_time(wall_ms, wall_now_ms()); });
 }
 
-bool vote_works(Status const& status, ThirdVote vote) {
-    if (vote == ThirdVote::gateway) return status.quorum.gateway_responds;
-    if (vote != ThirdVote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
-    auto const can_fence_peer = [&](FenceStatus const& fence) {
-        return fence.node != status.self && fence.state == FenceState::ready;
-    };
-    return std::any_of(status.fences.begin(), status.fences.end(), can_fence_peer);
-}
-
 bool is_ready(Status const& status, Plan const& plan) {
     if (status.groups.empty() || status.groups.front().state != GroupState::online) return false;
     auto const& resources = status.groups.front().resources;
@@ -133,17 +125,6 @@ std::string cause_of_failure(Machine& node, ResourceStatus const& resource) {
         if (event.resource == resource.name && (event.kind == "restarted" || event.kind == "restarts-used-up"))
             return event.message;
     return resource.report.message.empty() ? "'journalctl -u clusterd' shows why" : resource.report.message;
-}
-
-// A new pair must work without any restart, so the first failure ends the wait.
-void throw_if_resource_failed(Session& session, Status const& status) {
-    for (GroupStatus const& group : status.groups)
-        for (ResourceStatus const& resource : group.resources) {
-            if (resource.report.state != ResourceState::failed && resource.report.restarts_in_window == 0) continue;
-            Machine& owner = *session.nodes[at(group.owner.value_or(status.self))];
-            throw Stop{exit_failed, fmt::format("the resource {} failed on {} ({})", resource.name, owner.name,
-                                                cause_of_failure(owner, resource))};
-        }
 }
 
 // Returns the status of this machine's node.
@@ -218,13 +199,43 @@ bool tell_both_nodes(Session& session, Action action) {
 
 }  // namespace
 
-void install(Session& session) {
+bool vote_works(Status const& status, ThirdVote vote) {
+    if (vote == ThirdVote::gateway) return status.quorum.gateway_responds;
+    if (vote != ThirdVote::fence) return status.quorum.state == QuorumState::ok || status.quorum.state == QuorumState::slow;
+    auto const can_fence_peer = [&](FenceStatus const& fence) {
+        return fence.node != status.self && fence.state == FenceState::ready;
+    };
+    return std::any_of(status.fences.begin(), status.fences.end(), can_fence_peer);
+}
+
+// A new pair must work without any restart, so the first failure ends the wait.
+void throw_if_resource_failed(Session& session, Status const& status) {
+    for (GroupStatus const& group : status.groups)
+        for (ResourceStatus const& resource : group.resources) {
+            if (resource.report.state != ResourceState::failed && resource.report.restarts_in_window == 0) continue;
+            Machine& owner = *session.nodes[at(group.owner.value_or(status.self))];
+            throw Stop{exit_failed, fmt::format("the resource {} failed on {} ({})", resource.name, owner.name,
+                                                cause_of_failure(owner, resource))};
+        }
+}
+
+void note_final_warnings(Session& session, Status const& status) {
+    for (StatusFinding const& finding : diagnosis_of(status).findings)
+        if (finding.severity != Severity::info)
+            session.final_warnings.push_back(fmt::format("{}. {}", trim_end(finding.message, ". "), finding.next));
+}
+
+void install_vote(Session& session) {
     Plan& plan = session.plan;
     if (plan.vote == ThirdVote::witness) add_pair_to_witness(session);
     session.step = "copy the credentials of the third vote";
     for (PlannedFile const& file : plan.files) write_on_both(session, file);
     if (plan.vote != ThirdVote::fence && plan.vote != ThirdVote::gateway) initialise_vote(session);
+}
 
+void install(Session& session) {
+    Plan const& plan = session.plan;
+    install_vote(session);
     begin_step(session, "write the key and the configuration", "Writing the key and the configuration");
     write_on_both(session,
                   {"key", session.facts[0].key_id.empty() ? new_key_text() : value_or_stop(os::read_file(key_path, 4096))});
@@ -238,9 +249,7 @@ void install(Session& session) {
     make_first_copy(session);
     Status const status = wait_until_ready(session);
     // The warnings are taken before the test, because a node that was frozen warns about delays for a moment afterwards.
-    for (StatusFinding const& finding : diagnosis_of(status).findings)
-        if (finding.severity != Severity::info)
-            session.final_warnings.push_back(fmt::format("{}. {}", trim_end(finding.message, ". "), finding.next));
+    note_final_warnings(session, status);
     if (!session.answers.skip_test) {
         test_failover(session, status);
         wait_until_ready(session);

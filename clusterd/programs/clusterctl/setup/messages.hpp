@@ -28,13 +28,16 @@ enum class Action : std::uint8_t {
     locate,          // list -> list, as in software.hpp
     find_unit,       // target -> list, likewise
     find_packages,   // list -> list, likewise
-    read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret
+    read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret; list: see file_rights.hpp
+    find_peer_disk,  // target: a mirror -> text: the path of the other node's disk, if it is known
     find_files,      // content -> text; see file_copies.hpp
     lock,            // Fails while another setup uses the machine.
     read_clocks,     // -> numbers: the wall clock and the boot clock, in microseconds
     measure_delays,  // -> numbers: the worst fsync and the worst scheduling delay, in microseconds
     start_echo,      // source: own address; target: the peer's address
     stop_echoes,     //
+    find_firewalls,  // -> list, as in host_firewall.hpp
+    find_source,     // target -> text: the own address from which packets go there
     probe_link,      // source, target; number: the MTU -> numbers: the worst round trip, in microseconds
     probe_address,   // target: the virtual address; source: the interface. Fails if another host has the address.
     ping,            // target -> numbers: the round trip
@@ -46,17 +49,19 @@ enum class Action : std::uint8_t {
     read_vote,       // target; list: as for init_vote -> text: the cluster's UUID
     // The helper records how to undo these actions.
     write_file,     // target: a name in /etc/clusterd; content; flag: the file is secret
-    install_file,   // target: a path; content: encoded; flag: the file is secret
+    install_file,   // target: a path; content: encoded; flag: the file is secret; list: its rights -> list: warnings
+    open_port,      // source: the address to admit; number: the port; list: the protocols
     add_witness,    // target: the witness's address; source: the cluster -> list: the URL, the header and the CA certificate
     init_vote,      // target; source: the cluster; flag: overwrite; list: the members of WitnessSpec -> text: the UUID
     release_units,  // list: units to stop and disable; flag: they may run on both machines at once
-    save_files,     // target: a file or tree that an undo restores
+    save_files,     // target: a file or tree that an undo restores; content: the other node's reply to find_files
     start_daemon,   //
     start_drill,    // target: the group; flag: --hard
     poll_drill,     // -> numbers, when the drill has ended: the client's downtime and the timeline's length, in milliseconds
     stop_drill,     //
     // These actions end a setup, and cannot be undone.
     run_command,  // list: arguments of clusterctl -> text: the output; numbers: the exit code
+    cut_over,     // See cutover/node_actions.hpp.
     stop_daemon,  //
     undo,         // flag: clusterd has stopped on both nodes -> list: what could not be undone
     keep,         // A lost connection no longer undoes the changes.

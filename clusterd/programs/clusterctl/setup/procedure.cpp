@@ -4,7 +4,9 @@
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
+#include "clusterd/programs/clusterctl/cutover/cutover.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/replacement.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
@@ -172,6 +174,14 @@ std::optional<std::string> make_plan(Session& session) {
     return std::nullopt;
 }
 
+int begin_cutover(Options const& options, Answers const& answers) {
+    if (auto const error = check_cutover_answers(answers)) throw Stop{exit_usage, error->message};
+    Session session = open_session(options, "setup", answers);
+    read_fence_secrets(session.answers);
+    run_phase(session, [&] { inspect_this_machine(session); }, [] { return "Nothing was changed."; });
+    return run_cutover(options, session);
+}
+
 }  // namespace
 
 void run_phase(Session const& session, std::function<void()> const& phase, std::function<std::string()> const& clean_up) {
@@ -220,6 +230,7 @@ int run_witness_connect(Options const& options, Answers answers) {
 
 int run_setup(Options const& options, Answers answers) {
     if (auto const error = check_answers(answers)) throw Stop{exit_usage, error->message};
+    if (!answers.from.empty() || answers.undo) return begin_cutover(options, answers);
     Dialog const dialog(options.json, answers.yes);
     if (auto const error = check_complete(answers); error && !dialog.asks()) throw Stop{exit_usage, error->message};
     Session session = open_session(options, "setup", std::move(answers));
@@ -230,7 +241,7 @@ int run_setup(Options const& options, Answers answers) {
         if (!session.answers.dry_run && dialog.asks() && !dialog.ask_yes_or_no("Make these changes?"))
             throw Stop{exit_failed, "setup was cancelled"};
     };
-    run_phase(session, plan_and_confirm, [] { return "Nothing was changed."; });
+    run_phase(session, plan_and_confirm, [&] { return close_opened_ports(session); });
     if (session.replaces_node) return replace_peer(options, session);
     if (existing) {
         dialog.say("The cluster " + *existing + " is already set up. Nothing was changed.");

@@ -6,6 +6,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/setup/inspection.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "clusterd/wire/api.hpp"
 #include "clusterd/wire/key_news.hpp"
@@ -165,7 +166,15 @@ private:
 
     void copy(std::string const& path) {
         Response const file = survivor_.call({.action = Action::read_file, .target = path});
-        new_.call({.action = Action::install_file, .target = path, .content = file.text, .flag = file.numbers.at(0) != 0});
+        Response const installed = new_.call({.action = Action::install_file,
+                                              .target = path,
+                                              .list = file.list,
+                                              .content = file.text,
+                                              .flag = file.numbers.at(0) != 0});
+        for (std::string const& warning : installed.list) {
+            session_.dialog.say(warning, "Warning: ", Tone::warn);
+            session_.plan.warnings.push_back(warning);
+        }
     }
 
     // A vote that the survivor has lost too can be replaced only after the new node has joined.
@@ -258,9 +267,10 @@ int replace_peer(Options const& options, Session& session) {
     auto const plan_and_confirm = [&] {
         plan = plan_replacement(session);
         print_replacement_plan(session, plan);
+        offer_ports_of_replacement(session, plan.cluster);
         confirm_replacement(session, plan);
     };
-    run_phase(session, plan_and_confirm, [] { return "Nothing was changed."; });
+    run_phase(session, plan_and_confirm, [&] { return close_opened_ports(session); });
     Replacer replacer(session, plan);
     if (session.answers.dry_run) {
         session.dialog.say("This was a dry run. Nothing was changed.");

@@ -33,6 +33,7 @@ struct Replacement {
     bool pauses = false;
     bool has_files = false;
     bool has_mirror = false;
+    std::vector<std::string> mirror_disks = {};  // For example "/dev/vdb for the mirror files".
 };
 
 // replacement_plan.cpp. These functions change nothing.

@@ -67,6 +67,15 @@ void plan_software(Session& session, Replacement& plan) {
         if (packages.at(index).empty()) plan.missing_programs.push_back(missing[index]);
 }
 
+void plan_mirror_disk(Session& session, Replacement& plan, std::string const& mirror) {
+    plan.has_mirror = true;
+    std::string const disk = session.nodes[0]->call({.action = Action::find_peer_disk, .target = mirror}).text;
+    plan.mirror_disks.push_back(fmt::format("{} for the mirror {}", disk.empty() ? "an unknown disk" : disk, mirror));
+    if (!disk.empty() && located_on(*session.nodes[1], {disk}).at(0).empty())
+        session.plan.warnings.push_back(fmt::format(
+            "{} has no disk {}. Afterwards, run 'clusterctl mirror restore {} --disk PATH'.", session.facts[1].name, disk, mirror));
+}
+
 void warn_about_optional_services(Session& session) {
     inspect_nodes(session, {"clusterd-remote.service", "clusterd-sentinel.service"});
     for (UnitFacts const& unit : session.facts[0].units)
@@ -102,7 +111,8 @@ Replacement plan_replacement(Session& session) {
                   !groups_drawn_to(cluster.spec, cluster.peer()).empty();
     for (GroupSpec const& group : cluster.spec.groups) {
         plan.has_files |= !group.files.empty();
-        for (ResourceSpec const& resource : group.resources) plan.has_mirror |= resource.traits.mirrored;
+        for (ResourceSpec const& resource : group.resources)
+            if (resource.traits.mirrored) plan_mirror_disk(session, plan, resource.attributes.at("drbd"));
     }
     return plan;
 }
@@ -134,7 +144,8 @@ void print_replacement_plan(Session const& session, Replacement const& plan) {
     step(true, fmt::format("Enable and start clusterd on {}.", name));
     step(!session.answers.keep_key && !dialog.asks(), "Rotate the key, so that the old machine is locked out.");
     step(plan.has_files, fmt::format("Replace the files of each <files> element on {} with those of {}.", name, survivor));
-    step(plan.has_mirror, fmt::format("Rebuild the mirrored disks on {}, unless a disk holds other data.", name));
+    step(plan.has_mirror, fmt::format("Overwrite these disks on {}, unless other data is found on them: {}.", name,
+                                      fmt::join(plan.mirror_disks, ", ")));
     step(plan.pauses, fmt::format("Keep {} paused until it could take over. After that, the configuration may move {} to it.", name,
                                   fmt::join(groups_drawn_to(plan.cluster.spec, plan.cluster.peer()), ", ")));
     dialog.print("\n");

@@ -1,6 +1,7 @@
 // The state of one run of `clusterctl setup`, and its phases.
 #pragma once
 
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/setup/machine.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 
@@ -18,6 +19,7 @@ struct Session {
     PairFacts facts = {};
     Delays delays = {};
     Plan plan = {};
+    bool opened_ports = false;  // See port_offer.hpp.
 
     std::string command = "setup";
     bool replaces_node = false;  // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).
@@ -36,12 +38,14 @@ void ask_for_peer(Session& session);
 void ask_for_service(Session& session);
 void ask_for_vote(Session& session);
 
-// survey.cpp. These phases change nothing.
+// survey.cpp. These phases change nothing, unless the user lets them open ports.
 void connect_to_peer(Session& session);
 void require_unused_peer(Session& session);
 void inspect_nodes(Session& session, std::vector<std::string> const& units);
 // Tests the machines, the network and the third vote, and completes the plan.
 void survey(Session& session);
+// The same without a service.
+void survey_pair(Session& session);
 
 // survey_vote.cpp. Sets the plan's vote, and tests the vote from both nodes.
 void survey_vote(Session& session);
@@ -54,6 +58,11 @@ void find_surviving_peer(Session& session);
 
 // installation.cpp. Makes the changes, and tests the pair.
 void install(Session& session);
+// A cut-over uses these parts of install().
+void install_vote(Session& session);
+bool vote_works(Status const& status, ThirdVote vote);
+void throw_if_resource_failed(Session& session, Status const& status);
+void note_final_warnings(Session& session, Status const& status);
 // Undoes the changes on all machines, and returns sentences about the state in which the machines are left.
 std::string roll_back(Session& session);
 

@@ -92,6 +92,12 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--service", answers->services,
                     "A systemd service that moves with the address. Repeat the option for more services")
         .type_name("UNIT");
+    auto const from = verb.add_option("--from", answers->from, "Take the running services over from this cluster manager");
+    from.type_name("keepalived|pacemaker");
+    verb.add_flag("--accept-differences", answers->accept_differences,
+                  "With --yes: continue although clusterd would behave differently")
+        .needs(from);
+    verb.add_flag("--undo", answers->undo, "Give the services back to the manager that --from replaced, and remove the cluster");
     add_vote_options(verb, *answers);
     verb.add_option("--port", answers->port, "The TCP port for the first service's health check, or 'none' (default: detected)")
         .type_name("PORT");
@@ -104,6 +110,7 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
                     "default, fast, ultra, vm, wan, or a permit such as 3s (default: chosen from measurements)")
         .type_name("PROFILE");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for each other machine");
+    verb.add_flag("--open-ports", answers->open_ports, "Open the cluster's own ports in ufw or firewalld without asking");
     verb.add_flag("--no-files", answers->no_files, "Do not keep the service's configuration files equal on both nodes");
     verb.add_flag("--no-test", answers->skip_test, "Do not test a failover");
     verb.add_flag("--keep-key", answers->keep_key, "If setup replaces a reinstalled node: do not rotate the key");
@@ -140,6 +147,7 @@ void add_replace_node(Syntax const& app, Options const& options, Chosen& chosen)
     verb.add_option("--host", answers->peer, "The new machine, as HOST or USER@HOST for ssh (default: the node's first link)")
         .type_name("HOST");
     verb.add_flag("--join", answers->join, "Do not use ssh. Print a one-time 'clusterctl join' command for the new machine");
+    verb.add_flag("--open-ports", answers->open_ports, "Open the cluster's own ports in ufw or firewalld without asking");
     verb.add_flag("--keep-key", answers->keep_key,
                   "Do not rotate the key. This is safe only if the old machine can never start again");
     verb.add_flag("--dry-run", answers->dry_run, "Print the plan and the missing packages, but change nothing");

@@ -1,8 +1,7 @@
 // See software.hpp.
 #include "clusterd/programs/clusterctl/setup/software.hpp"
 
-#include "clusterd/core/model/text.hpp"
-#include "clusterd/programs/clusterctl/commands/child_program.hpp"
+#include "clusterd/platform/machine/system.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 
 #include <unistd.h>
@@ -14,26 +13,19 @@ namespace clusterd::tool::setup {
 namespace {
 
 std::string locate_one_program(std::string const& name) {
-    if (name.empty() || name.starts_with('/')) return ::access(name.c_str(), F_OK) == 0 ? name : "";
-    for (char const* const directory : {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"})
-        if (::access((directory + name).c_str(), F_OK) == 0) return directory + name;
-    return {};
+    std::string const path = machine::program_path(name);
+    return ::access(path.c_str(), F_OK) == 0 ? path : "";
 }
 
+// A link of the alternatives system belongs to no package, but its target does.
 std::string package_of_one_path(std::string const& path) {
-    constexpr std::chrono::seconds limit{30};
     std::error_code ignored;
-    // dpkg knows a file only by the path in its package, which may be /sbin for a file in /usr/sbin.
-    for (std::string const& spelling :
-         {path, path.starts_with("/usr/") ? path.substr(4) : "/usr" + path, std::filesystem::canonical(path, ignored).string()}) {
+    for (std::string const& spelling : {path, std::filesystem::canonical(path, ignored).string()}) {
         if (spelling.empty()) continue;
-        ProgramResult const found = run_program({"env", "LC_ALL=C", "dpkg-query", "--search", "--", spelling}, limit);
-        for (std::string_view const line : split_lines(found.out))
-            if (std::string_view const name = line.substr(0, line.find_first_of(":,")); name.find(' ') == std::string_view::npos)
-                return std::string(name);
+        if (auto const found = machine::packages_of_files({spelling}); found && found->contains(spelling))
+            return found->at(spelling);
     }
-    ProgramResult const found = run_program({"rpm", "--query", "--queryformat", "%{NAME}\\n", "--file", path}, limit);
-    return found.failure.empty() ? found.out.substr(0, found.out.find('\n')) : "";
+    return {};
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 #include "config/advice/advice.hpp"
@@ -82,7 +83,7 @@ void test_links(Session& session) {
     std::vector<std::string> failures;
     for (PlannedLink const& link : value_or_stop(candidate_links(session.answers.links, session.facts, plan))) {
         try {
-            test_link(session, link);
+            test_link_with_offer(session, link, [&] { test_link(session, link); });
             plan.links.push_back(link);
         } catch (Stop const& stop) {
             bool const lost = session.nodes[0]->is_lost() || session.nodes[1]->is_lost();
@@ -150,6 +151,17 @@ void check_configuration(Plan& plan) {
     if (!result.spec) throw Stop{exit_failed, "the configuration would not be valid:" + errors + advice};
 }
 
+void test_pair(Session& session, ClockSample const& first_clocks) {
+    session.step = "test the links";
+    test_links(session);
+    session.step = "check the third vote";
+    survey_vote(session);
+    session.step = "choose the timing";
+    choose_timing(session);
+    session.step = "compare the clocks";
+    value_or_stop(compare_clocks(first_clocks, sample_clocks(*session.nodes[1]), session.plan.warnings));
+}
+
 }  // namespace
 
 void inspect_nodes(Session& session, std::vector<std::string> const& units) {
@@ -174,6 +186,10 @@ void require_unused_peer(Session& session) {
         fmt::format("Connected to {}. Both machines have clusterd {}.", session.facts[1].name, session.facts[1].version));
 }
 
+void survey_pair(Session& session) {
+    test_pair(session, sample_clocks(*session.nodes[1]));
+}
+
 void survey(Session& session) {
     Answers const& answers = session.answers;
     Plan& plan = session.plan;
@@ -196,14 +212,7 @@ void survey(Session& session) {
                        ? session.dialog.ask("Name of the cluster", proposed_cluster_name(session.facts), check_name)
                        : answers.name;
 
-    session.step = "test the links";
-    test_links(session);
-    session.step = "check the third vote";
-    survey_vote(session);
-    session.step = "choose the timing";
-    choose_timing(session);
-    session.step = "compare the clocks";
-    value_or_stop(compare_clocks(first_clocks, sample_clocks(*session.nodes[1]), plan.warnings));
+    test_pair(session, first_clocks);
     session.step = "find the service's files";
     plan_file_copies(session);
     session.step = "check the configuration";

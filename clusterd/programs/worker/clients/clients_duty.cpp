@@ -12,7 +12,8 @@ namespace clusterd::clients {
 namespace {
 
 using std::chrono::seconds;
-constexpr Duration usual_pause = seconds(20);
+constexpr Duration calm_pause = seconds(36);  // With the time for confirming it, a fault is named within a minute.
+constexpr Duration usual_pause = seconds(20), calm_after = seconds(40);
 constexpr Duration short_pause = seconds(3);  // After a change, and while a problem is new.
 constexpr Duration problem_is_new_for = seconds(300), change_is_new_for = seconds(30);
 constexpr Duration certificate_pause = seconds(30);  // TLS costs more than all the rest of a round.
@@ -117,6 +118,7 @@ private:
         survey.with_control = with_control_;
         survey.with_certificates = now() >= certificates_due_ || std::ranges::any_of(suspicions_.findings(), is_about_certificate);
         survey.network.drops = interfaces_;
+        survey.network.clients = remembered_clients(notes_);
         survey.network.peer_macs = peer_macs_;
         survey.network.peer_connected = post_.has_peer();
         perform(Step::look, std::move(survey));
@@ -142,8 +144,10 @@ private:
         // Without a plan, something has changed during the round. Without the stored notes, a fault could pass for the usual state.
         if (!plan_ || !stored_) return end_round(seconds(1));
         bool const is_starting = !judge(*survey) && now() - changed_at_ < change_is_new_for;
+        if (suspicions_.any_since(long_ago)) troubled_at_ = now();
         if (is_starting || suspicions_.any_since(now() - problem_is_new_for)) return end_round(short_pause);
-        end_round(has_addresses ? usual_pause : usual_pause + short_pause);  // The peer's visit then comes first.
+        Duration const pause = now() - std::max(changed_at_, troubled_at_) < calm_after ? usual_pause : calm_pause;
+        end_round(has_addresses ? pause : pause + short_pause);  // The peer's visit then comes first.
     }
 
     void round_failed(std::string const& why) {
@@ -159,6 +163,7 @@ private:
 
     void end_round(Duration pause) {
         in_round_ = false;
+        pause_ = pause;
         end_idle_job();
         begin_within(pause);
     }
@@ -200,7 +205,7 @@ private:
         if (!visit_ || !job_.is_running()) return reply(Error{"the standby's test was interrupted"});
         job_.perform(survey, [this, reply](Result<std::string> result) {
             reply(std::move(result));
-            if (!in_round_ && due_ < now() + usual_pause / 2) begin_round();
+            if (!in_round_ && due_ < now() + pause_ * 2 / 3) begin_round();
             forget_visit();
         });
     }
@@ -256,11 +261,12 @@ private:
     std::set<std::string> owned_;
     bool had_peer_ = false;
     std::optional<SurveyPlan> plan_;  // It is absent from a change of the three above until the next round.
-    Instant changed_at_ = long_ago;
+    Instant changed_at_ = long_ago, troubled_at_ = long_ago;
 
     SurveyJob job_;
     Loop::HandlePtr timer_, visit_;  // The latter exists during the peer's round.
     Instant due_ = forever, certificates_due_ = long_ago;
+    Duration pause_ = usual_pause;
     bool in_round_ = false, with_control_ = false;
     std::size_t rounds_ = 0, failures_ = 0;
 

@@ -14,6 +14,7 @@ namespace {
 constexpr std::size_t drops_of_flapping = 4;
 constexpr Duration flapping_window = std::chrono::minutes(3), flapping_shown_for = std::chrono::seconds(45);
 constexpr Duration address_patience = std::chrono::seconds(4);
+constexpr std::string_view client_note = "client: ";
 
 void judge_way(Verdicts& verdicts, std::string const& what, bool broken, std::string const& message, std::string const& next) {
     std::string const key = fmt::format("route of {}: {}", verdicts.node, what);
@@ -25,8 +26,52 @@ void judge_way(Verdicts& verdicts, std::string const& what, bool broken, std::st
                                .hinders = verdicts.self}});
 }
 
+// A gateway becomes the usual one when it is the first, or when both nodes use it. Returns the usual one if `way` has another.
+std::string replaced_gateway(Verdicts& verdicts, Way const& way, std::string const& key) {
+    Notes& notes = verdicts.notes;
+    notes.set(fmt::format("gateway of {}: {}", verdicts.node, way.client), way.static_gateway);
+    std::string const of_peer = notes.get(fmt::format("gateway of {}: {}", verdicts.peer, way.client));
+    std::string usual = notes.get("usual " + key);
+    if (!usual.empty() && !way.static_gateway.empty() && way.static_gateway != usual && of_peer == usual) return usual;
+    notes.set("usual " + key, way.static_gateway);
+    return {};
+}
+
+// What is wrong with the way, or nothing. Policy rules may give a node other routes as the owner, so each role has its own past.
+std::string fault_of(Verdicts& verdicts, Way const& way) {
+    std::string const key = fmt::format("way of {} as {}: {}", verdicts.node, way.as_owner ? "owner" : "standby", way.client);
+    bool const was_routed_here = verdicts.notes.ever(key, way.kind == WayKind::gateway);
+    bool const was_routed = verdicts.notes.ever("routed: " + way.client, way.kind == WayKind::gateway);
+    if (way.kind == WayKind::gateway) {
+        std::string const usual = replaced_gateway(verdicts, way, key);
+        return usual.empty() ? ""
+                             : fmt::format("the route '{}' has replaced the gateway {}, which {} still uses", way.route, usual,
+                                           verdicts.peer);
+    }
+    if (way.kind == WayKind::missing) return was_routed_here ? "it has no route to them" : "";
+    if (way.kind == WayKind::discarded)
+        return was_routed ? "a blackhole, unreachable or prohibit route or rule discards the replies" : "";
+    bool const is_diverted = way.kind == WayKind::direct ? was_routed : was_routed_here;
+    return is_diverted ? fmt::format("the route '{}' diverts the replies from the usual gateway", way.route) : "";
+}
+
+void judge_remote_ways(Verdicts& verdicts, Routing const& routing) {
+    std::set<std::string> faults;  // Each is reported for the first client that it affects.
+    for (Way const& way : routing.ways) {
+        if (way.kind == WayKind::missing && !routing.has_default &&
+            !verdicts.notes.get(routing.v6 ? "default route: IPv6" : "default route: IPv4").empty())
+            continue;
+        std::string const fault = fault_of(verdicts, way);
+        judge_way(verdicts, "to " + way.client, !fault.empty() && faults.insert(fault).second,
+                  fmt::format("{} probably cannot answer {}: {}.", verdicts.node, clients_like(way.client), fault),
+                  fmt::format("Compare '{0} rule' and '{0} route show table all' on both nodes, and correct them on {1}.",
+                              routing.v6 ? "ip -6" : "ip", verdicts.node));
+    }
+}
+
 void judge_routing(Verdicts& verdicts, Routing const& routing) {
     std::string const& node = verdicts.node;
+    std::size_t const found_before = verdicts.found.size();
     std::string const family = routing.v6 ? "IPv6" : "IPv4";
     std::string const command = routing.v6 ? "ip -6 route" : "ip route";
     std::string const restore = fmt::format("Compare '{}' on both nodes, and restore the route on {}.", command, node);
@@ -47,7 +92,12 @@ void judge_routing(Verdicts& verdicts, Routing const& routing) {
                   fmt::format("The gateway {} does not respond to {}, which therefore cannot answer the clients behind it.",
                               gateway.address, node),
                   fmt::format("Check the gateway's address in '{}' on {}, and the router itself.", command, node));
+        judge_way(verdicts, "neighbour " + gateway.address, !gateway.pinned_mac.empty(),
+                  fmt::format("{} has a permanent ARP entry with {} for the gateway {}, which answers from another MAC address.",
+                              node, gateway.pinned_mac, gateway.address),
+                  fmt::format("See 'ip neighbour show {}' on {}, and delete or correct the entry.", gateway.address, node));
     }
+    if (verdicts.found.size() == found_before && !verdicts.plan.manages_routes) judge_remote_ways(verdicts, routing);
     std::string const& group = verdicts.plan.forwarding_group;
     if (!group.empty() && verdicts.notes.ever(fmt::format("forwarding on {}: {}", node, family), routing.forwards))
         judge_way(verdicts, "forwarding " + family, !routing.forwards,
@@ -62,8 +112,11 @@ void judge_link_addresses(Verdicts& verdicts, Network const& network) {
     std::vector<std::string> present = network.own_addresses;
     present.resize(std::min<std::size_t>(present.size(), 6));
     if (present.empty()) present.emplace_back("none");
-    std::string const message = fmt::format("{} does not have its link address {}. Its addresses are: {}.", verdicts.node,
-                                            fmt::join(network.missing_links, " or "), fmt::join(present, ", "));
+    std::string message = fmt::format("{} does not have its link address {}. Its addresses are: {}.", verdicts.node,
+                                      fmt::join(network.missing_links, " or "), fmt::join(present, ", "));
+    for (InterfaceDrops const& link : network.drops)
+        if (!link.former_name.empty())
+            message += fmt::format(" The interface {} has been renamed to {}.", link.former_name, link.name);
     std::string const next = network.peer_connected
                                  ? "Restore the address. If it was changed on purpose, correct the <link> with 'clusterctl edit'."
                                  : "Check the cable, and restore the address. If the addresses were changed on purpose, save "
@@ -86,6 +139,23 @@ void judge_network(Verdicts& verdicts, Network const& network) {
     }
     if (!verdicts.plan.tests_routes) return;
     for (Routing const& routing : network.routing) judge_routing(verdicts, routing);
+    for (std::string const& client : network.clients) verdicts.notes.set(std::string(client_note) + client, "yes");
+    for (Obstacle const& obstacle : network.obstacles)
+        judge_way(verdicts, obstacle.what, true,
+                  fmt::format("On {}, {}, so its services may be unreachable.", verdicts.node, obstacle.what),
+                  fmt::format("Run '{}' on {}.", obstacle.command, verdicts.node));
+}
+
+std::vector<std::string> remembered_clients(Notes const& notes) {
+    std::vector<std::string> clients;
+    for (Note const& note : notes.all())
+        if (note.key.starts_with(client_note) && clients.size() < most_remote_clients)
+            clients.push_back(note.key.substr(client_note.size()));
+    return clients;
+}
+
+std::string clients_like(std::string const& client) {
+    return client == any_client || client == any_client_v6 ? "clients in other networks" : "clients such as " + client;
 }
 
 void FlapCounter::judge(Verdicts& verdicts, std::vector<InterfaceDrops> const& counters, Incarnation peer, Instant now) {

@@ -52,18 +52,29 @@ bool is_for_clients(Port const& port, std::vector<Port> const& all) {
     return port.listening ? is_public || !group_is_reached : is_public && !group_is_reached;
 }
 
+bool is_redirected(Knock const& knock, Port const& port) {
+    return knock.arrived_at != 0 && knock.arrived_at != port.number;
+}
+
+std::string redirect_advice(std::string const& node) {
+    return fmt::format("Find the rule with 'nft list ruleset' or 'iptables -t nat -S' on {}, and correct it.", node);
+}
+
 // The reason and the next step.
 std::pair<std::string, std::string> why_unreached(Verdicts const& verdicts, Port const& port) {
     std::string const& owner = verdicts.node;
+    if (is_redirected(port.to_floating, port) && port.listening)
+        return {fmt::format("a NAT rule in the firewall of {} redirects it to port {}", owner, port.to_floating.arrived_at),
+                redirect_advice(owner)};
     if (!port.listening && !port.listens_on.empty())
         return {"the server listens only on " + port.listens_on, "Make the server listen on " + port.address + " too."};
     if (!port.listening && port.claim == Claim::listener)
         return {"the server does not listen on that port any more", fmt::format("Check the server's configuration on {}.", owner)};
     if (!port.to_floating.arrived && port.to_floating.response != Response::open)
         return {fmt::format("the packets do not get through the firewall of {}, or do not reach that node", owner),
-                fmt::format(
-                    "Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld), and check the routes of both nodes.",
-                    port_name(port), owner)};
+                fmt::format("Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld), and check the NAT rules and "
+                            "routes of both nodes.",
+                            port_name(port), owner)};
     if (!port.failure.empty())
         return {port.failure,
                 fmt::format("Check the server's access rules, the firewall of {}, and the MTU of both nodes.", owner)};
@@ -98,6 +109,44 @@ bool is_blocked(Knock const& knock, Port const& port) {
     return knock.response != Response::not_sent && !is_admitted(knock, port);
 }
 
+// Returns whether a node's firewall shuts out remote clients that it has admitted before. Shutting out the rest of the world is
+// no fault while the known clients are admitted.
+bool judge_admissions(Verdicts& verdicts, Port const& port, bool of_owner) {
+    auto const& results = of_owner ? port.owner_admits : port.standby_admits;
+    if (results.empty()) return false;
+    std::string const& node = of_owner ? verdicts.node : verdicts.peer;
+    std::string const place = fmt::format("{} {}", of_owner ? port.address : port.standby_address, port.number);
+    bool const anyone_matters =
+        std::ranges::none_of(results, &Admission::reply) || std::ranges::count(remembered_clients(verdicts.notes), any_client) > 0;
+    Admission const* refused = nullptr;
+    for (Admission const& result : results) {
+        bool const was_admitted = verdicts.notes.ever(fmt::format("admitted: {} {}", place, result.client), result.reply);
+        if (was_admitted && !result.reply && refused == nullptr && (anyone_matters || result.client != any_client))
+            refused = &result;
+    }
+    std::string const key = "closed to remote clients: " + place;
+    if (!verdicts.notes.is_open(key, refused != nullptr) || refused == nullptr) return false;
+    Suspicion& found =
+        suspect(verdicts, key, of_owner ? Cause::client_route : Cause::standby_firewall, port,
+                fmt::format("The firewall of {} admits the other node to {}, but has begun to block {}{}.", node, port_name(port),
+                            refused->request ? "the replies to " : "", clients_like(refused->client)),
+                fmt::format("Check the addresses in the firewall rules of {} (nftables, iptables, ufw or firewalld).", node));
+    if (!of_owner) found.finding.hinders = other(verdicts.self);
+    return true;
+}
+
+bool judge_standby_redirect(Verdicts& verdicts, Port const& port) {
+    std::string const key = key_of("redirected on " + verdicts.peer, port);
+    bool const differs = is_redirected(port.to_standby, port) && port.to_floating.arrived_at == port.number;
+    if (!verdicts.notes.is_open(key, differs)) return false;
+    suspect(verdicts, key, Cause::standby_firewall, port,
+            fmt::format("A NAT rule in the firewall of {} redirects {} to port {}, which {} does not do.", verdicts.peer,
+                        port_name(port), port.to_standby.arrived_at, verdicts.node),
+            redirect_advice(verdicts.peer))
+        .finding.hinders = other(verdicts.self);
+    return true;
+}
+
 // Returns the word for the summary.
 std::string judge_standby_firewall(Verdicts& verdicts, Port const& port) {
     if (port.to_standby.response == Response::not_sent || verdicts.plan.owner_only.contains(port.group)) return "untested";
@@ -119,7 +168,7 @@ std::string judge_standby_firewall(Verdicts& verdicts, Port const& port) {
             fmt::format("Allow {} in the firewall of {} (nftables, iptables, ufw or firewalld).", port_name(port), verdicts.peer))
             .finding.hinders = other(verdicts.self);
     }
-    return blocked ? "blocked" : "open";
+    return blocked || judge_standby_redirect(verdicts, port) || judge_admissions(verdicts, port, false) ? "blocked" : "open";
 }
 
 // The best class that was seen is the usual one, so a repair raises no warning. Returns whether the status is worse.
@@ -144,6 +193,25 @@ bool judge_status(Verdicts& verdicts, Port const& port, bool from_standby) {
     return true;
 }
 
+void judge_page(Verdicts& verdicts, Port const& port) {
+    Notes& notes = verdicts.notes;
+    std::string const page = usual_status_key(port.group, port.attributes);
+    if (port.owner_status == 200 && port.page_size >= 0 && notes.ever("content, " + page, port.page_size > 0) &&
+        notes.is_open("empty, " + page, port.page_size == 0))
+        suspect(verdicts, "empty, " + page, Cause::http_status_changed, port,
+                fmt::format("{} on {} responds with an empty page, which had content before ({}).", server_of(port), verdicts.node,
+                            port_name(port)),
+                fmt::format("Check the site's files and the last deployment on {}.", verdicts.node));
+    if (port.outsider_status == 0 || port.owner_status >= 400) return;
+    bool const is_denied = port.outsider_status == 401 || port.outsider_status == 403;
+    if (notes.ever("public, " + page, port.outsider_status < 400) && notes.is_open("restricted, " + page, is_denied))
+        suspect(verdicts, "restricted, " + page, Cause::http_status_changed, port,
+                fmt::format(
+                    "{} on {} has begun to admit only certain addresses: one outside the nodes' subnet gets HTTP status {} ({}).",
+                    server_of(port), verdicts.node, port.outsider_status, port_name(port)),
+                "Check that the server's allow and deny rules admit all clients.");
+}
+
 }  // namespace
 
 void add_remembered_ports(Survey& survey, Notes const& notes) {
@@ -162,7 +230,7 @@ bool needs_control(Port const& port) {
 std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const& ports) {
     std::vector<PortSummary> rows;
     for (Port const& port : ports) {
-        if (!judge_status(verdicts, port, false)) judge_status(verdicts, port, true);
+        if (!judge_status(verdicts, port, false) && !judge_status(verdicts, port, true)) judge_page(verdicts, port);
         if (port.address.empty()) continue;
         PortSummary& row =
             rows.emplace_back(PortSummary{port.group, port.resource, port.address, port.number, port.udp ? "udp" : "tcp",
@@ -172,6 +240,7 @@ std::vector<PortSummary> judge_ports(Verdicts& verdicts, std::vector<Port> const
         if (!judge_reach(verdicts, port, ports)) continue;
         if (port.claim == Claim::listener) verdicts.notes.set(key_of("server", port), port.resource);
         row.from_standby = is_reached(port) ? "reached" : "unreachable";
+        if (is_reached(port)) judge_admissions(verdicts, port, true);
         row.standby_firewall = judge_standby_firewall(verdicts, port);
     }
     return rows;

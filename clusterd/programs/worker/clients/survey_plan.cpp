@@ -109,6 +109,7 @@ SurveyPlan plan_survey(Spec const& spec, NodeIndex self, std::set<std::string> c
         AddressList const addresses = floating_addresses_of(group, spec.nodes[at(self)].name);
         network.floating.insert(network.floating.end(), addresses.begin(), addresses.end());
         if (std::ranges::any_of(group.resources, is_default_route)) plan.manages_default_route = true;
+        if (std::ranges::count(group.resources, "route", &ResourceSpec::type) > 0) plan.manages_routes = true;
         if (!group.client_check || !group.possible[at(self)]) continue;
         if (!addresses.empty()) plan.tests_routes = true;
         if (!addresses.empty() && may_forward(group)) plan.forwarding_group = group.name;

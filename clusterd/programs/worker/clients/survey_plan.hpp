@@ -13,7 +13,7 @@ struct SurveyPlan {
     std::set<std::string> owner_only = {};  // The groups that cannot run on the peer.
     std::set<std::string> replicated = {};  // The resources whose port clusterd itself may close on the standby.
     bool tests_routes = false;
-    bool manages_default_route = false;
+    bool manages_routes = false, manages_default_route = false;
     std::string forwarding_group = {};  // A group that may rely on IP forwarding.
 };
 

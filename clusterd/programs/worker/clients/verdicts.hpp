@@ -26,6 +26,9 @@ void add_remembered_ports(Survey& survey, Notes const& notes);
 bool needs_control(Port const& port);
 
 void judge_network(Verdicts& verdicts, Network const& network);
+std::vector<std::string> remembered_clients(Notes const& notes);
+// For messages, as in "clients such as 192.168.7.9".
+std::string clients_like(std::string const& client);
 
 class FlapCounter {
 public:

@@ -1,5 +1,6 @@
 // The list of duties. Each is made by a function in its own folder.
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
+#include "clusterd/programs/worker/clients/loss_duty.hpp"
 #include "clusterd/programs/worker/compare/compare_duty.hpp"
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
@@ -15,9 +16,11 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"alerts", make_alerts_duty});
     all.push_back({"files", make_files_duty});
     all.push_back({"clients", clients::make_clients_duty});
+    all.push_back({"loss", clients::make_loss_duty});
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
+    all.push_back({"clues", make_clues_duty});
     all.push_back({"self-check", make_self_check_duty});
     all.push_back({"compare", make_compare_duty});
     all.push_back({"trials", make_trials});

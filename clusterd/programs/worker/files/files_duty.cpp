@@ -3,6 +3,7 @@
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/causes.hpp"
 #include "clusterd/programs/worker/files/file_users.hpp"
+#include "clusterd/programs/worker/files/handovers.hpp"
 #include "clusterd/programs/worker/files/recent_copies.hpp"
 #include "clusterd/programs/worker/history/event_recorder.hpp"
 #include "clusterd/wire/files_messages.hpp"
@@ -25,10 +26,12 @@ constexpr std::size_t most_offered_secrets = 256;
 
 class FilesDuty final : public Duty {
 public:
-    FilesDuty(DutyContext const& context, DutyPost& post) : context_(context), post_(post), users_(context, post) {}
+    FilesDuty(DutyContext const& context, DutyPost& post)
+        : context_(context), post_(post), users_(context, post), handovers_(context.loop, post) {}
 
     void follow() override {
         if (config_ != context_.node.config()) configure();
+        if (!post_.has_peer()) handovers_.peer_lost();
         DecisionPtr const decision = context_.node.decision();
         if (!job_ || !decision) return;
         JobRoles roles{.session = post_.has_peer() ? session_ : 0};
@@ -45,6 +48,7 @@ public:
 
     void from_peer(std::string_view payload) override {
         if (job_ && payload.starts_with(tag::peer) && payload.find('\n') == std::string_view::npos) job_->send(payload);
+        handovers_.from_peer(payload);
         if (!payload.starts_with(tag::note)) return;
         auto const note = from_json<JobNote>(payload.substr(1));
         if (SetSetup const* const set = note ? find_set(note->name) : nullptr)
@@ -55,9 +59,21 @@ public:
 
     void see(Event const& event) override { users_.see(event); }
 
+    // A move can be over before follow() is called.
+    void before(Effect const& /*effect*/) override {
+        if (!job_ || !post_.has_peer() || decision_ == context_.node.decision()) return;
+        decision_ = context_.node.decision();
+        if (!decision_) return;
+        for (SetSetup const& set : sets_) {
+            auto const group = decision_->groups.find(set.group);
+            if (group != decision_->groups.end() && group->second.owner == context_.self && group->second.draining_to)
+                ask_job({.verb = "deliver", .order = {.name = set.name}}, handovers_.announce(set.name));
+        }
+    }
+
     bool holds_back(effect::ResourceAction const& start) override {
         if (!config_) follow();
-        return users_.holds_back(start.resource);
+        return users_.holds_back(start.resource) || handovers_.holds_back(context_.node.spec(), start.resource);
     }
 
     std::optional<api::Access> needs(std::string_view verb) const override {
@@ -83,13 +99,18 @@ public:
                              reply);
         if (!job_ || find_set(order->name.value_or("")) == nullptr || replies_.size() > 2 * most_offered_secrets)
             return reply(not_ready());
-        replies_[++last_id_] = reply;
-        job_->send(tag::request + json_of(JobRequest{last_id_, request.verb, request.user, *order}));
+        ask_job({.verb = request.verb, .user = request.user, .order = *order}, reply);
     }
 
 private:
     std::string const& node_name(NodeIndex node) const { return context_.node.spec().nodes[at(node)].name; }
     Instant in(Duration time) const { return context_.loop.now().mono + time; }
+
+    void ask_job(JobRequest request, DutyReply const& reply) {
+        request.id = ++last_id_;
+        replies_[request.id] = reply;
+        job_->send(tag::request + json_of(request));
+    }
 
     SetSetup const* find_set(std::string const& name) const {
         auto const found = std::ranges::find(sets_, name, &SetSetup::name);
@@ -241,7 +262,9 @@ private:
     DutyContext context_;
     DutyPost& post_;
     FileUsers users_;
+    Handovers handovers_;
     RecentCopies recent_;
+    DecisionPtr decision_;
     ConfigPtr config_;
     std::set<std::string> offered_, seeded_;
     std::vector<SetSetup> sets_;

@@ -43,7 +43,7 @@ void StartLedger::forget(std::string const& resource) {
 
 void StartLedger::see(Instant now, Event const& event) {
     if (auto const* const changed = std::get_if<event::ResourceChanged>(&event)) take_state(now, *changed);
-    if (auto const* const health = std::get_if<event::HealthResult>(&event)) take_health(*health);
+    if (auto const* const health = std::get_if<event::HealthResult>(&event)) take_health(now, *health);
 }
 
 void StartLedger::take_state(Instant now, event::ResourceChanged const& changed) {
@@ -63,7 +63,11 @@ void StartLedger::take_state(Instant now, event::ResourceChanged const& changed)
     }
 }
 
-void StartLedger::take_health(event::HealthResult const& health) {
+void StartLedger::take_health(Instant now, event::HealthResult const& health) {
+    // A resource that was left running can be repaired without another start.
+    if (FailedStart const* const failure = failure_of(health.resource);
+        failure != nullptr && failure->by_check && health.result == Health::ok)
+        attempts_.try_emplace(health.resource, Attempt{.online_since = now});
     auto const found = attempts_.find(health.resource);
     auto const check = static_cast<std::size_t>(health.check);
     if (found == attempts_.end() || check >= found->second.passed.size() || found->second.passed[check]) return;

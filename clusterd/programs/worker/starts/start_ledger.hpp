@@ -41,7 +41,7 @@ private:
 
     FailedStart const* failure_of(std::string const& resource) const;
     void take_state(Instant now, event::ResourceChanged const& changed);
-    void take_health(event::HealthResult const& health);
+    void take_health(Instant now, event::HealthResult const& health);
     void take_stop(std::string const& resource);
     void take_failure(Instant now, Spec const& spec, std::string const& name);
 

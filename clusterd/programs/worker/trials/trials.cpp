@@ -60,9 +60,12 @@ public:
         schedule();
     }
 
+    // A stop ends the trial too, because its overlays would keep a filesystem in use that a script unmounts.
     void before(Effect const& effect) override {
         auto const* const action = std::get_if<effect::ResourceAction>(&effect);
-        if (!job_ || action == nullptr || (action->kind != ActionKind::start && action->kind != ActionKind::prepare)) return;
+        bool const acts = action != nullptr && (action->kind == ActionKind::start || action->kind == ActionKind::prepare ||
+                                                action->kind == ActionKind::stop || action->kind == ActionKind::kill);
+        if (!job_ || !(acts || std::holds_alternative<effect::EmergencyStop>(effect))) return;
         interrupt();
         schedule();
     }

@@ -1,14 +1,18 @@
-#include "clusterd/adapters/files/running/writers.hpp"
+#include "clusterd/platform/machine/writers.hpp"
 
-#include "clusterd/adapters/files/model/manifest.hpp"
+#include "clusterd/platform/machine/configuration_walk.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
 #include "config/file_sets.hpp"
 
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <filesystem>
 
-namespace clusterd::files {
+namespace clusterd::machine {
 namespace {
+
+constexpr std::size_t most_searched_paths = 500'000;
 
 class WriterSearch {
 public:
@@ -17,7 +21,7 @@ public:
         for (std::size_t count = 0; !pending_.empty() && (!found_ || found_->only_user); ++count) {
             std::string const path = std::move(pending_.back());
             pending_.pop_back();
-            if (count > 10 * most_entries) add(std::nullopt, path);
+            if (count > most_searched_paths) add(std::nullopt, path);
             visit(path);
         }
         return found_;
@@ -47,7 +51,7 @@ private:
 
     std::string resolve(std::filesystem::path const& path) {
         links_left_ = 40;
-        return follow(path);
+        return *named_.insert(follow(path)).first;
     }
 
     std::string follow(std::filesystem::path const& path) {
@@ -62,8 +66,21 @@ private:
         return real;
     }
 
+    // A disabled site counts only if a link or another file names it.
+    void add_included_files(std::string const& path) {
+        if ((is_dormant(path) && !named_.contains(path)) || !read_.insert(path).second) return;
+        std::string const text = text_of_file(path);
+        if (text.find('\0') != std::string::npos) return;
+        for (std::string const& included : included_paths(text)) {
+            std::string const pattern = std::filesystem::path(path).parent_path() / included;
+            resolve(pattern);  // It finds who could create such a file.
+            for (std::string const& match : paths_matching(pattern)) pending_.push_back(resolve(match));
+        }
+    }
+
     void visit(std::string const& path) {
         mode_t const mode = inspect(path, true);
+        if (S_ISREG(mode)) return add_included_files(path);
         if ((!S_ISLNK(mode) && !S_ISDIR(mode)) || !visited_.insert(path).second) return;
         if (S_ISLNK(mode)) return pending_.push_back(resolve(path));
         std::error_code error;
@@ -74,7 +91,7 @@ private:
 
     std::optional<OtherWriters> found_;
     std::vector<std::string> pending_;
-    Paths visited_;
+    std::set<std::string> visited_, named_, read_;
     int links_left_ = 0;
 };
 
@@ -84,4 +101,4 @@ std::optional<OtherWriters> find_other_writers(std::vector<std::string> const& p
     return WriterSearch().run(paths);
 }
 
-}  // namespace clusterd::files
+}  // namespace clusterd::machine
