@@ -302,6 +302,8 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
     {Cause::files_separate, "files-separate", Severity::info, "each node has its own version of a secret file",
      "A password or witness file has never been equal on both nodes, so it is not copied. This message is only for information.",
      ""},
+    {Cause::restart_pending, "restart-pending", Severity::info, "a database server needs a restart",
+     "A changed setting or an upgraded program takes effect when the server restarts.", ""},
     {Cause::recent_failovers, "recent-failovers", Severity::info, "a group failed over recently",
      "A group failed over recently. This message is only for information.", ""},
     {Cause::resource_message, "resource-message", Severity::info, "a resource has a message",

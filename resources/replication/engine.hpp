@@ -23,6 +23,9 @@ struct ForeignServer {
     int stop_signal = 0;  // It causes a clean shutdown.
 };
 
+// Names and values of the engine's choice. They may be secret, and are limited to 1 MiB in all.
+using SharedSettings = std::map<std::string, std::string>;
+
 class Engine {
 public:
     virtual ~Engine() = default;
@@ -56,6 +59,15 @@ public:
     // Ends all writes, lets the replica receive them, and returns the position that the replica must reach. Afterwards the server
     // is stopped, or is a replica that follows nobody. It is also called after a promotion that failed or was interrupted.
     virtual Result<LogPosition> demote(Instant deadline) = 0;
+
+    // Makes the running server use its configuration files. An error names what the server rejects.
+    virtual Result<Done> reload(Instant /*deadline*/) { return Error{"this server reads its configuration only when it starts"}; }
+    // The primary's settings that must hold after a failover, without those that clusterd or the node owns. They are read every
+    // second and before a demotion. After an error, the replica keeps the settings that it has.
+    virtual Result<SharedSettings> shared_settings(Instant /*deadline*/) { return SharedSettings{}; }
+    // Gives the replica the primary's settings, and removes those that the primary lacks. It is called after each change, start and
+    // reload, and also for a stopped server that cannot start. The status shows an error, which must therefore contain no value.
+    virtual Result<Done> take_settings(SharedSettings const& /*settings*/, Instant /*deadline*/) { return Done{}; }
 
     // A server that somebody else has started on the data. This is called only while the resource's own server is stopped.
     virtual ForeignServer foreign_server() { return {}; }

@@ -2,6 +2,7 @@
 #include "clusterd/adapters/hosts/hosts.hpp"
 
 #include "clusterd/adapters/hosts/resource_context.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/change.hpp"
 
 #include "clusterd/adapters/hosts/connection.hpp"
@@ -569,8 +570,15 @@ void Hosts::perform(effect::Checks const& checks) {
 void Hosts::perform(effect::ShowCopyView const& show) {
     auto const it = impl_->find_and_catch_up(show.resource);
     if (it == impl_->resources.end()) return;
-    it->second.view = std::make_unique<CopyView>(show.view);
-    impl_->connection(drivers_host(*it->second.spec)).send(host::CopyViewed{show.resource, show.view});
+    auto const before = std::exchange(it->second.view, std::make_unique<CopyView>(show.view));
+    if (before) it->second.view->properties.insert(before->properties.extract(server_request_key));
+    impl_->connection(drivers_host(*it->second.spec)).send(host::CopyViewed{show.resource, *it->second.view});
+}
+void Hosts::request_of_server(std::string const& resource, std::string request) {
+    auto const it = impl_->find_and_catch_up(resource);
+    if (it == impl_->resources.end() || !it->second.view) return;
+    it->second.view->properties[server_request_key] = std::move(request);
+    impl_->connection(drivers_host(*it->second.spec)).send(host::CopyViewed{resource, *it->second.view});
 }
 void Hosts::perform(effect::Permit const& permit) {
     impl_->perform(permit);

@@ -48,6 +48,8 @@ public:
     void perform(effect::Checks const& checks);
     void perform(effect::ShowCopyView const& show);
     void perform(effect::Permit const& permit);  // announcements leave a host, and claims on disks are made, only before its end
+    // Shows `request` to a replicated resource's driver until it is replaced, or withdrawn with an empty text (copy_upkeep.hpp).
+    void request_of_server(std::string const& resource, std::string request);
     // Tells the neighbours again, so many times, where an address is that is online here.
     void announce(std::string const& resource, int times);
     // What the other node's interfaces say of an address means nothing to who asks ahead whether it is free.

@@ -115,6 +115,7 @@ enum class Cause : std::uint8_t {
     // Information only.
     config_file_outdated,
     files_separate,
+    restart_pending,
     recent_failovers,
     resource_message,
 };
