@@ -12,7 +12,7 @@
 namespace clusterd {
 
 // Kinds that only the shell tells of, beside those of core/model/event_kind.hpp, where their numbers are taken.
-inline constexpr EventKind alerts_fail{69}, metrics_port{70}, problem_began{90}, problem_ended{91}, test_alert{92};
+inline constexpr EventKind alerts_fail{69}, metrics_port{70}, problem_began{90}, problem_ended{91}, test_alert{92}, operation_event{93};
 
 struct EventKindInfo {
     EventKind kind = EventKind::note;

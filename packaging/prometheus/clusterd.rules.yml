@@ -23,7 +23,7 @@ groups:
           description: "Check that the node runs, that it is a target of Prometheus, and that its metrics port is open."
 
       - alert: ClusterdProblem
-        expr: group by (cluster, code) (clusterd_diagnosis{code!~"ok|maintenance|node-paused"})
+        expr: group by (cluster, code) (clusterd_diagnosis{code!~"ok|maintenance|node-paused|updating"})
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -98,6 +98,7 @@ public:
     // The shell performs effect::CommandUpdate and effect::RecordEvent here, too: they wake who waits. Loop's thread only.
     void command_update(effect::CommandUpdate update);
     void event_recorded(EventRecord const& event);
+    void expect_command(std::string const& id);  // Lets callers follow a command that the daemon gives itself.
     ApiCounters counters() const;
 
 private:

@@ -442,6 +442,10 @@ void ApiServer::command_update(effect::CommandUpdate update) {
     impl_->wake_soon();
 }
 
+void ApiServer::expect_command(std::string const& id) {
+    static_cast<void>(impl_->commands.open(id, impl_->loop.now().mono));
+}
+
 void ApiServer::event_recorded(EventRecord const&) {
     impl_->wake_soon();
 }

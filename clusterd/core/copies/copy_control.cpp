@@ -54,6 +54,10 @@ void CopyControl::advance(CopySituation const& situation, Duration permit, std::
 }
 
 std::optional<ActionKind> CopyControl::next_call(CopySituation const& situation, Duration permit) {
+    // ReplicaSteps starts the stopped server again.
+    if (std::exchange(restart_ordered_, false) && situation.peer_owns && situation.peer_is_primary() && !situation.maintenance &&
+        situation.state == ResourceState::offline && state_.role == CopyRole::replica)
+        return ActionKind::stop_copy;
     bool const is_primary = situation.state == ResourceState::online && state_.role == CopyRole::primary;
     if (is_primary) return resource_->traits.agent_replicates ? std::nullopt : synchrony_.advance(situation, permit, names_);
     return replica_.next_call(situation, promotion_.step() == Promotion::Step::needs_unfollow);

@@ -29,6 +29,7 @@ public:
     [[nodiscard]] std::optional<Problem> call_ended(Now now, event::CopyCallEnded const& ended);
     // An emergency stop has ended the agent hosts, and with them any call.
     void forget();
+    void restart_replica() { restart_ordered_ = true; }
     void advance(CopySituation const& situation, Duration permit, std::uint64_t& next_action, Effects& out);
 
     [[nodiscard]] GroupSpec const& group() const { return *group_; }
@@ -56,6 +57,7 @@ private:
     MarkNames names_;
     CopyState state_;
     std::optional<Call> call_;
+    bool restart_ordered_ = false;
     ReplicaSteps replica_;
     Promotion promotion_;
     Synchrony synchrony_;

@@ -91,6 +91,10 @@ void Copies::on_call_ended(Now now, event::CopyCallEnded const& ended, Effects& 
     if (auto const problem = found->second.call_ended(now, ended)) report_problem(now, found->second, *problem, out);
 }
 
+void Copies::restart_replica(std::string const& resource) {
+    if (auto const found = controls_.find(resource); found != controls_.end()) found->second.restart_replica();
+}
+
 // On the owner, a server that cannot start is a failure of the resource, unless the server waits for a precondition.
 void Copies::report_problem(Now now, CopyControl const& control, CopyControl::Problem const& problem, Effects& out) {
     std::string const& name = control.resource().name;

@@ -24,6 +24,7 @@ public:
     bool advance(Now now, Rights const& rights, Round const& round, Effects& out);
     void on_observed(Now now, event::CopyObserved const& observed, Effects& out);
     void on_call_ended(Now now, event::CopyCallEnded const& ended, Effects& out);
+    void restart_replica(std::string const& resource);
     void forget_states();
 
     [[nodiscard]] bool empty() const { return controls_.empty(); }

@@ -63,9 +63,11 @@ enum class Cause : std::uint8_t {
     // An operator ordered it.
     quorum_forced,
     node_paused,
+    updating,
     maintenance,
     config_unconfirmed,
     // The service runs, but it is at risk.
+    update_stopped,
     replica_not_current,
     copy_kept,
     copy_unverified,

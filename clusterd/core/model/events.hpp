@@ -157,6 +157,7 @@ struct PreconditionChanged { std::string resource; };  // The state of its inter
 // The state of a replicated resource's server, read just after `sampled`. It arrives before the end of the call that changed it.
 struct CopyObserved { std::string resource; Instant sampled; CopyState state; };
 struct CopyCallEnded { std::string resource; std::uint64_t action = 0; bool succeeded = false; std::string message; };
+struct ReplicaRestartOrdered { std::string resource; };  // It is ignored unless this node has the replica of a running primary.
 struct CommandGiven { Command command; };
 struct CommandAbandoned { std::string id; };  // nobody waits for it any more
 struct EmergencyStopped { bool proven = true; std::string message; };  // everything of resources has ended (or can't be proven to)
@@ -182,7 +183,8 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
-                           event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded>;
+                           event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
+                           event::ReplicaRestartOrdered>;
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 

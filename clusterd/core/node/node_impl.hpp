@@ -116,6 +116,7 @@ struct Node::Impl {
     void on(Now now, event::PreconditionChanged const& e, Effects&) { reconciler.recheck(now, e.resource); }
     void on(Now now, event::CopyObserved const& e, Effects& out);
     void on(Now now, event::CopyCallEnded const& e, Effects& out);
+    void on(Now, event::ReplicaRestartOrdered const& e, Effects&) { copies.restart_replica(e.resource); }
     void on(Now now, event::CommandGiven const& e, Effects& out);
     void on(Now now, event::CommandAbandoned const& e, Effects& out);
     void on(Now now, event::EmergencyStopped const& e, Effects& out);

@@ -363,7 +363,12 @@ void Worker::create_standby() {
 }
 
 void Worker::create_duties() {
-    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); }};
+    auto const order = [this](Event event) {
+        if (auto const* given = std::get_if<event::CommandGiven>(&event)) api_->server().expect_command(given->command.id);
+        queue_.dispatch(std::move(event));
+    };
+    DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); },
+                              [this] { return duties_.with_findings(standby_->both()); }, order};
     for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
 }
 

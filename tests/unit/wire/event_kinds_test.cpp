@@ -66,7 +66,7 @@ TEST(EventKinds, NoEnumeratorIsForgotten) {
         EXPECT_EQ(info_of(static_cast<EventKind>(number)).kind, static_cast<EventKind>(number)) << line;
         ++found;
     }
-    for (EventKind const kind : {alerts_fail, metrics_port, problem_began, problem_ended, test_alert}) {
+    for (EventKind const kind : {alerts_fail, metrics_port, problem_began, problem_ended, test_alert, operation_event}) {
         EXPECT_EQ(info_of(kind).kind, kind);
         ++found;
     }

@@ -26,6 +26,7 @@ class Hosts;
 class KeyChange;
 class Node;
 class Standby;
+struct Readinesses;
 
 // Both nodes show it in status, so its texts name the node instead of saying "this node". Every user who may look sees them.
 struct DutyFinding {
@@ -78,6 +79,8 @@ struct DutyContext {
     KeyChange const& keys;
     Jobs& jobs;
     std::function<Status()> status;  // As the API shows it. Its cost grows with the number of resources.
+    std::function<Readinesses()> readiness;  // As the API shows it.
+    std::function<void(Event)> order;        // Passes an operator's order to the core. Duty::before may be called before it returns.
 };
 
 class Duty {
