@@ -1,0 +1,1 @@
+"""The parts and the steps of tests/system/first_year."""
