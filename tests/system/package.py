@@ -49,8 +49,8 @@ def blocks_of(name, wanted):
 
 
 def alike(line):
-    """What must agree: the words. Numbers, times and the width of columns don't, nor who leads, which is chance."""
-    return " ".join(re.sub(r"\d+", "0", re.sub(r"(Seen from \w+):.*", r"\1", line)).split())
+    """What must agree: the words. Numbers, times and the width of columns don't."""
+    return " ".join(re.sub(r"\d+", "0", line).split())
 
 
 def lacks(shown, said):

@@ -54,6 +54,7 @@ struct ResourceStatus {
     std::vector<std::int64_t> restarts_until;  // wall clock, ms: until when each restart in the window counts, the oldest first
     bool held_offline = false;                 // An operator has taken it offline, or a resource that it depends on.
     std::string last_failure = {};             // The reason for the newest restart in the window.
+    std::string address = {};                  // Of a floating address, as clients type it.
 };
 struct GroupCheckStatus {
     std::string label, type;

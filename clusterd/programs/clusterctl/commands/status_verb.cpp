@@ -22,7 +22,7 @@
 namespace clusterd::tool {
 namespace {
 
-void print_status(Daemon& daemon, Options const& options, Paint const& paint) {
+void print_status(Daemon& daemon, Options const& options, Paint const& paint, bool verbose) {
     std::string const json = daemon.get("/v1/status");
     if (options.json) {  // megabytes, where there are thousands of resources: as it came
         std::fwrite(json.data(), 1, json.size(), stdout);
@@ -31,7 +31,7 @@ void print_status(Daemon& daemon, Options const& options, Paint const& paint) {
     }
     auto const status = parse_status(json);
     if (!status) throw Stop{exit_failed, status.error() + ". Check that clusterctl and clusterd have the same version"};
-    std::fputs((status_text(*status, paint, wall_now_ms(), 0) + protection_text(*status, paint)).c_str(), stdout);
+    std::fputs((status_text(*status, paint, wall_now_ms(), 0, {}, verbose) + protection_text(*status, paint)).c_str(), stdout);
 }
 
 // The terminal's other screen, keys unbuffered, cursor hidden; put back however it ends.
@@ -170,7 +170,7 @@ void show_why(Screen& screen, Daemon& daemon, std::string const& name) {
     }
 }
 
-int watch_on_terminal(Daemon& daemon, Options const& options) {
+int watch_on_terminal(Daemon& daemon, Options const& options, bool verbose) {
     Screen screen;
     Watch watch;
     Viewport viewport;
@@ -182,7 +182,7 @@ int watch_on_terminal(Daemon& daemon, Options const& options) {
             auto const status = parse_status(daemon.get("/v1/status"));
             if (!status) throw Stop{exit_failed, status.error()};
             watch.show(*status);
-            text = status_text(*status, paint, wall_now_ms(), paint.height - 2, watch.chosen());
+            text = status_text(*status, paint, wall_now_ms(), paint.height - 2, watch.chosen(), verbose);
         } catch (Stop const& stop) {
             if (stop.code == exit_interrupted) break;
             text = wrapped(stop.message, paint.width, 2) + "\n";
@@ -201,11 +201,11 @@ int watch_on_terminal(Daemon& daemon, Options const& options) {
     return exit_done;
 }
 
-int watch_in_pipe(Daemon& daemon, Options const& options) {
+int watch_in_pipe(Daemon& daemon, Options const& options, bool verbose) {
     Paint const paint = stdout_paint();
     while (!interrupted) {
         try {
-            print_status(daemon, options, paint);
+            print_status(daemon, options, paint, verbose);
         } catch (Stop const& stop) {
             if (stop.code == exit_interrupted) break;
             if (!outlives_a_restart(stop)) throw;
@@ -219,15 +219,15 @@ int watch_in_pipe(Daemon& daemon, Options const& options) {
     return exit_done;
 }
 
-int status(Options const& options, bool watch) {
+int status(Options const& options, bool watch, bool verbose) {
     Daemon daemon(options.socket);
     if (!watch) {
-        print_status(daemon, options, stdout_paint());
+        print_status(daemon, options, stdout_paint(), verbose);
         return exit_done;
     }
     catch_interrupts();
     bool const terminal = isatty(STDOUT_FILENO) == 1 && isatty(STDIN_FILENO) == 1 && !options.json;
-    return terminal ? watch_on_terminal(daemon, options) : watch_in_pipe(daemon, options);
+    return terminal ? watch_on_terminal(daemon, options, verbose) : watch_in_pipe(daemon, options, verbose);
 }
 
 }  // namespace
@@ -238,8 +238,10 @@ void add_status(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const name = std::make_shared<std::string>();
     auto const only = verb.add_option("GROUP|RESOURCE|NODE", *name, "Show only this group, resource or node");
     verb.add_flag("--watch", *watch, "Refresh every second until you press q or Ctrl-C. Keyboard shortcuts run the commands move, online, offline, pause, reset and why").excludes(only);
-    verb.callback([&options, &chosen, watch, name] {
-        chosen = [&options, watch, name] { return name->empty() ? status(options, *watch) : print_status_of_one(options, *name); };
+    auto const verbose = std::make_shared<bool>(false);
+    verb.add_flag("-v,--verbose", *verbose, "Also show the leader, the decision's number and what the third vote promises").excludes(only);
+    verb.callback([&options, &chosen, watch, verbose, name] {
+        chosen = [&options, watch, verbose, name] { return name->empty() ? status(options, *watch, *verbose) : print_status_of_one(options, *name); };
     });
 }
 

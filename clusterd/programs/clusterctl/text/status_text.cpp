@@ -38,6 +38,14 @@ std::string permit_text(Status const& s) {
     return (without ? "permit without the " : "permit from the ") + disk_or_witness(s.quorum.disk);
 }
 
+// Joined nodes agree, so it matters only otherwise which of them was asked.
+std::string point_of_view(Status const& s, Paint const& paint, bool verbose) {
+    if (!verbose && s.role == Role::joined) return {};
+    std::string text = fmt::format("Seen from {}: {}", s.nodes[at(s.self)].name, permit_text(s));
+    if (verbose) text += fmt::format(", {}; decision {}/{}", s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader", s.decision.term, s.decision.index);
+    return wrapped(text, paint.width, 2) + "\n";
+}
+
 std::string nodes_text(Status const& s, Paint const& paint) {
     Table table({20, 10, 39, 5, 0});
     table.add({{"NODE", Tone::faint}, {"STATE", Tone::faint}, {"LINK", Tone::faint}, {"STATE", Tone::faint}, {"", Tone::faint}});
@@ -85,8 +93,10 @@ std::string slot_text(Status const& s, NodeIndex node, Slot const& slot, std::in
     return fmt::format("{} last wrote to the {} {} ago (the node was {} then)", name, vote, for_people(age), spell(slot.state));
 }
 
-std::string promise_text(Status const& s, Paint const& paint) {
-    std::string const promise(promise_of(third_vote_of(s.quorum.disk, s.quorum.tiebreaker)));
+std::string promise_text(Status const& s, Paint const& paint, bool verbose) {
+    ThirdVote const vote = third_vote_of(s.quorum.disk, s.quorum.tiebreaker);
+    if (!verbose && !allows_two_owners(vote) && vote != ThirdVote::none) return {};
+    std::string const promise(promise_of(vote));
     return paint(Tone::faint, "PROMISE    ") + "  " + wrapped(promise, std::min(paint.width, 80), 13) + "\n";
 }
 
@@ -127,6 +137,10 @@ std::string where(Status const& s, GroupStatus const& g) {
     return g.owner ? "on " + name_or(s, g.owner, "-") : "no owner";
 }
 
+bool shows_an_address(GroupStatus const& g) {
+    return std::ranges::any_of(g.resources, [](ResourceStatus const& r) { return !r.address.empty(); });
+}
+
 std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms) {
     if (s.groups.empty()) return "No groups are configured, or the configuration isn't known yet.\n";
     Table table({paint.terminal ? 24 : 200, 20, 15, 11, 16});  // a program gets whole names
@@ -134,7 +148,8 @@ std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms
                {"TYPE", Tone::faint},
                {"STATE", Tone::faint},
                {"HEALTH", Tone::faint},
-               {"SINCE", Tone::faint}});
+               {"SINCE", Tone::faint},
+               {std::ranges::any_of(s.groups, shows_an_address) ? "ADDRESS" : "", Tone::faint}});
     for (auto const& g : s.groups) {
         bool const idle = !g.wanted_online && g.state == GroupState::offline;
         table.add({{g.name, Tone::strong},
@@ -147,7 +162,8 @@ std::string groups_text(Status const& s, Paint const& paint, std::int64_t now_ms
                        {r.type, Tone::faint},
                        cell(r.report.blocked && g.wanted_online ? "waiting" : spell(r.report.state)),
                        {health, health == "-" ? Tone::faint : tone_of(health)},
-                       {local_time(r.report.since_wall_ms, now_ms), Tone::faint}});
+                       {local_time(r.report.since_wall_ms, now_ms), Tone::faint},
+                       {r.address}});
         }
     }
     return table.text(paint);
@@ -192,14 +208,13 @@ std::string concern_text(Concern const& c, Paint const& paint) {
     return out;
 }
 
-std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms, int rows, std::string const& chosen) {
+std::string status_text(Status const& s, Paint const& given, std::int64_t now_ms, int rows, std::string const& chosen, bool verbose) {
     Paint paint = given;
     if (!paint.terminal) paint.width = 1000;  // and whole lines: a command that is to be run isn't broken in two
     Headline const head = headline(s, now_ms);
     std::string const top = paint(Tone::strong, printable(s.cluster)) + ": " + painted_lines(paint, head.tone, wrapped(head.text, paint.width, columns_of(s.cluster) + 2));
-    std::string const leads = s.leader ? name_or(s, s.leader, "") + " is the leader" : "no leader";
-    std::string const seen = wrapped(fmt::format("Seen from {}: {}, {}; decision {}/{}", s.nodes[at(s.self)].name, permit_text(s), leads, s.decision.term, s.decision.index), paint.width, 2) + "\n";
-    std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms) + promise_text(s, paint);
+    std::string const seen = point_of_view(s, paint, verbose);
+    std::string const pair = with_line_marked(nodes_text(s, paint), chosen) + "\n" + quorum_text(s, paint, now_ms) + promise_text(s, paint, verbose);
     std::string const groups = with_line_marked(groups_text(s, paint, now_ms), chosen) + group_checks_text(s, s.groups, paint) + replicas_and_clones_text(s, paint, now_ms) + trials_text(s, paint, now_ms);
     std::string root, others;
     for (auto const& c : concerns(s, now_ms)) (root.empty() ? root : others) += concern_text(c, paint);

@@ -26,6 +26,6 @@ std::string concern_text(Concern const& concern, Paint const& paint);
 std::string both_nodes_text(Status const& status, GroupStatus const& group, ResourceStatus const& resource, std::int64_t now_ms);
 // With `rows`: if the text needs more of them, the root cause and the groups come first, because the rest must be scrolled to.
 // The table row of the node, group or resource `chosen` is marked.
-std::string status_text(Status const& status, Paint const& paint, std::int64_t now_ms, int rows = 0, std::string const& chosen = {});
+std::string status_text(Status const& status, Paint const& paint, std::int64_t now_ms, int rows = 0, std::string const& chosen = {}, bool verbose = false);
 
 }  // namespace clusterd::tool

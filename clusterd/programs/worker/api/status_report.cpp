@@ -60,6 +60,20 @@ void mark_groups_unknown(Status& status) {
     }
 }
 
+void add_floating_addresses(Spec const& spec, Status& status) {
+    std::map<std::string_view, std::string_view> addresses;
+    for (GroupSpec const& group : spec.groups)
+        for (ResourceSpec const& resource : group.resources) {
+            if (!resource.traits.floating_address) continue;
+            auto const found = resource.attributes.find("address");
+            if (found == resource.attributes.end() || found->second.find('=') != std::string::npos) continue;
+            addresses[resource.name] = std::string_view(found->second).substr(0, found->second.find('/'));
+        }
+    for (GroupStatus& group : status.groups)
+        for (ResourceStatus& resource : group.resources)
+            if (auto const found = addresses.find(resource.name); found != addresses.end()) resource.address = found->second;
+}
+
 void warn_of_mtu(Status& status, LinkInfo const& link, int mtu) {
     int const headers = link.peer_address.find(':') == std::string::npos ? 28 : 48;  // The IP and ICMP headers.
     status.warn(
@@ -86,6 +100,7 @@ Status StatusReport::status() const {
     status.fences = from_.fences.status();
     add_restart_expiry(now, status);
     mark_groups_unknown(status);
+    add_floating_addresses(from_.node.spec(), status);
     add_node_warnings(now, status);
     from_.duties.complete(status);
     return status;
