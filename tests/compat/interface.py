@@ -78,7 +78,7 @@ class Interface:
         return " ".join(["clusterctl", *words, "[OPTIONS]"]) in self.output(*words, "--help")
 
     def has_option(self, command, option):
-        listed = options_in(self.output(*command.split(), "--help"))
+        listed = options_in(self.output(*command.split(), "--help") if command.split() else self.output("help", "--all"))
         return self.has_command(command) and listed.issuperset(TRUNCATED_OPTIONS.get(option, [option]))
 
     def has_event_kind(self, kind):

@@ -104,7 +104,7 @@ Both nodes go on running. To play with them, from this directory:
   {command} kill alpha service                        also: worker, guard+worker
   {command} freeze alpha; {command} thaw alpha
   {command} shell alpha                               a shell on the node; clusterctl works there
-  {command} --help                                    all of it
+  {command} help --all                                all of it
   {command} down                                      ends it and removes everything""")
 
 

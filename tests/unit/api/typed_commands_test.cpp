@@ -4,6 +4,8 @@
 
 #include <boost/json.hpp>
 
+#include <sstream>
+
 namespace clusterd::typed_commands_test {
 namespace {
 
@@ -49,6 +51,27 @@ TEST(TypedCommands, HelpAndVersionAreCommands) {
     EXPECT_EQ(shop.type("version").out, shop.type("--version").out);
     EXPECT_THAT(shop.type("version").out, ::testing::ContainsRegex("^clusterctl [0-9.]+ \\(revision .+\\)"));
     EXPECT_THAT(shop.type("--complete help quorum in").out, ::testing::StartsWith("init\t"));
+}
+
+TEST(TypedCommands, TheFirstHelpFitsOneScreenAndNamesOnlyRealCommands) {
+    ShopDaemon shop;
+    std::string const all = shop.type("help --all").out;
+    std::istringstream screen(shop.type("--help").out);
+    int rows = 0;
+    for (std::string line; std::getline(screen, line); ++rows) {
+        EXPECT_LE(line.size(), 80U) << line;
+        if (!line.starts_with("  ") || line.starts_with("  clusterctl")) continue;
+        std::istringstream names(line.substr(0, line.find("  ", 2)));
+        for (std::string name; std::getline(names >> std::ws, name, ',');) EXPECT_THAT(all, HasSubstr("\n  " + name + " "));
+    }
+    EXPECT_THAT(rows, ::testing::AllOf(::testing::Gt(20), ::testing::Le(40)));
+    EXPECT_THAT(all, ::testing::AllOf(HasSubstr("\n  rehearse "), HasSubstr("--socket"), HasSubstr("Exit codes")));
+}
+
+TEST(TypedCommands, OnlyAVerboseStatusShowsTheLeaderAndTheDecision) {
+    ShopDaemon shop;
+    EXPECT_THAT(shop.type("status").out, ::testing::Not(::testing::ContainsRegex("leader|decision [0-9]")));
+    EXPECT_THAT(shop.type("status --verbose").out, ::testing::AllOf(HasSubstr("leader; decision"), HasSubstr("PROMISE")));
 }
 
 TEST(TypedCommands, AWrongNameGetsASuggestionWithAndWithoutADaemon) {

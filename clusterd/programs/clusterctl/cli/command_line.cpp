@@ -10,8 +10,10 @@
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/commands/export_verb.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
+#include "clusterd/programs/clusterctl/cli/first_help.hpp"
 #include "clusterd/programs/clusterctl/cli/name_advice.hpp"
 #include "clusterd/programs/clusterctl/text/output.hpp"
+#include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/programs/clusterctl/setup/setup_verb.hpp"
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
 #include "clusterd/programs/clusterctl/cli/usage.hpp"
@@ -22,6 +24,7 @@
 #include "config/text/values.hpp"
 
 #include <CLI/CLI.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
@@ -44,6 +47,22 @@ Result<Duration> parse_timeout(std::string const& text) {
 std::string version_line() { return std::string("clusterctl " CLUSTERD_VERSION " (revision ") + clusterd_revision + ")"; }
 
 namespace {
+
+// CLI11 prints each description on one line, however long it is.
+class WrappingFormatter : public CLI::Formatter {
+public:
+    std::string make_description(CLI::App const* app) const override { return fitted(app->get_description(), 0, 0) + "\n"; }
+    std::string make_option_desc(CLI::Option const* option) const override { return fitted(option->get_description(), get_column_width(), 0); }
+    std::string make_subcommand(CLI::App const* command) const override {
+        constexpr std::size_t column = 18;
+        return fmt::format("  {:{}} {}\n", command->get_name(), column - 3, fitted(command->get_description(), column, column));
+    }
+
+private:
+    static std::string fitted(std::string const& text, std::size_t column, std::size_t indent) {
+        return wrapped(text, stdout_paint().width - static_cast<int>(column - indent), static_cast<int>(indent));
+    }
+};
 
 void add_globals(CLI::App& app, Options& options) {
     if (char const* const socket = std::getenv("CLUSTERD_SOCKET"); socket != nullptr && *socket != 0) options.socket = socket;
@@ -93,7 +112,11 @@ std::vector<TypedName> typed_names(CLI::App const& app) {
     return names;
 }
 
-int print_help(CLI::App const& app, std::vector<std::string> const& words) {
+int print_help(CLI::App const& app, std::vector<std::string> const& words, bool all = false) {
+    if (words.empty() && !all) {
+        std::fputs(first_help, stdout);
+        return exit_done;
+    }
     CLI::App const* verb = &app;
     std::string before;
     for (std::string const& word : words) {
@@ -113,7 +136,9 @@ void add_help_and_version(CLI::App& app, Options const& options, Chosen& chosen)
     auto const words = std::make_shared<std::vector<std::string>>();
     auto const help = Syntax(app).add_subcommand("help", "List the commands, or describe one command");
     help.add_option("COMMAND", *words, "The command, such as `move` or `quorum init`");
-    help.callback([&app, &chosen, words] { chosen = [&app, words] { return print_help(app, *words); }; });
+    auto const all = std::make_shared<bool>(false);
+    help.add_flag("--all", *all, "List all commands and the options that they share");
+    help.callback([&app, &chosen, words, all] { chosen = [&app, words, all] { return print_help(app, *words, *all); }; });
     Syntax(app).add_subcommand("version", "Print the version and the revision of clusterctl").callback([&options, &chosen] {
         chosen = [&options] {
             if (options.json) std::printf("{\"version\":\"" CLUSTERD_VERSION "\",\"revision\":%s}\n", json_text(clusterd_revision).c_str());
@@ -132,7 +157,7 @@ bool parse_command_line(CLI::App& app, Options& options, int argc, char** argv) 
     } catch (CLI::Success const& e) {
         std::ostringstream text;
         app.exit(e, text, text);
-        std::fputs(text.str().c_str(), stdout);
+        std::fputs(e.get_name() == "CallForHelp" && app.get_subcommands().empty() ? first_help : text.str().c_str(), stdout);
         return false;
     } catch (CLI::ParseError const& e) {
         options.json = std::count(words.begin(), words.end(), "--json") > 0;
@@ -161,6 +186,7 @@ int run_chosen(CLI::App const& app, Options& options, Chosen const& chosen) {
 
 void describe(CLI::App& app, Options& options, Chosen& chosen) {
     app.name("clusterctl");
+    app.formatter(std::make_shared<WrappingFormatter>());
     app.description("Operates a two-node clusterd cluster: shows the status, starts, stops and moves groups, and explains problems.");
     app.fallthrough();  // inherited by every verb: global options may stand behind it, too
     app.require_subcommand(1);
