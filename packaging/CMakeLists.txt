@@ -3,8 +3,6 @@
 install(FILES ${PROJECT_SOURCE_DIR}/config/cluster.xsd DESTINATION share/clusterd)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/config/examples DESTINATION share/clusterd FILES_MATCHING PATTERN "*.xml")
 install(FILES prometheus/clusterd.rules.yml prometheus/clusterd-dashboard.json DESTINATION share/clusterd/prometheus)
-install(FILES ${PROJECT_SOURCE_DIR}/README.md DESTINATION share/doc/clusterd OPTIONAL)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/ DESTINATION share/doc/clusterd FILES_MATCHING PATTERN "*.md" PATTERN "*.json" PATTERN "*.svg" PATTERN "*.png")
 install(FILES clusterd-resources.target clusterd-activation-delay@.service clusterd-login.socket DESTINATION lib/systemd/system)
 install(FILES firewall/clusterd.xml firewall/clusterd-witness.xml firewall/clusterd-remote.xml DESTINATION lib/firewalld/services)
 install(FILES clusterd.catalog DESTINATION lib/systemd/catalog)
@@ -50,6 +48,7 @@ foreach(unit clusterd clusterd-sentinel clusterd-remote clusterd-witness cluster
   install(CODE "${install_unit}")
 endforeach()
 
+add_subdirectory(site)
 include(packages.cmake)
 add_dependencies(package-files console-assets)
-add_dependencies(package-files pages)
+add_dependencies(package-files pages manual)

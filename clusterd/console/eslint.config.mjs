@@ -23,7 +23,7 @@ export default typescript.config(
   },
   { files: ["**/*.{js,mjs,cjs}"], languageOptions: { globals: globals.node } },
   // The tests hand functions to the browser.
-  { files: ["tests/**"], languageOptions: { globals: globals.browser } },
+  { files: ["tests/**", "packaging/site/**"], languageOptions: { globals: globals.browser } },
   { files: ["**/*.{ts,tsx,mts,cts}"], extends: [typescript.configs.strict] },
   {
     files: ["clusterd/console/src/**/*.{ts,tsx}"],

@@ -16,7 +16,7 @@
   lab.py watch [--seconds N]          a request every 5 ms from the client, then what it saw
   lab.py down                         end and remove it
   lab.py clean [--all]                remove what dead labs left; --all: kept ones, too
-  lab.py scenarios [--page]           their names; or what each promises, as docs/internals/lab-scenarios.md has it
+  lab.py scenarios [--page]           their names; or what each promises, in Markdown
   lab.py run [NAME...] [--repeat N]   play scenarios (default: all; FILE/ is all of scenarios/FILE.py); exit 0 passed, 1 failed, 77 this
                                       machine can't. --minutes M: how long those under load last; --older DIR: an older build's programs,
                                       for the scenarios that upgrade from them; --faults N, --seed N: for those with random faults
@@ -215,7 +215,7 @@ def parser():
     watch.add_argument("--address", default=config.ADDRESS)
     verb("down", do_down)
     verb("clean", do_clean).add_argument("--all", action="store_true")
-    verb("scenarios", do_scenarios).add_argument("--page", action="store_true", help="docs/internals/lab-scenarios.md")
+    verb("scenarios", do_scenarios).add_argument("--page", action="store_true", help="what each promises, in Markdown")
     return top
 
 

@@ -56,8 +56,8 @@ def load_scenarios():
 
 
 def scenarios_page():
-    """docs/internals/lab-scenarios.md, from what the files and the scenarios say of themselves."""
-    lines = ["# What the lab plays", "", "Written by `tests/lab/lab.py scenarios --page`. How the lab works, and how to play one: [lab.md](lab.md).", ""]
+    """A page, from what the files and the scenarios say of themselves."""
+    lines = ["# What the lab plays", "", "Written by `tests/lab/lab.py scenarios --page`. How the lab works, and how to play one: docs/internals/lab.md.", ""]
     files = {}
     for one in load_scenarios().values():
         files.setdefault(one.file, []).append(one)

@@ -8,6 +8,9 @@ from . import node, tools, tree
 PRETTIER = node.command("prettier", "--config", f"{node.CONSOLE}/.prettierrc.json", "--no-editorconfig")
 ESLINT = node.command("eslint", "--config", f"{node.CONSOLE}/eslint.config.mjs", "--format=json")
 TSC = node.command("tsc", "--project", node.CONSOLE, "--pretty", "false")
+# The manual's site is built without Node.js, so its script has the types in comments.
+SITE_SCRIPT = "packaging/site/theme/search.js"
+TSC_FOR_SITE = node.command("tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--skipLibCheck", "--target", "es2022", SITE_SCRIPT)
 TYPED_FOLDER = f"{node.CONSOLE}/src/"
 
 
@@ -31,8 +34,8 @@ def check_rules(paths):
             for file in json.loads(result.stdout) for each in file["messages"]]
 
 
-def check_types():
-    result = tools.run(*TSC)
+def check_types(command=TSC):
+    result = tools.run(*command)
     return [] if result.returncode == 0 else [(result.stdout + result.stderr).strip() or "tsc failed."]
 
 
@@ -50,6 +53,7 @@ def plan(paths):
         return []
     node.install_modules()
     product = [path for path in paths if not tree.is_test(path) and Path(path).parent != Path(node.CONSOLE)]
-    jobs = [partial(report_untyped, path) for path in product if not is_typed(path)]
+    jobs = [partial(report_untyped, path) for path in product if not is_typed(path) and path != SITE_SCRIPT]
+    jobs += [partial(check_types, TSC_FOR_SITE)] if SITE_SCRIPT in paths else []
     jobs += [partial(check_rules, paths), partial(check_format, paths)]
     return jobs + ([check_types] if any(map(is_typed, paths)) else [])

@@ -2,11 +2,11 @@
 """Breaks one rule of the core at a time, and checks that the tests notice: a mutant that survives means that a rule is not tested, or
 that another one hides it.
 
-    tests/mutants/mutants.py [--bin DIR] [--jobs N] [--only NAME,...] [--all] [--record] [--markdown] [--list]
+    tests/mutants/mutants.py [--bin DIR] [--jobs N] [--only NAME,...] [--all] [--record] [--list]
 
 The build makes the worlds with all mutants in them (mutant_traces, mutant_pairs, mutant_unit_core, mutant_exhaustive, mutant_sim_run); this runs them,
 first the one that expected.txt says notices, down to the walk or seed that does. Only where that doesn't notice, all of it is tried.
---all runs everything on every mutant; --record writes expected.txt and --markdown docs/internals/mutants.md from what was found.
+--all runs everything on every mutant; --record writes expected.txt from what was found.
 Exit 0: all were noticed, but for those that break nothing (equivalent.py says why). 1: one
 survived, or its text is gone.
 """
@@ -26,7 +26,6 @@ import rules  # noqa: E402
 from equivalent import EQUIVALENT  # noqa: E402
 
 EXPECTED = os.path.join(HERE, "expected.txt")
-PAGE = os.path.join(ROOT, "docs", "internals", "mutants.md")
 WORLDS = ["traces", "pairs", "unit", "exhaustive", "sim"]
 WALKS, DEPTH, SEEDS, MINUTES = 200000, 6, 2500, 10  # all of it only where expected.txt's hint doesn't notice any more
 # What the small world has no part of: two Memberships and a disk.
@@ -133,30 +132,6 @@ def look_at(runner, name, expected, every):
     return by
 
 
-def in_words(world, where):
-    return {"sim": "simulator, seed ", "exhaustive": "exhaustive, "}.get(world, world + ", ") + where.replace("_", "-")
-
-
-def write_page(results, every):
-    """Which test notices which mutant; without --all only the one that was asked first."""
-    lines = ["# Mutants", "",
-             "A mutant deliberately breaks one rule of the [protocol](protocol.md) or of [replicated resources](replication.md).",
-             "The protocol page defines the terms and symbols used here. A test that detects a mutant shows that the rule is tested.",
-             "`tests/mutants/mutants.py --markdown` generates this page; do not edit the page. [Testing](testing.md#mutants) explains how to run the mutants.",
-             "The word *differs* means that the test reported no broken invariant, but its result differed from the expected result.",
-             "Every test was run on every mutant." if every else "The table names only one test for each mutant; other tests may also detect the mutant.", "",
-             "| Mutant | Wrong behaviour | Detected by |", "|---|---|---|"]
-    for name in rules.ORDER:
-        by = results.get(name) or {}
-        if any(by.values()):
-            lines.append("| `%s` | %s | %s |" % (name, rules.MUTANTS[name][0], "; ".join(in_words(w, by[w]) for w in WORLDS if by.get(w))))
-    lines += ["", "## Mutants that break nothing", "",
-              "Another rule compensates for each of these changes, so no test can detect these mutants.", "", "| Mutant | Changed behaviour | Why nothing breaks |", "|---|---|---|"]
-    lines += ["| `%s` | %s | %s |" % (name, rules.MUTANTS[name][0], EQUIVALENT[name]) for name in rules.ORDER if name in EQUIVALENT]
-    with open(PAGE, "w", encoding="utf-8") as f:
-        f.write("\n".join(lines) + "\n")
-
-
 def parse():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", default=os.path.join(ROOT, "build/release/bin"), help="where the built programs are")
@@ -164,12 +139,8 @@ def parse():
     parser.add_argument("--only", help="names, separated by commas")
     parser.add_argument("--all", action="store_true", help="run every test on every mutant, not only until one notices")
     parser.add_argument("--record", action="store_true", help="write expected.txt")
-    parser.add_argument("--markdown", action="store_true", help="write docs/internals/mutants.md")
     parser.add_argument("--list", action="store_true")
-    options = parser.parse_args()
-    if options.markdown and options.only:
-        parser.error("--markdown wants every mutant")
-    return options
+    return parser.parse_args()
 
 
 def main():
@@ -209,8 +180,6 @@ def main():
             print("%-50s %5.1f s  %s" % (name, took, text), flush=True)
     if options.record:
         write_expected(results, expected)
-    if options.markdown:
-        write_page(results, options.all)
     noticed = sum(any(results.get(n, {}).values()) and n not in EQUIVALENT for n in names)
     if survivors:
         print("to look at: " + ", ".join(survivors))

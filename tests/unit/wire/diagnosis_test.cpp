@@ -177,15 +177,9 @@ TEST(Diagnosis, FindingsAboutResourcesCanBeLimited) {
     EXPECT_EQ(diagnose(s, rfc3339, 20).findings.size(), 20U);
 }
 
-TEST(Diagnosis, EveryCodeIsUniqueAndDocumented) {
-    std::ifstream const in(source_dir() + "/docs/diagnosis.md");
-    std::stringstream page;
-    page << in.rdbuf();
+TEST(Diagnosis, EveryCodeIsUnique) {
     std::set<std::string_view> codes;
-    for (auto const& cause : all_causes()) {
-        EXPECT_TRUE(codes.insert(cause.code).second) << cause.code;
-        EXPECT_NE(page.str().find("`" + std::string(cause.code) + "`"), std::string::npos) << cause.code;
-    }
+    for (auto const& cause : all_causes()) EXPECT_TRUE(codes.insert(cause.code).second) << cause.code;
     EXPECT_EQ(cause_of_code("from-a-newer-clusterd"), Cause::other);
 }
 

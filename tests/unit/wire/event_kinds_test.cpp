@@ -1,5 +1,4 @@
-// Every kind of event is explained, and the pages say what the table says: docs/events.md for people, packaging/clusterd.catalog for
-// `journalctl -x`. CLUSTERD_WRITE_PAGES=1 writes both anew.
+// Every kind of event is explained, also in packaging/clusterd.catalog for `journalctl -x`. CLUSTERD_WRITE_PAGES=1 writes that file anew.
 #include "clusterd/diagnosis/event_kinds.hpp"
 #include "tests/paths.hpp"
 #include "tests/unit/wire/generated_page.hpp"
@@ -17,20 +16,6 @@ namespace clusterd {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::string page() {
-    std::string out =
-        "# Events\n\n"
-        "`clusterctl events` lists the cluster's events. `clusterctl why NAME` shows those that explain a group, resource or node, and `clusterctl explain ID` explains one event.\n"
-        "Each event has one of the kinds below. Most events also have a more specific [reason code](messages.md).\n\n"
-        "In the journal, each event has its kind's `MESSAGE_ID` and the fields `CLUSTER_EVENT`, `CLUSTER_KIND`, `CLUSTER_NODE`, `CLUSTER_GROUP`, `CLUSTER_RESOURCE` and `CLUSTER_EVIDENCE`.\n"
-        "`journalctl -x` also shows the explanations. The name and the ID of a kind never change. This page is generated from `clusterd/diagnosis/event_kinds.cpp`.\n";
-    for (auto const& k : event_kinds()) {
-        out += "\n## " + std::string(k.name) + "\n\n" + std::string(k.title) + ".\n\n* **Why**: " + std::string(k.cause) + "\n* **To do**: " + std::string(k.next) +
-               "\n* **Journal**: `MESSAGE_ID=" + message_id(k.kind) + "`\n";
-    }
-    return out;
-}
 
 std::string catalog() {
     std::string out = "# Explanations of clusterd's events for `journalctl -x`. This file is generated from clusterd/diagnosis/event_kinds.cpp.\n";
@@ -73,7 +58,6 @@ TEST(EventKinds, NoEnumeratorIsForgotten) {
     EXPECT_EQ(found, event_kinds().size());
 }
 
-TEST(EventKinds, ThePageSaysWhatTheTableSays) { test::expect_generated_file("docs/events.md", page()); }
 TEST(EventKinds, TheJournalsCatalogSaysWhatTheTableSays) { test::expect_generated_file("packaging/clusterd.catalog", catalog()); }
 
 }  // namespace
