@@ -151,7 +151,8 @@ bool export_redis(PrimitiveBuilder& b) {
     b.use("ocf:heartbeat:redis", {{"config", "config"}, {"port", "port"}, {"user", "user"}});
     b.made.runs = Runs::promotable;
     b.set("wait_last_known_master", "true");
-    std::string const password_file = b.take("password-file");
+    std::string password_file = b.take("password-file");
+    if (b.take("password-for") == "clusterd") password_file.clear();
     b.note(fmt::format(
         "In Redis's configuration file on every node, set 'dir {}', 'bind *' and 'protected-mode no'{}. Pacemaker's agent finds "
         "the "

@@ -24,6 +24,8 @@ void validate_redis(ElementValidation const& element) {
         data.erase(data.find_last_not_of('/') + 1);
         element.require_unique("data", "data directory " + data, "the data directory " + quoted(data));
     }
+    if (given.given("password-for") && !given.given("password-file"))
+        element.attribute_error("password-for", "there is no password; add the attribute 'password-file'");
     if (!given.given("cluster-slots")) return;
     if (!parse_redis_slots(given.text("cluster-slots")))
         element.attribute_error("cluster-slots", quoted(given.text("cluster-slots")) +
@@ -103,6 +105,10 @@ TypeInfo redis_type() {
          .description = "the server's configuration file; by default the one in /etc/redis or /etc/valkey whose 'dir' is the "
                         "data directory"},
         password_file_attribute(),
+        {.name = "password-for",
+         .kind = AttributeKind::choice,
+         .description = "all (the default): that password also replaces 'requirepass'; clusterd: it is only for clusterd's account",
+         .choices = {"all", "clusterd"}},
         {.name = "program",
          .kind = AttributeKind::text,
          .description = "the name or path of the server program; for Valkey, use valkey-server",

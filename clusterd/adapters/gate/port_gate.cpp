@@ -43,6 +43,7 @@ void PortGate::arm(std::string const& resource, std::uint16_t port, Instant admi
     bool const extends = port != 0 && port == server.port && server.access.open && admit_until >= server.access.admit_until;
     server = {port, {.open = true, .admit_until = admit_until}};
     inherited_.erase(port);
+    inherited_.erase(second_ports_[resource]);
     if (!extends) return write_now();
     publish();
     renew();
@@ -52,6 +53,10 @@ void PortGate::disarm(std::string const& resource, std::uint16_t port) {
     servers_[resource] = {};
     inherited_.erase(port);
     write_now();
+}
+
+void PortGate::set_second_port(std::string const& resource, std::uint16_t port) {
+    if (std::exchange(second_ports_[resource], port) != port) write_now();
 }
 
 void PortGate::seal(std::set<std::uint16_t> ports) {
@@ -87,8 +92,11 @@ void PortGate::publish() {
     gate::ArmedPorts ports = inherited_;
     for (auto const& [resource, server] : servers_) {
         if (server.port == 0) continue;
-        gate::ArmedPort& access = ports.try_emplace(server.port, server.access).first->second;
-        access = {access.open && server.access.open, std::min(access.admit_until, server.access.admit_until)};
+        for (std::uint16_t const port : {server.port, second_ports_[resource]}) {
+            if (port == 0) continue;
+            gate::ArmedPort& access = ports.try_emplace(port, server.access).first->second;
+            access = {access.open && server.access.open, std::min(access.admit_until, server.access.admit_until)};
+        }
     }
     armed_.clear();
     for (auto const& [port, access] : ports) armed_.insert(port);

@@ -23,6 +23,8 @@ public:
     // From now on the port is open only during the permit, and after `admit_until` only for the peer. The port 0 is unknown.
     void arm(std::string const& resource, std::uint16_t port, Instant admit_until);
     void disarm(std::string const& resource, std::uint16_t port);
+    // A further port of the server is armed together with its first one. The port 0 means that there is none.
+    void set_second_port(std::string const& resource, std::uint16_t port);
     // Makes exactly these ports refuse every client. Until the first call, the ports that an earlier worker has sealed stay so.
     void seal(std::set<std::uint16_t> ports);
     [[nodiscard]] std::set<std::uint16_t> const& sealed() const { return sealed_; }
@@ -71,6 +73,7 @@ private:
     gate::ArmedPorts inherited_;             // Armed by an earlier worker, for a resource that is not known yet.
     std::set<std::uint16_t> armed_;          // The ports of both.
     std::set<std::uint16_t> sealed_;
+    std::map<std::string, std::uint16_t> second_ports_;
 
     Instant permit_end_ = long_ago;
     Instant written_end_ = forever;  // The kernel knows no later end of the permit.

@@ -29,6 +29,13 @@ bool primary_needs_replica(CopySituation const& s) {
     return s.own.following && (s.peer_is_primary() || (s.own.streaming && s.lacks_final_position()));
 }
 
+// A start would commit what a crashed primary had only prepared, so it waits until the node knows whether the peer has taken over.
+std::optional<ActionKind> call_after_crash(CopySituation const& s) {
+    if (s.is_marked() && may_follow_peer(s)) return ActionKind::rejoin;
+    bool const awaits_report = s.joined && s.peer_owns && s.peer == nullptr;
+    return s.may_start && !awaits_report ? std::optional(ActionKind::start_copy) : std::nullopt;
+}
+
 std::optional<ActionKind> call_to_join_primary(CopySituation const& s) {
     CopyRole const role = s.own.role;
     if (!s.wanted || role == CopyRole::starting || role == CopyRole::rebuilding) return std::nullopt;
@@ -39,6 +46,7 @@ std::optional<ActionKind> call_to_join_primary(CopySituation const& s) {
     bool const replaceable = s.is_marked() || s.resource.traits.agent_replicates;
     if (s.own.needs_rebuild && replaceable && may_follow_peer(s)) return ActionKind::rejoin;
     if (role == CopyRole::stopped) {
+        if (s.own.attributes.contains(rewinds_at_start_key)) return call_after_crash(s);
         // An agent may start its server writable, so that server needs the permit.
         bool const may_start = !s.own.needs_rebuild && (s.may_start || !s.resource.traits.agent_replicates);
         return may_start ? std::optional(ActionKind::start_copy) : std::nullopt;

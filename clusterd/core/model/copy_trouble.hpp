@@ -7,6 +7,10 @@ namespace clusterd {
 
 inline constexpr char const* copy_obstacle_key = "obstacle";
 inline constexpr char const* copy_hindrance_key = "hindrance";
+// The server has crashed, and only its next start can take back the commits that the peer never confirmed.
+inline constexpr char const* rewinds_at_start_key = "rewinds-at-start";
+// Another port on which the server accepts writes, and which the gate must therefore cover.
+inline constexpr char const* second_port_key = "second-port";
 
 // The precondition that the server's start waits for, such as the data directory.
 inline std::string obstacle_of(CopyState const& state) {

@@ -61,12 +61,14 @@ Result<Done> add_redis_file(RedisConfiguration& configuration, std::string const
     if (++files > most_redis_files) return Error{configuration.path + " includes itself, or more than 100 files"};
     auto const text = os::read_file(path, longest_redis_file);
     if (!text) return text.failure();
+    configuration.files.push_back(path);
     std::istringstream lines(*text);
     for (std::string line; std::getline(lines, line);) {
         std::vector<std::string> words = redis_configuration_words(line);
         if (words.size() < 2) continue;
         for (char& c : words[0]) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
         configuration.values[words[0]] = words[1];
+        configuration.lines.push_back(words);
         if (words[0] != "include") continue;
         // The setting `dir` changes the server's working directory at once.
         for (std::string const& included : redis_files_matching(std::filesystem::path("/") / configuration.value("dir") / words[1]))

@@ -15,8 +15,10 @@ namespace clusterd {
 std::vector<std::string> redis_configuration_words(std::string_view line);
 
 struct RedisConfiguration {
-    std::string path;                           // It is empty if the server has no file.
-    std::map<std::string, std::string> values;  // The first argument in each setting's last line.
+    std::string path;                                  // It is empty if the server has no file.
+    std::map<std::string, std::string> values;         // The first argument in each setting's last line.
+    std::vector<std::vector<std::string>> lines = {};  // The words of every setting, in the order in which Redis reads them.
+    std::vector<std::string> files = {};
 
     [[nodiscard]] std::string value(std::string const& name, std::string const& fallback = {}) const;
     [[nodiscard]] bool is_on(std::string const& name) const;

@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/permit/sealed_ports.hpp"
 
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
 #include "config/resource_types/server_instance.hpp"
 
@@ -39,6 +40,8 @@ void SealedPorts::configure(Spec const& spec) {
 void SealedPorts::follow(DecisionPtr const& decision, event::CopyObserved const* observed) {
     bool changed = std::exchange(reconfigured_, false) || decision != decision_;
     if (observed != nullptr && servers_.contains(observed->resource)) {
+        gate_.set_second_port(observed->resource,
+                              static_cast<std::uint16_t>(Attributes(observed->state.attributes).number(second_port_key, 0)));
         Seen const seen{observed->state.role == CopyRole::stopped, observed->state.foreign_server};
         changed = std::exchange(servers_.at(observed->resource).seen, seen) != seen || changed;
     }
