@@ -138,9 +138,19 @@ bool shows_failed_request(StatusFinding const& finding) {
     return finding.cause == Cause::service_unreachable;
 }
 
+// A group that was left offline is no fault, but its clients are not served.
+std::string headline_without_fault(std::vector<GroupStatus> const& groups) {
+    std::vector<std::string_view> stopped;
+    for (GroupStatus const& group : groups)
+        if (!group.wanted_online) stopped.push_back(group.name);
+    if (stopped.empty()) return "all well";
+    if (stopped.size() == 1) return fmt::format("no fault, but {} is set to offline", stopped.front());
+    return fmt::format("no fault, but {} groups are set to offline", stopped.size());
+}
+
 std::string headline_of(Findings const& found, Impact impact) {
     auto const& groups = found.status.groups;
-    if (impact == Impact::none) return "all well";
+    if (impact == Impact::none) return headline_without_fault(groups);
     if (impact == Impact::changing) return "changes are in progress";
     if (impact == Impact::starting) return "starting";
     if (found.all.empty()) return "NO QUORUM: this node may run nothing";

@@ -107,6 +107,14 @@ TEST(Diagnosis, HealthyPairHasNoFindings) {
     EXPECT_TRUE(diagnosis.findings.empty());
 }
 
+TEST(Diagnosis, AGroupThatWasLeftOfflineIsNamed) {
+    Status s = healthy_pair();
+    s.groups[0].wanted_online = false;
+    s.groups[0].state = GroupState::offline;
+    EXPECT_EQ(diagnosis_of(s).headline, "no fault, but web is set to offline");
+    EXPECT_EQ(diagnosis_of(s).impact, Impact::none);
+}
+
 TEST(Diagnosis, FailedRequestsAreNotCalledRunning) {
     Status s = healthy_pair();
     s.warn(Cause::http_status_changed, "web responds with HTTP status 301 instead of the usual 200", "", "web");
