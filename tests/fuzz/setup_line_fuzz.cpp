@@ -1,5 +1,6 @@
 // Any bytes as a line between `clusterctl setup` and its helper, and as a value of setup's options. An accepted message must
 // survive being written and read again, and nothing may be opened without the join code.
+#include "clusterd/programs/clusterctl/cutover/pacemaker_state.hpp"
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 #include "clusterd/programs/clusterctl/setup/join_cipher.hpp"
 #include "clusterd/programs/clusterctl/setup/messages.hpp"
@@ -13,6 +14,8 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (auto const response = parse_response_line(line); response && !parse_response_line(response_line(*response))) std::abort();
     static_cast<void>(parse_witness_output(line));
     static_cast<void>(parse_drill_output(line));
+    static_cast<void>(parse_pacemaker_state(line));
+    if (auto const record = parse_cutover_record(line); record && !parse_cutover_record(record_json(*record))) std::abort();
 
     static JoinCipher const fresh(JoinCipher::Side::setup);
     JoinCipher cipher = fresh;
