@@ -1,5 +1,6 @@
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 
 #include <fmt/format.h>
 
@@ -112,6 +113,7 @@ std::string ReplicationText::summary() const {
 
 std::string ReplicationText::loss_on(NodeIndex node) const {
     std::string const& peer = name(other(node));
+    if (is_incomplete(copy(node).state)) return fmt::format("The copy on {} is half rebuilt, and cannot be used.", name(node));
     if (reports(node) && !copy(node).state.has_data)
         return fmt::format("The copy on {} is empty, so clients would lose all data that {} has.", name(node), peer);
     if (copy(node).state.foreign && replication_.last_primary)
@@ -128,6 +130,7 @@ std::string ReplicationText::loss_on(NodeIndex node) const {
 }
 
 std::string ReplicationText::accept_command(NodeIndex node) const {
+    if (is_incomplete(copy(node).state)) return "restore a backup on " + name(node);
     return fmt::format("clusterctl copy accept-loss {}{}", resource_, node == status_.self ? "" : " --node " + name(node));
 }
 

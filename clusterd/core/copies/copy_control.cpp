@@ -1,6 +1,7 @@
 #include "clusterd/core/copies/copy_control.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 
 #include <utility>
 
@@ -89,6 +90,7 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
         if (situation.peer != nullptr) next.peer = *situation.peer;
         if (situation.record != nullptr) next.properties = situation.record->properties;
     } else {
+        if (situation.moves_away) next.properties[copy_moving_key] = "1";
         if (situation.peer != nullptr) next.peer.emplace().attributes = situation.peer->attributes;
         DriverOrders::of(situation.record, situation.self).write(next.properties);
     }
@@ -96,7 +98,10 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
 }
 
 CopyReport CopyControl::report() const {
-    return {.state = state_,
+    CopyState state = state_;
+    if (view_ && view_->properties.contains(copy_moving_key) && state.attributes.contains(copy_unflushed_key))
+        state.attributes[copy_moving_key] = "1";
+    return {.state = std::move(state),
             .request = promotion_.request() ? promotion_.request() : synchrony_.request(),
             .target = synchrony_.target(),
             .falls_short = promotion_.step() == Promotion::Step::falls_short};

@@ -57,6 +57,7 @@ CopySituation Copies::situation_of(CopyControl const& control, Now now, Rights c
     s.mark = copy_entry(round.decision->old_copies, name);
     s.owns = group->owner == self_;
     s.peer_owns = !s.owns;
+    s.moves_away = s.owns && group->draining_to == other(self_) && round.is_planned_move(group->cause);
     s.wanted = group->wanted_online && !group->held_offline.contains(name) && !makes_way;
     s.maintenance = group->maintenance_until != 0 && !makes_way;
     return s;

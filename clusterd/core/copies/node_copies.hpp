@@ -13,6 +13,7 @@ public:
         Decision const* decision = nullptr;
         std::set<std::string> const& making_way;
         bool leaving = false;
+        bool (*is_planned_move)(std::string const& cause) = nullptr;
     };
 
     Copies(NodeIndex self, Incarnation incarnation, Reconciler& reconciler)

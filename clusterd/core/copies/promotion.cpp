@@ -1,5 +1,7 @@
 #include "clusterd/core/copies/promotion.hpp"
 
+#include "clusterd/core/model/copy_work.hpp"
+
 #include <utility>
 
 namespace clusterd {
@@ -12,12 +14,20 @@ bool own_copy_is_current(CopySituation const& s) {
     return s.own.id != 0 && s.own.id == s.record->ids[at(s.self)];
 }
 
+// Killing the server would only make it begin its recovery again, unless the peer can take over.
+bool recovery_is_worth_waiting_for(CopySituation const& s) {
+    bool const peer_is_ready =
+        s.peer != nullptr && s.peer->role == CopyRole::replica && s.record != nullptr && s.record->is_current(other(s.self));
+    return s.own.role == CopyRole::starting && s.own.attributes.contains(copy_working_key) && !peer_is_ready;
+}
+
 }  // namespace
 
 void Promotion::advance(CopySituation const& situation, bool call_in_progress, MarkNames& names) {
     step_ = step_before_mark(situation, call_in_progress);
     if (step_ == Step::idle) patient_until_ = forever;
     bool const waits_for_server = step_ == Step::needs_server || step_ == Step::needs_unfollow;
+    if (recovery_is_worth_waiting_for(situation)) server_due_ = forever;
     server_due_ = waits_for_server ? std::min(server_due_, situation.now.mono + situation.resource.online_timeout) : forever;
     if (step_ != Step::needs_mark) return request_.reset();
     if (situation.resource.traits.agent_replicates) {

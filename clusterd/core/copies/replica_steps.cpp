@@ -17,6 +17,11 @@ bool may_follow_peer(CopySituation const& s) {
     return s.may_start && s.peer_owns && s.peer_is_primary() && s.record != nullptr && !s.is_kept() && !s.is_unknown();
 }
 
+// A rebuild may destroy the copy before it has made a new one.
+bool is_expendable(CopySituation const& s) {
+    return s.is_marked() && s.record != nullptr && s.record->is_current(other(s.self));
+}
+
 // A replica that follows a peer which is no longer the primary could later receive the data of an emptied server.
 bool must_stop_following(CopySituation const& s) {
     if (!s.may_run || s.is_kept()) return true;
@@ -43,7 +48,7 @@ std::optional<ActionKind> call_to_join_primary(CopySituation const& s) {
     if (s.maintenance && (role == CopyRole::stopped || s.own.needs_rebuild)) return std::nullopt;
     if (s.awaits_adoption()) return std::nullopt;
     if (s.own.foreign_server) return ActionKind::start_copy;  // The driver first stops that server.
-    bool const replaceable = s.is_marked() || s.resource.traits.agent_replicates;
+    bool const replaceable = is_expendable(s) || s.resource.traits.agent_replicates;
     if (s.own.needs_rebuild && replaceable && may_follow_peer(s)) return ActionKind::rejoin;
     if (role == CopyRole::stopped) {
         if (s.own.attributes.contains(rewinds_at_start_key)) return call_after_crash(s);

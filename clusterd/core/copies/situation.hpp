@@ -27,6 +27,7 @@ struct CopySituation {
     bool wanted = false;     // The decision wants the resource online, on whichever node.
     bool must_stop = false;  // No server may stay on this node: clusterd is stopping, or the node may not run the resource.
     bool maintenance = false;
+    bool moves_away = false;  // The group is to leave this node, and no failure makes that urgent.
 
     bool peer_is_primary() const { return peer != nullptr && peer->role == CopyRole::primary; }
     bool peer_is_marked() const { return mark != nullptr && mark->node != self; }

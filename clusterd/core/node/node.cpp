@@ -7,6 +7,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node_impl.hpp"
 #include "clusterd/core/node/operator_events.hpp"
+#include "clusterd/core/placement/group_cause.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -231,7 +232,7 @@ void Node::Impl::settle(Now now, Effects& out) {
 // Returns true if something about the copies has changed.
 bool Node::Impl::reconcile(Now now, Effects& out) {
     Rights const allowed = rights(now);
-    Copies::Round const round{replication.acting().get(), making_way, leave.requested()};
+    Copies::Round const round{replication.acting().get(), making_way, leave.requested(), is_planned_move};
     bool const changed_before = copies.advance(now, allowed, round, out);
     reconciler.reconcile(now, allowed, round.decision, making_way, out);
     bool const changed = copies.advance(now, allowed, round, out) || changed_before;

@@ -1,6 +1,7 @@
 #include "clusterd/core/placement/copy_commands.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/copy_draft.hpp"
 
@@ -13,6 +14,9 @@ public:
     using CopyDraft::CopyDraft;
 
     Reason apply(Command const& command, NodeIndex node) {
+        bool const chooses = command.verb == Verb::accept_loss || command.verb == Verb::use;
+        if (chooses && copy(node) != nullptr && is_incomplete(copy(node)->state))
+            return reasons::copy_is_incomplete(resource_.name, name(node), name(other(node)));
         if (command.verb == Verb::accept_loss) return accept_loss(node);
         if (command.verb == Verb::use) return use(node);
         if (command.verb == Verb::rebuild) return rebuild(node, command.id);

@@ -169,4 +169,19 @@ std::string describe_cause(std::string_view stored) {
     return reason ? text_of(reason) : std::string(stored);
 }
 
+bool is_planned_move(std::string const& cause) {
+    switch (decode_cause(cause).kind) {
+        case GroupCause::Kind::moved:
+        case GroupCause::Kind::moved_by_user:
+        case GroupCause::Kind::node_stopping:
+        case GroupCause::Kind::node_drained:
+        case GroupCause::Kind::node_resumed:
+        case GroupCause::Kind::failback_to_preferred:
+        case GroupCause::Kind::failback_to_keep_apart:
+            return true;
+        default:
+            return false;
+    }
+}
+
 }  // namespace clusterd

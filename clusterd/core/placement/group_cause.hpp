@@ -63,4 +63,7 @@ Reason reason_for(GroupCause const& cause);
 // The text for a stored cause. An unknown cause is shown as it is stored.
 std::string describe_cause(std::string_view stored);
 
+// The stored cause is an order or a failback, so the group still works where it is.
+bool is_planned_move(std::string const& cause);
+
 }  // namespace clusterd

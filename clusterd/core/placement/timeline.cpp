@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/copy_orders.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/placement/group_cause.hpp"
@@ -105,6 +106,8 @@ bool Timelines::finished(Now now, Spec const& spec, GroupSpec const* g, Decision
         return it != r->resources.end() && !it->second.stopped && it->second.state != ResourceState::unknown;
     });
     if (!o.handed_over) {
+        bool const flushes = !o.stopped && reports[at(o.from)] && primary_prepares_move(*g, *reports[at(o.from)]);
+        if (std::exchange(o.flushes, flushes) && !flushes) phase("prepare on " + name_of(spec, o.from), o.mark);
         bool const waits = !o.stopped && reports[at(o.from)] && r && !warmed_up(*g, *reports[at(o.from)], *r);
         if (std::exchange(o.prepares, waits) && !waits) phase("prepare on " + name_of(spec, o.to), o.mark);
         if (!o.stopped && reports[at(o.from)] && all_stopped(*g, *reports[at(o.from)])) {

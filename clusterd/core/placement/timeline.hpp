@@ -42,6 +42,7 @@ private:
         NodeIndex from = NodeIndex::a, to = NodeIndex::a;
         std::size_t place = 0;  // of its group in the configuration, when it was last looked at: there may be a thousand to go along
         Instant mark;           // end of the last phase
+        bool flushes = false;   // the primary on `from` prepares its demotion
         bool prepares = false;  // what is warm starts on `to`, and `from` waits for it
         bool stopped = false;   // seen offline on `from`
         bool handed_over = false;

@@ -1,6 +1,7 @@
 // What is warm starts ahead of its group, and ends after it: warm.hpp. A part of the reconciler.
 #include "clusterd/core/reconciler/reconciler.hpp"
 
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/core/model/mirrors.hpp"
 #include "clusterd/core/model/warm.hpp"
 
@@ -16,8 +17,9 @@ bool Reconciler::stays_yet(Now now, Group& g, Rights const& rights, GroupDecisio
         g.stays_until = forever;
         return false;
     }
+    bool const prepares = primary_prepares_move(*g.spec, report());
     if (g.stays_until == forever) {
-        Duration longest{};
+        Duration longest = prepares ? longest_move_preparation : Duration{};
         for (Local const* l : g.members)
             if (l->warm.is_warm()) longest = std::max(longest, l->spec->online_timeout);
         g.stays_until = now.mono + longest;
@@ -27,7 +29,7 @@ bool Reconciler::stays_yet(Now now, Group& g, Rights const& rights, GroupDecisio
         return !asked_for || l->state == ResourceState::online || l->state == ResourceState::unknown;
     };
     bool const known = std::none_of(g.members.begin(), g.members.end(), [](Local const* l) { return l->state == ResourceState::unknown; });
-    bool const ready = rights.joined && rights.peer && known && warmed_up(*g.spec, report(), *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided
+    bool const ready = rights.joined && rights.peer && known && !prepares && warmed_up(*g.spec, report(), *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided
     if (ready || report().giving_up || now.mono >= g.stays_until || !std::all_of(g.members.begin(), g.members.end(), serves)) g.stays_until = long_ago;
     return g.stays_until != long_ago;
 }

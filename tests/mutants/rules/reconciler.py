@@ -53,7 +53,8 @@ mutant("warm-group-started-again",
        (RECONCILER, "else if (stays && «serves») l->warm.stay_for_peer();", "true"),
        (AHEAD, "now.mono >= g.stays_until || «!std::all_of(g.members.begin(), g.members.end(), serves)») g.stays_until", "false"))
 mutant("warm-not-waited-for", "A moving group is stopped before its warm resources are online on the next owner.",
-       (AHEAD, "bool const ready = «rights.joined && rights.peer && known && warmed_up(*g.spec, report(), *rights.peer)»;", "true"))
+       (AHEAD, "bool const ready = «rights.joined && rights.peer && known && !prepares && warmed_up(*g.spec, report(), *rights.peer)»;",
+        "true"))
 mutant("all-is-warm", "Every resource is treated as warm.",
        (WARM, "return («it != resource.attributes.end() && it->second == \"yes\"») ||", "true"))
 

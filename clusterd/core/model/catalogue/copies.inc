@@ -170,6 +170,12 @@ REASON(copy_is_not_usable, "resource node",
        "The node is down, the group is offline, or the server is still starting or is being rebuilt.",
        "Bring the group online, wait until `clusterctl status` shows the replica, and run the command again.")
 
+REASON(copy_is_incomplete, "resource node peer",
+       "the copy of {resource} on {node} cannot be used, because its rebuild has not finished. Use the copy on {peer}, or restore "
+       "a backup",
+       "The rebuild has changed some files and not others, so the data is inconsistent.",
+       "Bring the other node back. The copy is then rebuilt automatically.")
+
 REASON(copy_is_not_kept, "resource node",
        "there is nothing to discard: the copy of {resource} on {node} is not a preserved copy. To replace a replica, run "
        "'clusterctl copy rebuild'",
