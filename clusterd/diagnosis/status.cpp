@@ -229,6 +229,12 @@ void write_group(Text& out, Status const& s, GroupStatus const& g) {
     if (!g.with.empty()) out.field(",\"with\":", g.with);
     if (!g.checks.empty()) out.raw(",\"checks\":"), out.raw(group_checks_json(s, g));
     if (!g.trials.empty()) out.raw(",\"trials\":"), out.raw(trials_json(g.trials));
+    if (g.finishing) {
+        out.node_or_null(",\"finishing\":{\"node\":", s, g.finishing->node);
+        out.field(",\"connections\":", g.finishing->connections);
+        out.field(",\"remaining_ms\":", g.finishing->remaining_ms);
+        out.raw("}");
+    }
     out.raw(",\"resources\":[");
     for (auto const& r : g.resources) {
         if (&r != &g.resources.front()) out.raw(",");
@@ -343,6 +349,10 @@ ResourceStatus read_resource(Fields const& in) {
     return r;
 }
 
+FinishingStatus read_finishing(Status const& s, Fields const& in) {
+    return {read_node_name(s, in, "node").value_or(s.self), in.small("connections"), in.small("remaining_ms")};
+}
+
 // It adds the group's replicated resource to `s`.
 GroupStatus read_group(Status& s, Fields const& in) {
     GroupStatus g;
@@ -358,6 +368,7 @@ GroupStatus read_group(Status& s, Fields const& in) {
     g.with = in.text_or_null("with");
     if (in.has("checks")) in.each("checks", [&](Fields const& check) { g.checks.push_back(read_group_check(s, check)); });
     if (in.has("trials")) in.each("trials", [&](Fields const& trial) { g.trials.push_back(read_trial_status(trial)); });
+    if (in.has("finishing")) g.finishing = read_finishing(s, in.object("finishing"));
     if (in.has("failovers_in_window")) g.failovers_in_window = in.small("failovers_in_window");
     g.failovers_until = times_of(in, "failovers_count_until");
     if (in.has("failover_limit")) g.failover_limit = in.small("failover_limit");

@@ -76,6 +76,8 @@ struct Conditions {
     Range dies_after{1000 * ms, 60'000 * ms};   // how long that lasts
     double fence_fails = 0;                     // a device that doesn't do it, and says so
     Range fence{50 * ms, 3000 * ms};            // until the power is off and the device says so
+    Range passing_connections{ms, 5 * ms};        // until the peer has the list of open connections
+    Range last_connection{1000 * ms, 1000 * ms};  // until the last of them has finished
     Range back_after{2000 * ms, 10'000 * ms};   // and the machine is switched on again
     double dies_in_effects = 0;                 // the worker dies between two effects of one step
     bool nothing_may_stop = false;              // invariant 6: no resource that is online may go offline now
@@ -188,6 +190,11 @@ struct Machine {
     std::vector<std::function<void()>> hung;  // what waits for the disk to answer again
 
     std::map<std::string, Running> running;
+    struct OpenConnections {
+        std::uint64_t ticket = 0;
+        Instant until = forever;  // It is set when the peer has the list.
+    };
+    std::map<std::string, OpenConnections> finishing;  // by group
     ConfigPtr config;  // that its node went over to
     std::string left_behind;  // what that drops or replaces and is there all the same
     std::shared_ptr<RunningFarewell> farewell;  // the process of `clusterd --clean-up`, which runs instead of a worker
@@ -401,6 +408,10 @@ private:
     // farewell.cpp
     void step_farewell(Machine& killed, Event const& event);
     void end_farewell(Machine& killed);
+
+    // finishing.cpp
+    void finish_connections(Machine& owner, effect::FinishConnections const& order);
+    void check_finishing(Machine& owner, Event const& event);
 
     // guard.cpp
     void set_permit(Machine& m, Instant end);

@@ -152,6 +152,7 @@ void Cluster::end_worker(Machine& m) {
     end_farewell(m);
     if (!m.node) return;
     m.node.reset();
+    m.finishing.clear();
     m.frozen = false;
     m.backlog.clear();
     ++m.disk_request_id;  // what the disk still does for it reaches nobody
@@ -302,6 +303,7 @@ void Cluster::step(Machine& m, Event const& event) {
     follow_timing(m);
     after_step(m);
     perform(m, effects);
+    check_finishing(m, event);
     m.in_step = false;
     if ((logging || on_note) && m.node && m.resume.role != before) note(describe(m.self));
     if (m.node) schedule_tick(m);
@@ -350,6 +352,7 @@ struct Perform {
     void operator()(effect::Fence const& e) const { c.fence(m, e); }
     void operator()(effect::CopyAccess const& e) const { c.services.at(e.resource)->set_access(m.self, e); }
     void operator()(effect::ShowCopyView const& e) const { c.services.at(e.resource)->set_view(m.self, e.view); }
+    void operator()(effect::FinishConnections const& e) const { c.finish_connections(m, e); }
     void operator()(effect::Left const&) const {
         m.left = true;
         c.probe("clean leave");

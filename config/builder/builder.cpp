@@ -252,6 +252,7 @@ void SpecBuilder::group(Element const& e) {
     made.failover_backoff = !given.given("failover-limit");
     made.ride_out = given.duration("ride-out");
     made.client_check = given.yes("client-check");
+    made.finish_connections = given.duration("finish-connections");
     made.shares_data = given.yes("shares-data");
     std::string const start = given.text("start");
     made.start = start == "manual"   ? GroupSpec::Start::manual

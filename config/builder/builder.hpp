@@ -74,6 +74,7 @@ private:
     void check_addresses();
     void check_warm();
     void check_above_warm(GroupSpec const& g, ResourceSpec const& r, std::set<std::string> const& warm);
+    void check_finishing(GroupSpec const& group);  // builder_finishing.cpp
     void check_both_nodes();  // this and the next three: builder_both_nodes.cpp
     void check_clone(GroupSpec const& group, ResourceSpec const& clone);
     void check_replicated(GroupSpec const& group, ResourceSpec const& resource);

@@ -46,6 +46,7 @@ void SpecBuilder::check_both_nodes() {
             else if (is_clone(resource))
                 check_clone(group, resource);
         }
+        check_finishing(group);
     }
     for (Reference const& reference : replica_references_) check_followed_replica(reference);
 }

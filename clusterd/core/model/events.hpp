@@ -178,13 +178,19 @@ struct GatewayAnswered { Instant sent; };  // The gateway has answered the ping 
 struct AddressesProbed { Instant sent; std::set<std::string> silent_groups; };
 // `clusterctl fence`: switch the lost peer off; or an operator has made sure that it is off.
 struct FenceOrdered { bool confirmed = false; std::string user; };
+// Answers FinishConnections: the peer is ready to pass the open connections on (`serving`), or this node serves them no more.
+struct FinishingChanged { std::uint64_t ticket = 0; bool serving = false; };
 }  // namespace event
 using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp, event::SyncDown, event::PeerLetsGo, event::PeerSays, event::SyncReceived, event::Persisted,
                            event::CycleDone, event::DiskReadDone, event::DiskDecisionStored, event::DiskDecisionsLoaded,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
+<<<<<<< HEAD
                            event::ReplicaRestartOrdered>;
+=======
+                           event::FinishingChanged>;
+>>>>>>> 961db372 (Add finish-connections to the configuration and the core)
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 
@@ -233,12 +239,14 @@ struct Fence { std::uint64_t id = 0; std::string device; Duration timeout{}; }; 
 // While a server is armed, its port is open only as long as the permit lasts. Hosts other than the peer are also refused after `admit_until`.
 struct CopyAccess { std::string resource; std::uint16_t port = 0; bool armed = false; Instant admit_until = forever; };
 struct ShowCopyView { std::string resource; CopyView view; };         // to the resource's driver
+// From `begin` on, this node accepts no new connection to the group's addresses, but serves the open ones even without the addresses.
+struct FinishConnections { std::string group; std::uint64_t ticket = 0; bool begin = false; };
 struct Left {};                                                       // a clean stop is complete: exit 0
 }  // namespace effect
 using Effect = std::variant<effect::SendHeartbeat, effect::SendSync, effect::Say, effect::Persist, effect::DiskCycle, effect::DiskRead,
                             effect::DiskStoreDecision, effect::DiskLoadDecisions, effect::Permit, effect::ResourceAction, effect::Checks,
                             effect::EmergencyStop, effect::RevertConfiguration, effect::CommandUpdate, effect::RecordEvent, effect::RecordFailover, effect::Fence, effect::Left,
-                            effect::CopyAccess, effect::ShowCopyView>;
+                            effect::CopyAccess, effect::ShowCopyView, effect::FinishConnections>;
 using Effects = std::vector<Effect>;
 
 // What an event is about, and what was known when it was decided. Each may be empty.

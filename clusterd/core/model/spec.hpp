@@ -246,6 +246,7 @@ struct GroupSpec {
     std::vector<FilesSpec> files = {};
     std::string follows_replica;  // The replicated resource of another group whose replica this group runs beside, or empty.
     bool client_check = true;     // The nodes test whether clients could reach the group. The results move nothing.
+    Duration finish_connections{0};  // After a planned move, open connections may finish on the old owner for this long.
     bool operator==(GroupSpec const&) const = default;
 };
 

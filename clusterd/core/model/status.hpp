@@ -69,6 +69,12 @@ struct TrialStatus {
     std::string node = {};
     std::string at = {};  // RFC 3339
 };
+// The connections that a group's old owner still serves after a planned move.
+struct FinishingStatus {
+    NodeIndex node = NodeIndex::a;
+    std::int64_t connections = 0;
+    std::int64_t remaining_ms = 0;  // Then they are reset.
+};
 struct GroupStatus {
     std::string name;
     GroupState state = GroupState::unknown;
@@ -87,6 +93,7 @@ struct GroupStatus {
     std::string with = {};
     std::vector<GroupCheckStatus> checks = {};
     std::vector<TrialStatus> trials = {};
+    std::optional<FinishingStatus> finishing = {};
 };
 struct QuorumStatus {
     std::string disk;

@@ -41,7 +41,8 @@ bool Reconciler::group_is_mine(GroupSpec const& g, Rights const& rights, Decisio
 
 void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision const* decision, GroupDecision const* d, std::set<std::string> const& making_way) {
     bool const mine = group_is_mine(*g.spec, rights, decision, d), stays = stays_yet(now, g, rights, d);
-    bool const soon = comes(*g.spec, rights, decision, d), clones = clones_run_here(rights, d);
+    bool const soon = comes(*g.spec, rights, decision, d), finishes = g.finishing.phase == Finishing::Phase::serving && !mine;
+    bool const clones = clones_run_here(rights, d) || finishes;
     g.is_mine = mine;
     g.moves_here = d && d->draining_to == self_;
     bool any_clone = false;
@@ -51,6 +52,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
         if (l->clone) l->warm.follow_group();
         else if (soon) l->warm.group_is_arriving();
         else if (stays && serves) l->warm.stay_for_peer();
+        else if (finishes && serves && l->warm.is_warm()) l->warm.stay_for_connections();
         else l->warm.follow_group();
         l->wanted = (mine || l->warm.ahead() || l->warm.staying() || (l->clone && (clones || stays))) && l->spec->possible[at(self_)] && !l->restarts.gave_up() && !d->held_offline.contains(l->spec->name) && !making_way.contains(l->spec->name);
     }
@@ -58,7 +60,7 @@ void Reconciler::mark_wanted(Now now, Group& g, Rights const& rights, Decision c
     for (bool shrank = mine || soon || stays || any_clone; shrank;) {
         shrank = false;
         for (Local* l : g.members) {
-            if (!l->wanted || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
+            if (!l->wanted || l->warm.finishing() || fulfilled(l->needs, [l](Local const& n) { return n.wanted || (l->warm.ahead() && !n.warm.is_warm()); })) continue;
             l->wanted = false;
             shrank = true;
         }
@@ -159,6 +161,7 @@ bool Reconciler::postpones(std::size_t place) {
 
 void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decision, std::set<std::string> const& making_way, Effects& out) {
     find_due(now, rights, decision);
+    for (Effect& end : std::exchange(finishing_ends_, {})) out.push_back(std::move(end));
     Report const* const obstacles = report_with_obstacles(rights.peer);
     std::set<std::size_t> again;  // something was begun there, and what follows from that is seen by the next look
     for (std::size_t const i : agenda_.due()) {
@@ -173,11 +176,12 @@ void Reconciler::reconcile(Now now, Rights const& rights, Decision const* decisi
             if (d) take_orders(now, *l, *d, d->owner == self_, out);
             count_time(now, *l, d, out);
         }
+        follow_finishing(now, g, rights, d, making_way, out);
         mark_wanted(now, g, rights, decision, d, making_way);
         bool const staying = g.stays_until != forever && g.stays_until != long_ago;
         for (Local* l : g.members) l->maintained = d && d->maintenance_until != 0, l->hands_off = hands_off(rights, d, l->clone && d ? d->owner : self_);
         bool const blocked = weigh_obstacles(now, g, rights, obstacles, d, out);
-        agenda_.set_watched(i, staying || blocked);
+        agenda_.set_watched(i, staying || blocked || g.finishing.has_begun());
         if (ordered_) look_over(now, i);
         if (out.size() != before) again.insert(i);
     }
@@ -317,6 +321,7 @@ void Reconciler::set_state(Now now, Local& l, ResourceState s, std::string messa
 
 // By clients' way to it, so not without its address: they would find the peer, or nobody.
 bool Reconciler::is_to_be_checked(Local const& l) {
+    if (l.warm.finishing()) return false;
     return !l.warm.ahead() && (!l.warm.is_warm() || fulfilled(l.needs, [](Local const& n) { return n.state == ResourceState::online; }));
 }
 

@@ -10,6 +10,7 @@
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/reconciler/action_slices.hpp"
 #include "clusterd/core/reconciler/attempts.hpp"
+#include "clusterd/core/reconciler/finishing.hpp"
 #include "clusterd/core/reconciler/group_agenda.hpp"
 #include "clusterd/core/reconciler/group_checks.hpp"
 #include "clusterd/core/reconciler/health_counter.hpp"
@@ -65,6 +66,7 @@ public:
 
     void on_changed(Now now, event::ResourceChanged const& e, Effects& out);
     void on_health(Now now, event::HealthResult const& e, Effects& out);
+    void on_finishing(Now now, event::FinishingChanged const& changed);
     // Everything was ended from outside (emergency stop): what is true now has to be found out.
     void forget_states(Now now, bool proven, std::string const& why, Effects& out);
     void recheck(Now now, std::string const& resource);  // Its obstacle may have changed.
@@ -164,6 +166,7 @@ private:
         GroupChecks* checks = nullptr;          // Null if the group has no checks of its own.
         Instant awaits_checks_until = forever;  // See awaits_checks(). forever: the wait has not begun; long_ago: it is over.
         bool is_mine = false, moves_here = false;
+        Finishing finishing = {};
     };
     struct CheckedGroup {
         std::size_t place = 0;  // in groups_
@@ -211,6 +214,11 @@ private:
     static bool clones_run_here(Rights const& rights, GroupDecision const* d);
     bool outlives(Local const& l) const;
     static bool is_to_be_checked(Local const& l);
+
+    // reconciler_finishing.cpp
+    void follow_finishing(Now now, Group& group, Rights const& rights, GroupDecision const* decided, std::set<std::string> const& making_way, Effects& out);
+    bool may_finish(Group const& group, Rights const& rights, GroupDecision const& decided, std::set<std::string> const& making_way) const;
+    bool part_is_online(Group const& group, GroupDecision const& decided, bool warm) const;
 
     // reconciler_waiting.cpp
     static void note_obstacle(Now now, Local& l, event::ResourceChanged const& e);
@@ -286,6 +294,7 @@ private:
     ActionSlices slices_;           // likewise
     Under under_;
     std::set<std::string> let_go_;  // by the peer
+    Effects finishing_ends_;        // For the groups that a new configuration has changed, until the next reconcile().
     ReportBuilder report_;
     std::uint64_t next_action_ = 1;
     bool unseen_ = false;

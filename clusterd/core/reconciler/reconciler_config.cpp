@@ -25,9 +25,13 @@ void Reconciler::configure(std::shared_ptr<Spec const> spec, Now now) {
     Locals loose;  // of groups that have changed
     for (Group& g : former) {
         auto const place = places.find(g.spec->name);
-        if (place != places.end() && groups_[place->second].spec->resources == g.spec->resources) groups_[place->second].members = std::move(g.members);
-        else
-            for (auto const& r : g.spec->resources) loose.insert(locals_.extract(r.name));
+        if (place != places.end() && groups_[place->second].spec->resources == g.spec->resources) {
+            groups_[place->second].members = std::move(g.members);
+            groups_[place->second].finishing = std::move(g.finishing);
+            continue;
+        }
+        for (auto const& r : g.spec->resources) loose.insert(locals_.extract(r.name));
+        if (g.finishing.has_begun()) finishing_ends_.emplace_back(effect::FinishConnections{g.spec->name, g.finishing.ticket, false});
     }
     for (Group& g : groups_) {
         if (g.members.empty()) gather(now, g, loose);

@@ -68,7 +68,7 @@ GroupChecks::Presence Reconciler::presence_of(Group const& group) {
     using Presence = GroupChecks::Presence;
     Presence presence = group.members.empty() && group.is_mine ? Presence::present : Presence::absent;
     for (Local const* member : group.members) {
-        if (member->clone) continue;
+        if (member->clone || member->warm.finishing()) continue;
         if (member->state == ResourceState::online_pending) return Presence::arriving;
         if (member->state == ResourceState::online) presence = Presence::present;
     }

@@ -25,7 +25,7 @@ void Reconciler::look_over(Now now, std::size_t place) {
     sum_.take(glance.sum);
     glance.sum = {.running = any([](Local const* l) { return active(l->state) || !is_idle(*l); }),
                   .known = any([](Local const* l) { return active(l->state) && l->state != ResourceState::unknown; }),
-                  .online = any([](Local const* l) { return l->state == ResourceState::online && !l->warm.ahead() && !l->clone; }),
+                  .online = any([](Local const* l) { return l->state == ResourceState::online && !l->warm.ahead() && !l->clone && !l->warm.finishing(); }),
                   .unstoppable = any([](Local const* l) { return l->attempts.unstoppable(); })};
     sum_.add(glance.sum);
     glance.goes = on_its_way(g);
@@ -39,6 +39,7 @@ void Reconciler::look_over(Now now, std::size_t place) {
 
 Instant Reconciler::wakeup(Now now, Group const& g) {
     Instant at = g.stays_until > now.mono ? g.stays_until : forever;
+    if (g.finishing.until > now.mono) at = std::min(at, g.finishing.until);
     if (g.leave_at > now.mono) at = std::min(at, g.leave_at);
     if (g.checks && g.checks->next_wakeup() > now.mono) at = std::min(at, g.checks->next_wakeup());
     for (Local const* l : g.members) {

@@ -30,7 +30,7 @@ bool Reconciler::stays_yet(Now now, Group& g, Rights const& rights, GroupDecisio
     };
     bool const known = std::none_of(g.members.begin(), g.members.end(), [](Local const* l) { return l->state == ResourceState::unknown; });
     bool const ready = rights.joined && rights.peer && known && !prepares && warmed_up(*g.spec, report(), *rights.peer);  // a peer that is lost takes nothing: it stays until that is decided
-    if (ready || report().giving_up || now.mono >= g.stays_until || !std::all_of(g.members.begin(), g.members.end(), serves)) g.stays_until = long_ago;
+    if ((ready && !g.finishing.delays_release()) || report().giving_up || now.mono >= g.stays_until || !std::all_of(g.members.begin(), g.members.end(), serves)) g.stays_until = long_ago;
     return g.stays_until != long_ago;
 }
 

@@ -14,6 +14,7 @@ enum class WarmPhase : std::uint8_t {
     ahead,         // The group is moving to this node, and the resource is wanted before it arrives.
     failed_ahead,  // The early start failed. The resource starts when the group has arrived.
     staying,       // The group is moving away, and the resource keeps running until the peer has warmed up.
+    finishing,     // The group has moved away, and the resource serves the connections that are still open.
 };
 
 class WarmState {
@@ -24,6 +25,7 @@ public:
         if (phase_ != WarmPhase::failed_ahead) phase_ = warm_ ? WarmPhase::ahead : WarmPhase::with_group;
     }
     void stay_for_peer() { phase_ = WarmPhase::staying; }
+    void stay_for_connections() { phase_ = WarmPhase::finishing; }
     void follow_group() { phase_ = WarmPhase::with_group; }
     void early_start_failed() { phase_ = WarmPhase::failed_ahead; }
 
@@ -36,7 +38,8 @@ public:
     [[nodiscard]] bool is_warm() const { return warm_; }
     [[nodiscard]] bool ahead() const { return phase_ == WarmPhase::ahead; }
     [[nodiscard]] bool failed_ahead() const { return phase_ == WarmPhase::failed_ahead; }
-    [[nodiscard]] bool staying() const { return phase_ == WarmPhase::staying; }
+    [[nodiscard]] bool staying() const { return phase_ == WarmPhase::staying || finishing(); }
+    [[nodiscard]] bool finishing() const { return phase_ == WarmPhase::finishing; }
 
     [[nodiscard]] BrokenInvariant broken_invariant() const {
         CLUSTERD_INVARIANT(warm_ || !(ahead() || failed_ahead() || start_was_early_));

@@ -43,6 +43,26 @@ REASON(interface_monitor_failed, "details", "{details}",
        "clusterd could not monitor the network interfaces through netlink, and may therefore not notice when an interface changes.",
        "Check the limit on open files and any sandbox settings of clusterd.service, then restart clusterd.")
 
+REASON(connections_finished, "node",
+       "all connections that were open during the move have finished on {node}",
+       "The group has the attribute 'finish-connections', and the move broke no connection.",
+       "No action is needed.")
+
+REASON(connections_outlived_move, "node connections limit",
+       "{node} has reset {connections} that did not finish within {limit} after the move",
+       "The old owner of a group serves open connections only for the time in the attribute 'finish-connections'.",
+       "If these clients do not reconnect by themselves, set a longer time.")
+
+REASON(connections_ended_early, "node connections",
+       "{node} has reset {connections} before the time to finish was up, because of a fault, a stop or a change of the group",
+       "Connections finish on the old owner only while the nodes are in contact and the group's servers keep running there.",
+       "See the preceding events for the cause.")
+
+REASON(connections_cannot_finish, "node error",
+       "open connections cannot finish on {node}, so this move breaks them: {error}",
+       "The group has the attribute 'finish-connections', but the nodes could not arrange to pass packets on.",
+       "Remove the cause that the message names before the next move.")
+
 REASON(connections_cannot_be_reset, "error",
        "clusterd cannot reset clients' open connections, so clients may hang after a move or failover: {error}",
        "clusterd needs the kernel's sock_diag interface and a raw socket to reset the connections to a virtual IP address.",
