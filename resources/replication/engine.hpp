@@ -68,8 +68,6 @@ public:
     // Gives the replica the primary's settings, and removes those that the primary lacks. It is called after each change, start and
     // reload, and also for a stopped server that cannot start. The status shows an error, which must therefore contain no value.
     virtual Result<Done> take_settings(SharedSettings const& /*settings*/, Instant /*deadline*/) { return Done{}; }
-    // If a streaming replica returns true, stop() and start() follow at once.
-    virtual bool wants_restart() { return false; }
 
     // A server that somebody else has started on the data. This is called only while the resource's own server is stopped.
     virtual ForeignServer foreign_server() { return {}; }

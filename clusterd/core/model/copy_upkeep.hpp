@@ -9,6 +9,8 @@ namespace clusterd {
 inline constexpr char const* restart_pending_key = "restart-pending";
 // It is "primary" if the primary must restart in place before the replica restarts.
 inline constexpr char const* restart_first_key = "restart-first";
+// A replica's engine asks for a restart now. A new value repeats the request.
+inline constexpr char const* restart_wanted_key = "restart-wanted";
 
 // What a replica has received but not applied, how long applying it would take, and how long its oldest part has waited.
 inline constexpr char const* replay_bytes_key = "replay-bytes";
