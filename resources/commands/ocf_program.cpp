@@ -79,7 +79,7 @@ Result<CommandSettings> OcfProgram::settings(std::string_view action, int level,
                 "OCF_RESOURCE_TYPE=" + type_,
                 "HA_RSCTMP=/run/resource-agents",
                 "HA_LOGFACILITY=none"};  // Our messages show the agent's output, so syslog does not need it.
-    if (ocf_action_may_start_server(action) && ocf_agent_opens_sessions(path_)) made.env.emplace_back(no_system_bus);
+    if (ocf_action_may_start_server(action)) made.env.emplace_back(no_login_session);
     if (level > 0) made.env.push_back(fmt::format("OCF_CHECK_LEVEL={}", level));
     if (deadline != forever) made.env.push_back(fmt::format("OCF_RESKEY_CRM_meta_timeout={}", ms_left(deadline)));
     made.env.push_back(fmt::format("OCF_RESKEY_CRM_meta_interval={}", to_ms(every)));

@@ -91,8 +91,7 @@ Result<CommandSettings> command_settings(std::string const& resource, std::map<s
     auto const environment = parse_environment(attributes.text("environment"));
     if (!environment) return Error{fmt::format("resource {}: environment {}", resource, environment.error())};
     for (auto const& [name, value] : *environment) settings.env.push_back(name + "=" + value);
-    bool const sets_bus = attributes.text("environment").find("DBUS_SYSTEM_BUS_ADDRESS=") != std::string::npos;
-    if (!sets_bus && command_opens_sessions(attributes.text("command", attributes.text("start")))) settings.env.push_back(no_system_bus);
+    if (attributes.text("environment").find("XDG_SESSION_CLASS=") == std::string::npos) settings.env.emplace_back(no_login_session);
     std::string const file = attributes.text("environment-file");
     if (file.empty()) return settings;
     auto const lines = read_environment_file(file);

@@ -107,10 +107,26 @@ def replace_programs(world):
     await_problems(world, limit=30)
 
 
+def switch_users(world):
+    alpha = world["alpha"]
+    job = "su - -s /bin/sh nobody -c 'cat /proc/self/cgroup'"
+    shell(alpha, "systemctl unmask systemd-logind; systemctl start systemd-logind")
+    outside = alpha.run(["systemd-run", "-q", "--wait", "--pipe", "sh", "-c", job]).stdout
+    expect("session-" in outside, "su to open a login session outside the cluster", outside)
+    for node in world.nodes.values():
+        node.write("/usr/local/bin/job", f"#!/bin/sh\nbusctl list >/dev/null && {job} >/run/job-cgroup\nexec sleep infinity\n", 0o755)
+    group = '<group name="jobs" preferred="alpha"><process name="job" command="/usr/local/bin/job"/></group>'
+    alpha.write("/root/jobs.xml", alpha.run(["clusterctl", "show", "config"]).stdout.replace("</cluster>", group + "</cluster>"))
+    shell(alpha, "clusterctl apply --yes /root/jobs.xml")
+    inside = wait_for("the job", lambda: alpha.run(["cat", "/run/job-cgroup"]).stdout, limit=30)
+    expect("clusterd.service" in inside and "session-" not in inside, "su to stay in the resource's cgroup", inside)
+
+
 STEPS = [
     ("a unit that neither node has waits, and starts when it is installed", add_missing_unit),
     ("a database on unprepared nodes does the same", add_unprepared_database),
     ("ordinary faults of the standby are named within a minute", break_standby),
     ("an upgrade that replaces a library and restarts its server causes no warning", upgrade_slowly),
     ("servers that run deleted programs need a restart", replace_programs),
+    ("a script that uses D-Bus and su stays under the guard", switch_users),
 ]

@@ -50,11 +50,8 @@ TEST_F(Ocf, ExitCodesMeanWhatTheStandardSays) {
     EXPECT_EQ(agent("[ $1 = stop ]").kill(in(10s)).state, ResourceState::offline);
 }
 
-TEST_F(Ocf, AnAgentThatSwitchesUsersCannotReachLogindWhenItStarts) {
-    auto const bus_seen_by = [this](std::string const& text) { return agent("echo \"bus=$DBUS_SYSTEM_BUS_ADDRESS.\"; exit 1\n" + text).start(in(10s)).message; };
-    for (char const* text : {"out=\"$(su redis -c server)\"", "SU=/sbin/runuser", ". ${OCF_FUNCTIONS_DIR}/mysql-common.sh"})
-        EXPECT_THAT(bus_seen_by(text), HasSubstr("bus=unix:path=/run/clusterd/no-login-session.")) << text;
-    for (char const* text : {"sum=1", "  # no su here", "su app -c 'podman start a'"}) EXPECT_THAT(bus_seen_by(text), HasSubstr("bus=.")) << text;
+TEST_F(Ocf, AnAgentGetsNoLoginSessionWhenItStarts) {
+    EXPECT_THAT(agent("echo \"class=$XDG_SESSION_CLASS.\"; exit 1").start(in(10s)).message, HasSubstr("class=none."));
 }
 
 TEST_F(Ocf, WhatHangsIsKilledAndSaysNothing) {

@@ -37,12 +37,8 @@ TEST_F(Script, ComesOnlineAndGoesOffline) {
     EXPECT_FALSE(world.has_told());
 }
 
-TEST_F(Script, ACommandThatSwitchesUsersCannotReachLogind) {
-    auto const bus_seen_with = [this](std::string const& word) {
-        return make({{"start", "sh -c 'echo bus=$DBUS_SYSTEM_BUS_ADDRESS.; exit 1; " + word + " app'"}}).start(in(10s)).message;
-    };
-    EXPECT_THAT(bus_seen_with("su"), testing::HasSubstr("bus=unix:path=/run/clusterd/no-login-session."));
-    EXPECT_THAT(bus_seen_with("setpriv"), testing::HasSubstr("bus=."));
+TEST_F(Script, ACommandGetsNoLoginSession) {
+    EXPECT_THAT(make({{"start", "sh -c 'echo class=$XDG_SESSION_CLASS.; exit 1'"}}).start(in(10s)).message, testing::HasSubstr("class=none."));
 }
 
 TEST_F(Script, UnderstandsTheStatusCodes) {
