@@ -178,6 +178,9 @@ std::string replicas_and_clones_text(Status const& s, Paint const& paint, std::i
             int const indent = columns_of(r.name) + columns_of(r.type) + 4;
             out += fmt::format("{}  {}  {}\n", paint(Tone::strong, printable(r.name)), paint(Tone::faint, printable(r.type)), wrapped(text, paint.width, indent));
         }
+    for (auto const& g : s.groups)
+        if (g.finishing)
+            out += wrapped(fmt::format("{}: open connections ({}) finish on {}, for at most {}.", g.name, g.finishing->connections, name_or(s, g.finishing->node, ""), for_people(g.finishing->remaining_ms)), paint.width, 2) + "\n";
     return out.empty() ? out : "\n" + out;
 }
 
