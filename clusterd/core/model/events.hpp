@@ -186,11 +186,8 @@ using Event = std::variant<event::Tick, event::HeartbeatReceived, event::SyncUp,
                            event::ResourceChanged, event::HealthResult, event::NetworkState, event::CommandGiven,
                            event::CommandAbandoned, event::EmergencyStopped, event::LeaveRequested, event::Forced, event::Measured, event::ChangeFacts,
                            event::FenceDone, event::GatewayAnswered, event::AddressesProbed, event::FenceOrdered, event::PreconditionChanged, event::CopyObserved, event::CopyCallEnded,
-<<<<<<< HEAD
-                           event::ReplicaRestartOrdered>;
-=======
+                           event::ReplicaRestartOrdered,
                            event::FinishingChanged>;
->>>>>>> 961db372 (Add finish-connections to the configuration and the core)
 
 // ---- effects --------------------------------------------------------------------------------------------------------------
 
