@@ -5,6 +5,7 @@
 #include "resources/replication/redis/info.hpp"
 #include "resources/replication/redis/records.hpp"
 #include "resources/replication/redis/reply_reader.hpp"
+#include "resources/replication/redis/setting_lines.hpp"
 
 #include <cstdlib>
 
@@ -16,6 +17,12 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     if (info.keys() != 0 && !info.has_data()) std::abort();
     if (clusterd::redis_configuration_words(text).size() > size) std::abort();
     if (clusterd::redis_configuration_words(redis::config_argument(text)) != std::vector{text}) std::abort();
+    redis::SettingValues values;
+    redis::add_acl_lines(values, text);
+    redis::add_setting(values, {"maxmemory", text});
+    if (redis::command_for_setting("maxmemory", values["maxmemory"]).back() != text) std::abort();
+    std::string const saved = redis::with_saved_settings(text, values);
+    if (redis::with_saved_settings(saved, values) != saved) std::abort();
     (void)redis::read_snapshot_header(text);
     (void)redis::shows_second_server(text);
     std::size_t delivered = 0;

@@ -3,9 +3,13 @@
 #include "clusterd/diagnosis/diagnosis.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace clusterd::sentinel {
 namespace {
+
+// A client that hears of a lost primary asks at once, and pauses if there is no new one yet. So a usual failover is awaited.
+constexpr Duration down_after = std::chrono::seconds(3);
 
 // A node that is joined grants its peer the permit. A node that runs alone knows that its peer has none.
 bool has_permit(Status const& status, NodeIndex node) {
@@ -26,7 +30,7 @@ Service service_of(Status const& status, GroupStatus const& group, ResourceStatu
 
 }  // namespace
 
-std::vector<PrimaryChange> Directory::update(Status const& status, Instant requested) {
+void Directory::update(Status const& status, Instant requested) {
     self_ = status.self;
     nodes_ = status.nodes;
     valid_until_ = holds_permit(status) ? requested + std::chrono::milliseconds(status.permit_remaining_ms) : long_ago;
@@ -37,14 +41,38 @@ std::vector<PrimaryChange> Directory::update(Status const& status, Instant reque
                 services_[resource.name] = service_of(status, group, resource);
     for (auto const& [alias, resource] : naming_.aliases)
         if (auto const found = services_.find(resource); found != services_.end()) services_.emplace(alias, found->second);
+}
 
-    std::vector<PrimaryChange> changes;
-    for (auto const& [name, service] : services_) {
-        if (!service.primary || (announced_.contains(name) && announced_.at(name) == service.primary)) continue;
-        announced_[name] = *service.primary;
-        changes.push_back({name, *service.primary, service.port});
+std::vector<News> Directory::take_news(Instant now) {
+    std::vector<News> news;
+    for (auto const& [name, service] : services(now)) add_news(name, service, now, news);
+    return news;
+}
+
+// The order is that of Redis Sentinel.
+void Directory::add_news(std::string const& name, Service const& service, Instant now, std::vector<News>& news) {
+    Announced& last = announced_[name];
+    auto const publish = [&](Service const& subject, News::About about, std::initializer_list<char const*> channels) {
+        if (!subject.primary) return;
+        for (char const* const channel : channels) news.push_back({channel, about, name, *subject.primary, subject.port});
+    };
+    last.lost_since = service.primary ? forever : std::min(last.lost_since, now);
+    bool const has_moved = service.primary && service.primary != last.service.primary;
+    bool const has_failed = service.primary ? has_moved && !service.has_replica : now - last.lost_since >= down_after;
+    if (has_failed && !std::exchange(last.is_down, true)) publish(last.service, News::About::primary, {"+sdown", "+odown"});
+    if (!service.primary) return;
+    if (has_moved) {
+        publish(last.service, News::About::primary, {"+try-failover"});
+        publish(last.service, News::About::replica, {"+selected-slave", "+promoted-slave"});
+        publish(last.service, News::About::primary, {"+failover-end"});
+        publish(service, News::About::change_of_primary, {"+switch-master"});
+        publish(service, News::About::replica, {"+slave"});
+    } else if (last.is_down) {
+        publish(service, News::About::primary, {"-sdown", "-odown"});
     }
-    return changes;
+    if (service.replica_is_usable != (has_moved || last.service.replica_is_usable))
+        publish(service, News::About::replica, {service.replica_is_usable ? "-sdown" : "+sdown"});
+    last = {.service = service};
 }
 
 std::map<std::string, Service> Directory::services(Instant now) const {

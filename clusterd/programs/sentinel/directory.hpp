@@ -23,10 +23,14 @@ struct Service {
     bool replica_is_usable = false;
 };
 
-// The primary of the service `name` is now on `node`.
-struct PrimaryChange {
+// A message on one of Redis Sentinel's channels. It is about the service `name`, whose primary is or was on `primary`.
+struct News {
+    enum class About : std::uint8_t { change_of_primary, primary, replica };
+
+    std::string channel;
+    About about = About::primary;
     std::string name;
-    NodeIndex node = NodeIndex::a;
+    NodeIndex primary = NodeIndex::a;
     std::uint16_t port = 0;
 };
 
@@ -34,8 +38,10 @@ class Directory {
 public:
     explicit Directory(Naming naming) : naming_(std::move(naming)) {}
 
-    // `requested` is the time just before the status was requested. Returns the services whose primary has changed its node.
-    std::vector<PrimaryChange> update(Status const& status, Instant requested);
+    // `requested` is the time just before the status was requested.
+    void update(Status const& status, Instant requested);
+    // What has changed since the last call.
+    std::vector<News> take_news(Instant now);
     // Call this if the daemon cannot be reached.
     void distrust() { valid_until_ = long_ago; }
 
@@ -52,11 +58,18 @@ public:
     std::vector<std::string> unknown_names() const;
 
 private:
+    struct Announced {
+        Service service;
+        Instant lost_since = forever;
+        bool is_down = false;
+    };
+    void add_news(std::string const& name, Service const& service, Instant now, std::vector<News>& news);
+
     Naming naming_;
     NodeIndex self_ = NodeIndex::a;
     std::array<NodeStatus, 2> nodes_;
     std::map<std::string, Service> services_;
-    std::map<std::string, NodeIndex> announced_;
+    std::map<std::string, Announced> announced_;
     Instant valid_until_ = long_ago;
 };
 

@@ -31,7 +31,8 @@ std::string read_password(std::string const& path) {
     std::string password = line.data();
     if (password.ends_with('\r')) password.pop_back();
     if (file.fail() || password.empty())
-        throw std::runtime_error(fmt::format("the first line of {} must be a password of 1 to 512 bytes", path));
+        throw std::runtime_error(fmt::format("the first line of {} must be a password of 1 to 512 bytes; the service takes it from "
+ "/etc/clusterd/sentinel-password. To admit all clients, use --no-password", path));
     return password;
 }
 
@@ -74,8 +75,8 @@ int run(int argc, char** argv) {
     app.add_option("--address", settings.address, "Address to listen on")->capture_default_str();
     app.add_option("--port", settings.port, "TCP port")->capture_default_str();
     app.add_option("--password-file", password_file, "A file whose first line is the password that clients must send")
-        ->required()
         ->type_name("FILE");
+    auto const* const is_open = app.add_flag("--no-password", "Admit clients without a password, and ignore --password-file");
     app.add_option("--alias", aliases, "A further name by which clients may ask for a resource, such as mymaster=cache")
         ->type_name("NAME=RESOURCE");
     app.add_option("--announce", addresses,
@@ -89,7 +90,8 @@ int run(int argc, char** argv) {
     CLI11_PARSE(app, argc, argv);
     if (settings.socket.size() > 107) throw std::runtime_error("--socket: the path must not be longer than 107 characters");
     settings.naming = {assignments(aliases, "--alias NAME=RESOURCE"), assignments(addresses, "--announce NODE=ADDRESS")};
-    settings.password = read_password(password_file);
+    if (is_open->count() == 0 && password_file.empty()) return app.exit(CLI::RequiredError("--password-file or --no-password"));
+    if (is_open->count() == 0) settings.password = read_password(password_file);
     listen_and_serve(settings);
     return 0;
 }

@@ -52,8 +52,8 @@ public:
         if (!reading_) read();
     }
 
-    void announce(PrimaryChange const& change) {
-        session_.announce(change);
+    void announce(News const& news) {
+        session_.announce(news);
         proceed();
     }
 
@@ -116,6 +116,16 @@ public:
     void take_status(Result<Status> const& status, Instant requested) {
         Instant const now = boot_now();
         drop_connections(now);
+        update_directory(status, requested, now);
+        for (News const& news : directory_.take_news(now)) {
+            if (news.about == News::About::change_of_primary)
+                fmt::print(stderr, "the primary of {} is on {}\n", news.name, directory_.node_name(news.primary));
+            for (auto const& connection : connections_) connection->announce(news);
+        }
+    }
+
+private:
+    void update_directory(Result<Status> const& status, Instant requested, Instant now) {
         if (!status) {
             directory_.distrust();
             return report("no primary is named, because clusterd cannot be reached: " + status.error());
@@ -123,16 +133,12 @@ public:
         // A status that has expired on its way may name a primary that has since been replaced.
         if (now - requested >= std::chrono::milliseconds(status->permit_remaining_ms) && status->permit_remaining_ms > 0)
             return directory_.distrust();
-        for (PrimaryChange const& change : directory_.update(*status, requested)) {
-            fmt::print(stderr, "the primary of {} is on {}\n", change.name, directory_.node_name(change.node));
-            for (auto const& connection : connections_) connection->announce(change);
-        }
+        directory_.update(*status, requested);
         if (!directory_.has_quorum(now)) return report("no primary is named, because this node has no quorum");
         auto const problems = directory_.unknown_names();
         report(problems.empty() ? "this node has quorum" : fmt::format("{}", fmt::join(problems, "; ")));
     }
 
-private:
     void report(std::string const& state) {
         if (std::exchange(reported_, state) != state) fmt::print(stderr, "{}\n", state);
     }

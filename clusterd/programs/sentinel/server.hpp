@@ -10,7 +10,7 @@ namespace clusterd::sentinel {
 struct ServerSettings {
     std::string address = "0.0.0.0";
     std::uint16_t port = 26379;
-    std::string password;
+    std::string password;  // If it is empty, clients need none.
     std::string socket = "/run/clusterd/clusterd.sock";
     int interval_ms = 100;
     Naming naming;

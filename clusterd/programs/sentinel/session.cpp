@@ -12,7 +12,6 @@ constexpr int most_wrong_passwords = 3;
 constexpr std::size_t most_subscriptions = 64;
 constexpr std::size_t longest_channel_name = 128;
 constexpr std::size_t most_unsent_bytes = 256U << 10U;
-constexpr char const* switch_channel = "+switch-master";
 
 }  // namespace
 
@@ -67,7 +66,7 @@ void Session::execute(std::string const& command, Words arguments, Instant now) 
 }
 
 bool Session::authenticate(std::string_view user, std::string_view guess) {
-    if (password_.matches(guess) && user == "default") {
+    if (!password_.is_required() || (password_.matches(guess) && user == "default")) {
         authenticated_ = true;
         return true;
     }
@@ -161,19 +160,26 @@ void Session::confirm_subscription(std::string const& command, std::string const
     out_.integer(subscriptions());
 }
 
-void Session::announce(PrimaryChange const& change) {
+std::string Session::text_of(News const& news) const {
+    std::string const primary = directory_.address_of(news.primary, dialled_.address);
+    std::string const replica = directory_.address_of(other(news.primary), dialled_.address);
+    if (news.about == News::About::change_of_primary) return fmt::format("{0} {1} {3} {2} {3}", news.name, replica, primary, news.port);
+    if (news.about == News::About::replica)
+        return fmt::format("slave {1}:{3} {1} {3} @ {0} {2} {3}", news.name, replica, primary, news.port);
+    return fmt::format("master {} {} {}{}", news.name, primary, news.port, news.channel == "+odown" ? " #quorum 2/2" : "");
+}
+
+void Session::announce(News const& news) {
     if (ended_ || subscriptions() == 0) return;
     if (out_.size() > most_unsent_bytes) return end_with("ERR too many messages are waiting to be read");
-    std::string const message =
-        fmt::format("{0} {1} {3} {2} {3}", change.name, directory_.address_of(other(change.node), dialled_.address),
-                    directory_.address_of(change.node, dialled_.address), change.port);
+    std::string const message = text_of(news);
     auto const publish = [&](std::initializer_list<std::string_view> words) {
         out_.push(words.size());
         for (std::string_view const word : words) out_.bulk(word);
     };
-    if (channels_.contains(switch_channel)) publish({"message", switch_channel, message});
+    if (channels_.contains(news.channel)) publish({"message", news.channel, message});
     for (std::string const& pattern : patterns_)
-        if (fnmatch(pattern.c_str(), switch_channel, 0) == 0) publish({"pmessage", pattern, switch_channel, message});
+        if (fnmatch(pattern.c_str(), news.channel.c_str(), 0) == 0) publish({"pmessage", pattern, news.channel, message});
 }
 
 }  // namespace clusterd::sentinel

@@ -11,13 +11,16 @@ namespace clusterd::sentinel {
 // Only a digest is kept, so that a comparison takes the same time for every guess.
 class Password {
 public:
-    explicit Password(std::string_view text) : digest_(digest_of(text)) {}
+    // An empty text admits everybody.
+    explicit Password(std::string_view text) : digest_(digest_of(text)), is_required_(!text.empty()) {}
+    bool is_required() const { return is_required_; }
     bool matches(std::string_view guess) const;
 
 private:
     using Digest = std::array<unsigned char, 32>;
     static Digest digest_of(std::string_view text);
     Digest digest_;
+    bool is_required_;
 };
 
 class Session {
@@ -27,8 +30,8 @@ public:
 
     // Executes the requests that `bytes` completes.
     void receive(std::string_view bytes, Instant now);
-    // Publishes +switch-master, if the client has subscribed to that channel.
-    void announce(PrimaryChange const& change);
+    // Publishes the message, if the client has subscribed to its channel.
+    void announce(News const& news);
 
     std::string take_output() { return out_.take(); }
     bool is_authenticated() const { return authenticated_; }
@@ -48,6 +51,7 @@ private:
     void subscribe(std::string const& command, std::set<std::string>& names, Words arguments);
     void unsubscribe(std::string const& command, std::set<std::string>& names, Words arguments);
     void confirm_subscription(std::string const& command, std::string const* name);
+    std::string text_of(News const& news) const;
     void end_with(std::string_view error);
     std::size_t subscriptions() const { return channels_.size() + patterns_.size(); }
 
@@ -59,7 +63,7 @@ private:
     std::set<std::string> channels_;
     std::set<std::string> patterns_;
     int wrong_passwords_ = 0;
-    bool authenticated_ = false;
+    bool authenticated_ = !password_.is_required();
     bool ended_ = false;
 };
 

@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/os/clock.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace clusterd::redis {
@@ -18,12 +19,15 @@ BulkSession::BulkSession(Settings const& settings, std::string const& address, s
       connection_(server_),
       interruption_(std::move(interruption)),
       reader_([this](std::string& bytes) { return hear(bytes); }) {
-    auto const password = settings.read_password();
-    if (!password)
-        problem_ = password.error();
-    else if (CheckOutcome const opened = connection_.open(boot_now() + bulk_send_timeout); opened.result != Health::ok)
+    auto const logins = settings.logins();
+    auto const is_accepted = [this](Login const& login) {
+        return login.password.empty() || !try_command({"AUTH", login.user, login.password}).error;
+    };
+    if (!logins)
+        problem_ = logins.error();
+    else if (CheckOutcome const opened = connection_.open(settings, boot_now() + bulk_send_timeout); opened.result != Health::ok)
         problem_ = "cannot connect to Redis at " + opened.message;
-    else if (!password->empty() && try_command({"AUTH", replication_user, *password}).error)
+    else if (std::ranges::none_of(*logins, is_accepted))
         problem_ = "Redis at " + server_.where + " refused the login; check the password and 'maxclients'";
     try_command({"CLIENT", "NO-TOUCH", "ON"});  // Otherwise the reads would change which keys are evicted first.
     if (settings.slots) ask({"READONLY"});

@@ -32,7 +32,7 @@ private:
     Result<Done> hear(std::string& bytes);
 
     Endpoint const server_;
-    Connection connection_;
+    Channel connection_;
     std::function<std::string()> const interruption_;
     ReplyReader reader_;
     std::string unsent_;

@@ -1,6 +1,7 @@
 #include "resources/replication/redis/checkup.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/redis/setting_lines.hpp"
 
 #include <fmt/format.h>
 
@@ -37,34 +38,46 @@ void Checkup::reset() {
 // Any answer will do, even the demand for a password.
 void Checkup::connect_anew(Instant deadline) {
     Endpoint const address = endpoint("127.0.0.1", settings_.port);
-    Connection connection(address);
+    Channel connection(address);
     greeting_.clear();
-    Health const opened = connection.open(deadline).result;
+    Health const opened = connection.open(settings_, deadline).result;
     if (opened == Health::unknown) return;
     if (opened == Health::ok) {
         (void)connection.say("PING\r\n", deadline);
         (void)connection.hear(greeting_, deadline);
     }
-    failed_connections_ = greeting_.empty() ? failed_connections_ + 1 : 0;
+    tls_problem_ = connection.tls_problem();
+    failed_connections_ = greeting_.empty() && tls_problem_.empty() ? failed_connections_ + 1 : 0;
+    // A TLS handshake is costly.
+    if (failed_connections_ == 0 && settings_.runs_with_tls()) next_connection_ = boot_now() + settings_review_interval;
+}
+
+// The server may be older than the account, and the password file may have changed.
+void Checkup::renew_own_account(Instant deadline) {
+    std::string const rules = settings_.own_account_rules();
+    if (rules.empty() || !server_.run(command_for_setting(std::string("user ") + own_account, rules), deadline)) return;
+    if (server_.login().user == own_account) return;
+    server_.close();
+    (void)server_.run({"ROLE"}, deadline);
 }
 
 std::string Checkup::settings_warning(Instant deadline) {
     std::string text = unused_configuration_warning(settings_);
     std::vector<Command> const needed{settings_.slots ? Command{"CLUSTER", "FAILOVER"} : Command{"REPLICAOF", "NO", "ONE"},
-                                      {"CONFIG", "SET", "masteruser", replication_user},
+                                      {"CONFIG", "SET", "masteruser", own_account},
                                       {"CLIENT", "KILL", "TYPE", "normal"},
                                       {"PSYNC", "?", "-1"},
                                       {"REPLCONF"},
                                       {"SHUTDOWN"}};
     for (Command const& command : needed) {
-        Command trial{"ACL", "DRYRUN", replication_user};
+        Command trial{"ACL", "DRYRUN", server_.login().user};
         trial.insert(trial.end(), command.begin(), command.end());
         auto const verdict = server_.ask_once(trial, deadline);
         if (!verdict) return settings_warning_;
         if (verdict->error ? verdict->text.ends_with("not found") : verdict->text != "OK")
-            add_sentences(text, fmt::format("The Redis user 'default' cannot run {}, which a failover needs. Remove the "
+            add_sentences(text, fmt::format("The Redis user '{}' cannot run {}, which a failover needs. Remove the "
                                             "'rename-command' or the ACL rule.",
-                                            command.front()));
+                                            server_.login().user, command.front()));
     }
     auto const replicas = server_.setting("min-replicas-to-write", deadline);
     if (replicas && *replicas != "0" && settings_.replication.mode != ReplicationMode::strict)
@@ -84,12 +97,14 @@ Result<std::string> Checkup::run(Info const& info, Instant deadline) {
         return Error{fmt::format("Redis does not answer new connections on port {}", settings_.port)};
     if (now >= next_review_ && !info.is_loading()) {
         next_review_ = now + settings_review_interval;
+        renew_own_account(deadline);
         settings_warning_ = settings_warning(deadline);
     }
     std::string text = info.version_warning();
     add_sentences(text, settings_warning_);
     if (greeting_.starts_with("-ERR max number of clients")) add_sentences(text, too_many_clients_warning);
-    if (greeting_.starts_with("+PONG") && !settings_.password_file.empty())
+    if (!tls_problem_.empty()) add_sentences(text, "New connections to Redis fail: " + tls_problem_ + ".");
+    if (greeting_.starts_with("+PONG") && settings_.sets_client_password())
         add_sentences(text,
                       "Redis asks for no password, because its ACL rules override 'password-file'. Give the user 'default' "
                       "that password in the rules.");

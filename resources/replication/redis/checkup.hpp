@@ -19,6 +19,7 @@ public:
 
 private:
     void connect_anew(Instant deadline);
+    void renew_own_account(Instant deadline);
     std::string settings_warning(Instant deadline);
 
     Settings const& settings_;
@@ -27,6 +28,7 @@ private:
     Instant next_review_ = long_ago;
     int failed_connections_ = 0;
     std::string greeting_;
+    std::string tls_problem_;
     std::string settings_warning_;
 };
 

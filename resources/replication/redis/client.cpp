@@ -1,6 +1,7 @@
 #include "resources/replication/redis/client.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/redis/reply_reader.hpp"
 
 #include <fmt/format.h>
 
@@ -26,8 +27,11 @@ std::string request_for(Command const& command) {
 }
 
 Error Client::drop(std::string const& problem) {
+    std::string const tls_problem = connection_ ? connection_->tls_problem() : "";
     close();
-    return {"Redis at " + server_.where + " " + problem};
+    if (tls_problem.empty()) return {"Redis at " + server_.where + " " + problem};
+    trouble_ = Trouble::login_refused;
+    return {"cannot log in to Redis at " + server_.where + ": " + tls_problem};
 }
 
 Result<RedisReply> Client::receive(Instant deadline) {
@@ -52,26 +56,53 @@ Result<RedisReply> Client::exchange(std::string const& request, Instant deadline
 Result<Done> Client::open(Instant deadline) {
     trouble_ = Trouble::other;
     if (connection_) return Done{};
-    auto const password = settings_.read_password();
-    if (!password) return password.failure();
     received_.clear();
-    if (CheckOutcome const opened = connection_.emplace(server_).open(deadline); opened.result != Health::ok) {
+    CheckOutcome const opened = connection_.emplace(server_).open(settings_, deadline);
+    if (opened.result == Health::ok) return log_in(deadline);
+    trouble_ = connection_->tls_problem().empty() ? Trouble::unreachable : Trouble::login_refused;
+    close();
+    return Error{"cannot connect to Redis at " + opened.message};
+}
+
+Result<Done> Client::log_in(Instant deadline) {
+    auto const logins = settings_.logins();
+    if (!logins) {
         close();
-        trouble_ = Trouble::unreachable;
-        return Error{"cannot connect to Redis at " + opened.message};
+        return logins.failure();
     }
-    auto const login = exchange(request_for(password->empty() ? Command{"ROLE"} : Command{"AUTH", "default", *password}), deadline);
-    if (!login) return login.failure();
-    if (!login->error) return Done{};
-    if (login->text.starts_with("ERR max number of clients")) trouble_ = Trouble::too_many_clients;
-    // Other errors are not quoted, because Redis repeats the arguments of a command that it does not know.
-    if (!login->text.starts_with("NOAUTH") && !login->text.starts_with("WRONGPASS"))
-        return drop("does not accept a new client; the server may be busy with a script, or may have reached maxclients");
+    for (Login const& login : *logins) {
+        Command const command = login.password.empty() ? Command{"ROLE"} : Command{"AUTH", login.user, login.password};
+        auto const reply = exchange(request_for(command), deadline);
+        if (!reply) return reply.failure();
+        if (!reply->error) {
+            login_ = login;
+            return Done{};
+        }
+        if (reply->text.starts_with("ERR max number of clients")) trouble_ = Trouble::too_many_clients;
+        // Other errors are not quoted, because Redis repeats the arguments of a command that it does not know.
+        if (!reply->text.starts_with("NOAUTH") && !reply->text.starts_with("WRONGPASS") && !reply->text.starts_with("NOPERM"))
+            return drop("does not accept a new client; the server may be busy with a script, or may have reached maxclients");
+    }
     trouble_ = Trouble::login_refused;
-    if (password->empty()) return drop("requires a password; add the attribute 'password-file'");
-    if (settings_.password_file.empty()) return drop("rejects this node's 'requirepass'; use the same password on both nodes");
+    if (settings_.password_file.empty())
+        return drop("refuses the user 'default'; add the attribute 'password-file', or use the same 'requirepass' on both nodes");
     return drop("rejects the password in " + settings_.password_file +
-                "; the file must be the same on both nodes, and must have the password of the Redis user 'default'");
+                "; the file must be the same on both nodes. With an 'aclfile', let the server's user write to its directory, and "
+                "run ACL LOAD");
+}
+
+Result<std::vector<std::string>> Client::list(Command const& command, Instant deadline) {
+    if (auto const opened = open(deadline); !opened) return opened.failure();
+    if (connection_->say(request_for(command), deadline).result != Health::ok) return drop("does not accept commands");
+    ReplyReader reader([&](std::string& bytes) -> Result<Done> {
+        if (connection_->hear(bytes, deadline) == Connection::Heard::more) return Done{};
+        return Error{"no response"};
+    });
+    auto reply = reader.read(longest_response);
+    if (!reply || reply->text.starts_with("BUSY ")) return drop("did not respond to " + command.front());
+    std::vector<std::string> texts;
+    for (Reply& item : reply->items) texts.push_back(std::move(item.text));
+    return texts;
 }
 
 Result<RedisReply> Client::ask(Command const& command, Instant deadline) {

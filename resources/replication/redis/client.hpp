@@ -5,7 +5,7 @@
 #pragma once
 
 #include "clusterd/platform/databases/redis_answer.hpp"
-#include "clusterd/platform/net/connection.hpp"
+#include "resources/replication/redis/channel.hpp"
 #include "resources/replication/redis/info.hpp"
 #include "resources/replication/redis/settings.hpp"
 
@@ -32,6 +32,8 @@ public:
     // An error reply is returned like any other.
     Result<RedisReply> ask_once(Command const& command, Instant deadline);
     Result<Done> run(Command const& command, Instant deadline);
+    // For a command that returns an array of any length. An error reply gives an empty list.
+    Result<std::vector<std::string>> list(Command const& command, Instant deadline);
     Result<Info> info(Instant deadline);
     Result<std::string> setting(std::string const& name, Instant deadline);
     // Makes a replica confirm its offset to its primary now. Otherwise it does so only once a second.
@@ -40,18 +42,22 @@ public:
     Result<Done> shut_down(Instant deadline);
 
     void close() { connection_.reset(); }
+    // The login that the server has accepted last.
+    [[nodiscard]] Login const& login() const { return login_; }
     // The cause of the last failure.
     [[nodiscard]] Trouble trouble() const { return trouble_; }
 
 private:
     Result<Done> open(Instant deadline);
+    Result<Done> log_in(Instant deadline);
     Result<RedisReply> exchange(std::string const& request, Instant deadline);
     Result<RedisReply> receive(Instant deadline);
     Error drop(std::string const& problem);
 
     Settings const& settings_;
     Endpoint server_;
-    std::optional<Connection> connection_;
+    std::optional<Channel> connection_;
+    Login login_;
     std::string received_;
     Trouble trouble_ = Trouble::other;
 };

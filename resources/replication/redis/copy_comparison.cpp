@@ -54,7 +54,7 @@ public:
         }
         auto const functions_agree = [this] { return functions_digest(primary_) == functions_digest(*replica_); };
         note(functions_agree() || holds_during_pause(functions_agree), "functions");
-        note(accounts_digest(primary_) == accounts_digest(*replica_), "ACL users (from each node's own configuration)");
+        note(accounts_digest(primary_) == accounts_digest(*replica_), "ACL users");
         if (!problem().empty()) return Error{problem()};
         return text;
     }

@@ -90,6 +90,15 @@ UniqueFd DataDirectory::open_file(std::string const& name, int flags) const {
     return UniqueFd(openat(directory->get(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
 }
 
+Result<Done> DataDirectory::begin_log_with_snapshot(std::string const& snapshot, std::string const& log_name) const {
+    if (!is_plain_name(snapshot) || !is_plain_name(log_name))
+        return Error{"the settings dbfilename and appendfilename must be plain file names"};
+    auto const directory = open();
+    if (!directory) return directory.failure();
+    if (linkat(directory->get(), snapshot.c_str(), directory->get(), log_name.c_str(), 0) == 0) return Done{};
+    return file_failure("make a hard link to", path(snapshot));
+}
+
 void DataDirectory::trim_unwritten_end(std::string const& aof_directory) const {
     UniqueFd const directory = open_file(aof_directory, O_RDONLY | O_DIRECTORY);
     UniqueFd const file(openat(directory.get(), newest_increment(directory).c_str(), O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));

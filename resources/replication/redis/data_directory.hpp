@@ -36,6 +36,8 @@ public:
     // Whether there is anything but clusterd's own records, or the directory cannot be read.
     [[nodiscard]] bool has_data_files() const;
 
+    // Redis turns a single file with the name of its append-only file into the base of a new one, even if it is a snapshot.
+    Result<Done> begin_log_with_snapshot(std::string const& snapshot, std::string const& log_name) const;
     // After a power cut, the newest append-only file can end in zeros that were never written. Redis repairs a file that is cut
     // short, but refuses one with such an end. So the zeros are removed.
     void trim_unwritten_end(std::string const& aof_directory) const;

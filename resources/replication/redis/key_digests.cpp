@@ -172,6 +172,7 @@ std::string accounts_digest(BulkSession& server) {
     std::string sum(hash_size, '\0');
     Reply const accounts = server.ask({"ACL", "LIST"});
     for (Reply const& account : accounts.items) {
+        if (account.text.starts_with(std::string("user ") + own_account + " ")) continue;
         std::istringstream words(account.text);
         // The versions print the rules in different orders, and only some print these two defaults.
         std::set<std::string> rules{"sanitize-payload", "alldbs"};

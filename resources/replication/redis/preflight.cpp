@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/platform/os/unit_files.hpp"
 #include "resources/common/inspection_tools.hpp"
+#include "resources/replication/redis/setting_files.hpp"
 
 #include <fmt/format.h>
 
@@ -29,6 +30,20 @@ std::optional<Obstacle> directory_obstacle(Settings const& settings, Account con
         return Obstacle{fmt::format("the data directory {} does not belong to the user {}", settings.data, owner),
                         fmt::format("set the attribute 'user', or run: chown -R {}: {}", owner, settings.data)};
     return std::nullopt;
+}
+
+std::optional<Obstacle> login_obstacle(Settings const& settings) {
+    auto const own = settings.own_configuration();
+    if (own && settings.needs_tls(*own) && own->value("tls-ca-cert-file").empty() && own->value("tls-ca-cert-dir").empty())
+        return Obstacle{"the replica cannot verify the primary's certificate", "set 'tls-ca-cert-file' in " + own->path};
+    if (!own || !settings.password_file.empty()) return std::nullopt;
+    auto const files = SettingFiles::read(settings);
+    if (!files || !files->values.contains("user default")) return std::nullopt;
+    std::string const rules = " " + files->values.at("user default") + " ";
+    auto const has = [&](char const* rule) { return strcasestr(rules.c_str(), rule) != nullptr; };
+    if (has(" on ") && (has(" nopass ") || !own->value("requirepass").empty())) return std::nullopt;
+    return Obstacle{"clusterd cannot log in to Redis as the user 'default'",
+                    "add the attribute 'password-file', which gives clusterd an account of its own"};
 }
 
 // Redis makes its data directory its working directory.
@@ -65,6 +80,7 @@ std::optional<Obstacle> installation_obstacle(Settings const& settings) {
     if (!settings.config.empty() && access(settings.config.c_str(), R_OK) != 0)
         return Obstacle{fmt::format("cannot read {}: {}", settings.config, std::strerror(errno)),
                         "let a <files> element copy the file, or correct the attribute 'config'"};
+    if (auto obstacle = login_obstacle(settings)) return obstacle;
     return directory_obstacle(settings, *account);
 }
 

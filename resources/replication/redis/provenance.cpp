@@ -100,6 +100,8 @@ bool Provenance::is_own_work(FilesRecord const& record, DataLayout const& layout
     FileStamp const& stamp = files.at(name);
     FileStamp const before = record.files.contains(name) ? record.files.at(name) : FileStamp{};
     if (stamp == before) return true;
+    // A snapshot can become the base of the append-only file.
+    if (record.files.contains(layout.snapshot) && stamp == record.files.at(layout.snapshot)) return true;
     if (record.phase == Phase::stopped) return false;
     bool const same_file = stamp.is_same_file(before);
     // redis-check-aof repairs a file by shortening it.

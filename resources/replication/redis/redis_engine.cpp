@@ -72,6 +72,7 @@ public:
             return Error{"Redis is not running as a replica"};
         link_.reset();
         instance_.directory.archive_old_data();
+        instance_.live.before_promotion(deadline);
         return instance_.roles->promote(deadline);
     }
 
@@ -86,6 +87,12 @@ public:
             if (auto const stopped = server_.stop_cleanly(deadline); !stopped) return stopped.failure();
         }
         return info->position();
+    }
+
+    Result<Done> reload(Instant deadline) override { return instance_.live.reload(deadline); }
+    Result<SharedSettings> shared_settings(Instant deadline) override { return instance_.live.shared(deadline); }
+    Result<Done> take_settings(SharedSettings const& settings, Instant deadline) override {
+        return instance_.live.take(settings, last_seen_.has_value(), deadline);
     }
 
     ForeignServer foreign_server() override { return {server_in_place_of(instance_.settings), SIGTERM}; }
@@ -141,10 +148,12 @@ private:
 
     Result<CopyState> look_while_running(Instant deadline) {
         auto const info = instance_.client.info(deadline);
-        if (!info && last_seen_ && instance_.client.trouble() == Client::Trouble::too_many_clients) {
+        bool const is_locked_out = instance_.client.trouble() == Client::Trouble::login_refused;
+        if (!info && last_seen_ && (is_locked_out || instance_.client.trouble() == Client::Trouble::too_many_clients)) {
             // The server lives, but nothing shows any more that the replica keeps up.
             last_seen_->acknowledged.reset();
-            last_seen_->warning = too_many_clients_warning;
+            last_seen_->warning = is_locked_out ? "clusterd cannot control the server: " + info.error() + "." : too_many_clients_warning;
+            if (is_locked_out) instance_.live.look(*last_seen_, deadline);
             return *last_seen_;
         }
         if (!info) return info.failure();
@@ -164,6 +173,7 @@ private:
         state.id = instance_.identity.id();
         if (state.message.empty() && (info->aof_has_failed() || info->snapshot_has_failed()))
             state.message = "Redis cannot save its data; check the free space in " + instance_.settings.data;
+        if (!info->is_loading()) instance_.live.look(state, deadline);
         server_.maintain(*info, deadline);
         last_seen_ = state;
         return state;

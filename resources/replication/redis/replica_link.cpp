@@ -31,7 +31,9 @@ void ReplicaLink::reset() {
 }
 
 Result<Done> ReplicaLink::allow_login(bool allowed, Instant deadline) {
-    return instance_.client.run({"CONFIG", "SET", "masteruser", allowed ? replication_user : blocked_replication_user}, deadline);
+    if (!allowed) return instance_.client.run({"CONFIG", "SET", "masteruser", blocked_replication_user}, deadline);
+    auto const& [user, password] = primary_login_;
+    return instance_.client.run({"CONFIG", "SET", "masteruser", user, "masterauth", password.empty() ? "none" : password}, deadline);
 }
 
 Result<Info> ReplicaLink::primary_info(Instant deadline) {
@@ -39,6 +41,7 @@ Result<Info> ReplicaLink::primary_info(Instant deadline) {
     Result<Info> info = peer.info(std::min(deadline, boot_now() + primary_query_timeout));
     if (!info && peer.trouble() == Client::Trouble::login_refused) problem_ = info.error();
     if (info && !info->is_primary()) return Error{"Redis on " + instance_.settings.replication.peer + " is not the primary"};
+    primary_login_ = peer.login();
     return info;
 }
 

@@ -35,6 +35,7 @@ private:
     Result<Done> advance_rebuild(Info const& replica, Instant deadline);
 
     Instance& instance_;
+    Login primary_login_;
     bool expects_transfer_ = false;
     bool needs_rebuild_ = false;
     std::string problem_;

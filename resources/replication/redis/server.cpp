@@ -67,6 +67,7 @@ Result<RedisConfiguration> Server::prepare_start() {
     std::optional<Obstacle> obstacle = installation_obstacle(settings);
     if (!obstacle) obstacle = rival_obstacle(settings);
     if (obstacle) return Error{obstacle->problem + "; " + obstacle->next_step};
+    instance_.live.before_start();
     return instance_.read_configuration();
 }
 
@@ -87,7 +88,7 @@ Result<Done> Server::launch(RedisConfiguration const& own) {
     instance_.directory.trim_unwritten_end(instance_.layout.log_directory);
     instance_.record_files(Provenance::Phase::running);
     auto const written =
-        instance_.directory.write_for_server(configuration_file, server_configuration(settings, own.path, *password, *role_lines));
+        instance_.directory.write_for_server(configuration_file, server_configuration(settings, own, *password, *role_lines));
     if (!written) return written.failure();
 
     Account const account = server_account(settings).value_or(Account{});
@@ -196,6 +197,7 @@ Result<Done> Server::finish_start(Info const& loaded, Instant deadline) {
     // With these, a transfer logs in a second time. A server that does not know a setting would refuse it in its file.
     for (char const* setting : {"repl-rdb-channel", "dual-channel-replication-enabled"})
         (void)instance_.client.run({"CONFIG", "SET", setting, "no"}, deadline);
+    instance_.live.after_start(deadline);
     if (!stop || stop->keys != loaded.keys()) {
         instance_.identity.renew();
         return Done{};
@@ -241,6 +243,7 @@ Result<Info> Server::wait_until_quiet(Instant deadline) {
 }
 
 Result<Done> Server::stop_cleanly(Instant deadline) {
+    instance_.live.flush(deadline);
     auto const snapshot = instance_.client.setting("dbfilename", deadline);
     if (!snapshot) return snapshot.failure();
     auto const last = wait_until_quiet(deadline);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "resources/replication/redis/identity.hpp"
+#include "resources/replication/redis/live_settings.hpp"
 #include "resources/replication/redis/provenance.hpp"
 #include "resources/replication/redis/roles.hpp"
 #include "resources/replication/redis/server_output.hpp"
@@ -21,6 +22,7 @@ struct Instance {
     DataLayout layout{RedisConfiguration{}};
     Provenance provenance{directory};
     Client client;
+    LiveSettings live{settings, client};
     Identity identity;
     ServerProcess process;
     std::unique_ptr<Roles> const roles;

@@ -35,7 +35,7 @@ Result<Done> protect_ignored_snapshot(DataDirectory const& directory, DataLayout
         return directory.archive_files(layout.snapshot, layout.log_directory);
     return Error{
         fmt::format("Redis would not load the data in {}, which was replaced, because 'appendonly' is yes. To use it, move "
-                    "{} elsewhere and set 'appendonly no' for this start. If it is obsolete, move it elsewhere",
+                    "{} elsewhere. If the snapshot is obsolete, move it elsewhere",
                     directory.path(layout.snapshot), directory.path(layout.log_directory))};
 }
 
@@ -47,6 +47,16 @@ Result<Done> examine_data(Settings const& settings, DataDirectory const& directo
     std::set<std::string> const foreign = provenance.foreign_files(layout);
     if (!foreign.empty()) {
         if (auto const marked = provenance.mark(); !marked) return marked.failure();
+    }
+    // 'appendonly' has just been turned on, or a snapshot has been restored. Redis alone would start empty.
+    FileStamps const files = data_files(directory, layout);
+    bool const begins_log = layout.loads_log && files.size() == 1 && snapshot_header(directory, layout.snapshot);
+    if (begins_log) {
+        DataLayout only_snapshot = layout;
+        only_snapshot.loads_log = false;
+        // Append-only files under another name may be newer.
+        auto const newest = check_all_data_is_loaded(directory, only_snapshot, !directory.clean_stop());
+        return newest ? directory.begin_log_with_snapshot(layout.snapshot, layout.log_name) : newest;
     }
     // The number of keys is compared once they are loaded.
     if (directory.clean_stop()) return Done{};

@@ -153,7 +153,9 @@ TEST_F(RedisProvenance, DataThatWouldNotBeLoadedStopsTheStart) {
     EXPECT_NE(refusal().find("manifest"), std::string::npos);
     std::filesystem::remove_all(directory.path("aof"));
     std::ofstream(directory.path("dump.rdb")) << "REDIS0010";
-    EXPECT_NE(refusal().find("'appendonly' is yes"), std::string::npos);
+    EXPECT_EQ(refusal(), "");
+    EXPECT_EQ(directory.read("appendonly.aof", 100), "REDIS0010");
+    std::filesystem::remove(directory.path("appendonly.aof"));
     layout.loads_log = false;
     EXPECT_EQ(refusal(), "");
     layout.snapshot = "other.rdb";

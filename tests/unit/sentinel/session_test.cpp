@@ -46,7 +46,8 @@ protected:
     }
 
     void update() {
-        for (PrimaryChange const& change : directory.update(status, now)) session.announce(change);
+        directory.update(status, now);
+        for (News const& news : directory.take_news(now)) session.announce(news);
     }
 
     std::string say(std::string_view request, Session* client = nullptr) {
@@ -130,6 +131,29 @@ TEST_F(Sentinel, SubscriberLearnsOfEachSwitchOnce) {
                 StartsWith("*3\r\n$7\r\nmessage\r\n$14\r\n+switch-master\r\n$33\r\ncache 10.0.0.2 6379 10.0.0.1 6379\r\n"));
     update();
     EXPECT_EQ(session.take_output(), "");
+}
+
+TEST_F(Sentinel, PublishesWhatNodeRedisListensFor) {
+    say("PSUBSCRIBE [-+]sdown +slave\r\n");
+    status.groups[0].owner.reset();
+    update();
+    EXPECT_EQ(session.take_output(), "");
+    now = now + 3s;
+    update();
+    EXPECT_THAT(session.take_output(), HasSubstr("+sdown\r\n$26\r\nmaster cache 10.0.0.2 6379\r\n"));
+    place_primary(NodeIndex::a);
+    copy(NodeIndex::b).current = false;
+    update();
+    EXPECT_THAT(session.take_output(), HasSubstr("+slave\r\n$55\r\nslave 10.0.0.2:6379 10.0.0.2 6379 @ cache 10.0.0.1 6379\r\n"));
+    copy(NodeIndex::b).current = true;
+    update();
+    EXPECT_THAT(session.take_output(), HasSubstr("-sdown\r\n$55\r\nslave 10.0.0.2:6379"));
+}
+
+TEST_F(Sentinel, ThePasswordCanBeSwitchedOff) {
+    Password const none("");
+    Session client(directory, none, {"10.0.0.1", 26379});
+    EXPECT_EQ(say(ask_address, &client), address_of_beta);
 }
 
 TEST_F(Sentinel, StrangerLearnsNothingAndHasThreeGuesses) {
