@@ -21,7 +21,7 @@ if(CLUSTERD_CORE_ONLY)
       clusterd/adapters/quorum/disk_file clusterd/adapters/quorum/reseal clusterd/adapters/quorum/session clusterd/adapters/quorum/signatures clusterd/adapters/quorum/witness_answer
       clusterd/adapters/quorum/s3_error clusterd/adapters/quorum/etcd/messages clusterd/adapters/store/record clusterd/platform/net/dns_answer
       resources/replication/redis/info resources/replication/redis/records resources/replication/redis/file_formats
-      resources/replication/redis/reply_reader clusterd/platform/databases/redis_configuration
+      resources/replication/redis/reply_reader resources/replication/redis/setting_lines clusterd/platform/databases/redis_configuration
       resources/replication/ocf/crm_answers resources/replication/ocf/crm_command resources/replication/ocf/transition
       clusterd/programs/agent/mirrors/drbd_file
       resources/storage/disk_identity resources/network/dns_update resources/commands/fence_agent resources/shares/nfs_words resources/shares/print_words

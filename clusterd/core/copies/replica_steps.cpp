@@ -1,6 +1,7 @@
 #include "clusterd/core/copies/replica_steps.hpp"
 
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 
 #include <algorithm>
 
@@ -36,7 +37,7 @@ bool primary_needs_replica(CopySituation const& s) {
 
 // A start would commit what a crashed primary had only prepared, so it waits until the node knows whether the peer has taken over.
 std::optional<ActionKind> call_after_crash(CopySituation const& s) {
-    if (s.is_marked() && may_follow_peer(s)) return ActionKind::rejoin;
+    if (is_expendable(s) && may_follow_peer(s)) return ActionKind::rejoin;
     bool const awaits_report = s.joined && s.peer_owns && s.peer == nullptr;
     return s.may_start && !awaits_report ? std::optional(ActionKind::start_copy) : std::nullopt;
 }
@@ -97,7 +98,7 @@ void ReplicaSteps::observe(Instant now, CopyState const& state) {
     had_obstacle_ = has_obstacle;
     bool const runs = state.role == CopyRole::replica || state.role == CopyRole::primary;
     running_since_ = runs ? std::min(running_since_, now) : forever;
-    if (state.role == CopyRole::stopped) attempts_.erase(ActionKind::stop_copy);
+    if (state.role == CopyRole::stopped || state.attributes.contains(copy_working_key)) attempts_.erase(ActionKind::stop_copy);
     if (!state.following) {
         attempts_.erase(ActionKind::unfollow);
         attempts_.erase(ActionKind::look_at_copy);

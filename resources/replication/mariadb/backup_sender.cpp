@@ -71,8 +71,9 @@ Result<Done> BackupSender::send_backup() {
     ToolCall call{.program = backup_program,
                   .arguments = {"--no-defaults", "--backup", "--stream=mbstream", "--datadir=" + settings_.data,
                                 "--target-dir=" + std::filesystem::path(settings_.socket).parent_path().string(), "--protocol=tcp",
-                                "--host=" + settings_.replication.own_address, "--port=" + std::to_string(settings_.port),
-                                std::string("--user=") + replication_account, "--log-copy-interval=50"},
+                                "--loose-skip-ssl-verify-server-cert", "--host=" + settings_.replication.own_address,
+                                "--port=" + std::to_string(settings_.port), std::string("--user=") + replication_account,
+                                "--log-copy-interval=50"},
                   .password = *password,
                   .output = tools_.pipe_path()};
     if (request_.unlocked) call.arguments.insert(call.arguments.end(), {"--no-lock", "--binlog-info=OFF"});

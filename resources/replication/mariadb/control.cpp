@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <mysqld_error.h>
+#include <algorithm>
 
 namespace clusterd::mariadb {
 namespace {
@@ -33,7 +34,10 @@ Result<Done> Control::connect(Instant deadline) {
     if (session_.is_open()) return Done{};
     auto connected = session_.open(settings_.local_login());
     if (!connected && session_.access_denied())
-        return Error{connected.error() + "; root@localhost must be able to log in with the plugin unix_socket"};
+        return Error{fmt::format(
+            "clusterd cannot log in. As the database's root, run: SET sql_log_bin = 0; GRANT ALL ON *.* TO {}@localhost "
+            "IDENTIFIED BY 'the password in {}' WITH GRANT OPTION",
+            replication_account, settings_.password_file)};
     // Some of this session's statements contain the replication password.
     if (connected) connected = session_.run({"SET SESSION sql_log_off = 1, SESSION slow_query_log = 0"}, deadline);
     if (connected) connected = take_over_control(deadline);
@@ -69,7 +73,7 @@ Result<Done> Control::end_connections(std::string const& condition, Instant dead
 Result<ServerStatus> Control::status(Instant deadline) {
     if (auto const connected = connect(deadline); !connected) return connected.failure();
     auto row = session_.first_row(
-        "SELECT @@read_only AS read_only, @@global.server_id AS server_id, @@version AS version, "
+        "SELECT @@read_only AS read_only, @@global.server_id AS server_id, @@version AS version, @@event_scheduler AS events, "
         "@@sync_binlog = 1 AND @@innodb_flush_log_at_trx_commit IN (1, 3) AND @@global.binlog_format <> 'STATEMENT' AS durable, "
         "@@gtid_binlog_pos AS logged, @@gtid_slave_pos AS applied",
         deadline);
@@ -82,6 +86,7 @@ Result<ServerStatus> Control::status(Instant deadline) {
     status.read_only = *read_only;
     status.server_id = static_cast<std::uint32_t>(*server_id);
     status.version = (*row)["version"];
+    status.runs_events = (*row)["events"] == "ON";
     status.durable = (*row)["durable"] == "1";
     auto read = read_gtids(*row, "logged", status.logged);
     if (read) read = read_gtids(*row, "applied", status.applied);
@@ -103,6 +108,9 @@ Result<Done> Control::read_replica_status(ServerStatus& status, Instant deadline
     status.applying = row["Slave_SQL_Running"] == "Yes";
     status.log_refused = number_in(row, "Last_IO_Errno") == ER_MASTER_FATAL_ERROR_READING_BINLOG;
     status.receive_error = row["Last_IO_Error"];
+    bool const in_one_file = row["Master_Log_File"] == row["Relay_Master_Log_File"];
+    std::uint64_t const end = number_in(row, in_one_file ? "Read_Master_Log_Pos" : "Relay_Log_Space");
+    status.unapplied_bytes = end - std::min(end, number_in(row, in_one_file ? "Exec_Master_Log_Pos" : "Relay_Log_Pos"));
     // The server's own text may quote a statement, and with it a password or other private data.
     if (std::uint64_t const error = number_in(row, "Last_SQL_Errno"); error != 0 && !status.applying)
         status.apply_error = fmt::format("error {}", error);
@@ -147,14 +155,16 @@ Result<bool> Control::has_user_data(Instant deadline) {
     return false;
 }
 
-Result<Done> Control::start_replication(Login const& primary, GtidList const& position, Instant deadline) {
-    return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON",
-                         "SET GLOBAL gtid_slave_pos = " + literal(format_gtids(position)),
-                         fmt::format("CHANGE MASTER TO MASTER_HOST = {}, MASTER_PORT = {}, MASTER_USER = {}, MASTER_PASSWORD = {}, "
-                                     "MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1",
-                                     literal(primary.address), primary.port, literal(primary.user), literal(primary.password)),
-                         "START SLAVE"},
-                        deadline);
+Result<Done> Control::start_replication(Login const& primary, std::string const& tls_options, GtidList const& position,
+                                        Instant deadline) {
+    return session_.run(
+        {"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL rpl_semi_sync_slave_enabled = ON",
+         "SET GLOBAL gtid_slave_pos = " + literal(format_gtids(position)),
+         fmt::format("CHANGE MASTER TO MASTER_HOST = {}, MASTER_PORT = {}, MASTER_USER = {}, MASTER_PASSWORD = {}, "
+                     "MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1, MASTER_HEARTBEAT_PERIOD = 1, {}",
+                     literal(primary.address), primary.port, literal(primary.user), literal(primary.password), tls_options),
+         "START SLAVE"},
+        deadline);
 }
 
 // An administrator or a backup program may have paused the applying thread. It must run before the receiving thread stops.
@@ -163,6 +173,10 @@ Result<Done> Control::stop_receiving(ServerStatus const& status, Instant deadlin
     if (!status.applying && status.apply_error.empty())
         if (auto started = session_.run({"START SLAVE SQL_THREAD"}, deadline); !started) return started;
     return session_.run({"STOP SLAVE IO_THREAD"}, deadline);
+}
+
+Result<Done> Control::end_readers(Instant deadline) {
+    return end_connections("USER <> " + literal(replication_account), deadline);
 }
 
 Result<Done> Control::reset_replication(Instant deadline) {
@@ -177,7 +191,8 @@ Result<Done> Control::begin_history(Instant deadline) {
     return session_.run({"SET GLOBAL rpl_semi_sync_master_enabled = OFF", logged_no_op}, deadline);
 }
 
-// The account exists for both addresses, because it is replicated. Only the password's hash gets into the binary log.
+// The account exists for both addresses, because it is replicated. The local one keeps the server manageable if root gets a
+// password. Only the password's hash gets into the binary log.
 Result<Done> Control::create_replication_account(Instant deadline) {
     auto const password = settings_.password();
     if (!password) return password.failure();
@@ -185,7 +200,8 @@ Result<Done> Control::create_replication_account(Instant deadline) {
     if (!hashed) return hashed.failure();
     std::string const hash = literal((*hashed)["hash"]);
     std::string const user = literal(replication_account);
-    for (std::string const& address : {settings_.replication.own_address, settings_.replication.peer_address}) {
+    for (std::string const& address :
+         {settings_.replication.own_address, settings_.replication.peer_address, std::string("localhost")}) {
         auto const existing =
             session_.query(fmt::format("SELECT 1 FROM mysql.user WHERE User = {} AND Host = {} AND "
                                        "authentication_string = {} AND Repl_slave_priv = 'Y' AND Process_priv = 'Y'",
@@ -193,11 +209,13 @@ Result<Done> Control::create_replication_account(Instant deadline) {
                            deadline);
         if (!existing) return existing.failure();
         if (!existing->empty()) continue;
-        auto granted =
-            session_.run({fmt::format("GRANT REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, "
-                                      "PROCESS, EXECUTE, TRIGGER, EVENT ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}",
-                                      user, literal(address), hash)},
-                         deadline);
+        char const* const rights =
+            address == "localhost"
+                ? "ALL"
+                : "REPLICATION SLAVE, SLAVE MONITOR, BINLOG MONITOR, RELOAD, SELECT, SHOW VIEW, PROCESS, EXECUTE, TRIGGER, EVENT";
+        auto granted = session_.run({fmt::format("GRANT {} ON *.* TO {}@{} IDENTIFIED BY PASSWORD {}{}", rights, user,
+                                                 literal(address), hash, address == "localhost" ? " WITH GRANT OPTION" : "")},
+                                    deadline);
         if (!granted) return granted;
     }
     return Done{};
@@ -219,7 +237,9 @@ Result<Done> Control::set_waiting(bool waiting, Instant deadline) {
 
 Result<Done> Control::allow_writes(bool run_events, Instant deadline) {
     auto allowed = session_.run({"SET GLOBAL read_only = OFF"}, deadline);
-    return allowed && run_events ? session_.run({"SET GLOBAL event_scheduler = ON"}, deadline) : allowed;
+    // Clients can be served even if the scheduler refuses to start, as it does between a major upgrade and mariadb-upgrade.
+    if (allowed && run_events) (void)session_.run({"SET GLOBAL event_scheduler = ON"}, deadline);
+    return allowed;
 }
 
 // KILL QUERY ends the wait, and the commit reports success. A waiting commit is already in the binary log, so the position
@@ -237,8 +257,8 @@ Result<Done> Control::release_commit(LogPosition const& received, Instant deadli
 // Killing a connection whose commit waits for the replica makes the other commits of its group report success at once.
 // So connections are ended only if no commit is waiting, and only those that have been in the way for a while.
 Result<bool> Control::forbid_writes(Instant deadline) {
-    auto prepared = session_.run({"SET GLOBAL event_scheduler = OFF"}, deadline);
-    if (prepared) prepared = end_connections("USER = " + literal(replication_account), deadline);
+    (void)session_.run({"SET GLOBAL event_scheduler = OFF"}, deadline);
+    auto const prepared = end_connections("USER = " + literal(replication_account), deadline);
     if (!prepared) return prepared.failure();
     for (int attempt = 1;; ++attempt) {
         auto const set = session_.run({"SET STATEMENT lock_wait_timeout = 1 FOR SET GLOBAL read_only = ON"}, deadline);

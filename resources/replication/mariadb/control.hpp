@@ -23,6 +23,8 @@ struct ServerStatus {
     bool connected = false;
     bool applying = false;
     bool log_refused = false;  // The primary cannot send its log from the replica's position.
+    bool runs_events = false;
+    std::uint64_t unapplied_bytes = 0;
     GtidList received;
     GtidList applied;
     std::string receive_error;
@@ -42,13 +44,17 @@ public:
     Result<Done> connect(Instant deadline);
     void disconnect() { session_.close(); }
     bool nobody_listens() const { return session_.nobody_listens(); }
+    Session& session() { return session_; }
 
     Result<ServerStatus> status(Instant deadline);
     // Whether the server has anything that a new installation does not have.
     Result<bool> has_user_data(Instant deadline);
 
-    Result<Done> start_replication(Login const& primary, GtidList const& position, Instant deadline);
+    Result<Done> start_replication(Login const& primary, std::string const& tls_options, GtidList const& position,
+                                   Instant deadline);
     Result<Done> stop_receiving(ServerStatus const& status, Instant deadline);
+    // A report or a backup on the replica may hold locks that the relay log or the promotion needs.
+    Result<Done> end_readers(Instant deadline);
     // Discards the relay log.
     Result<Done> reset_replication(Instant deadline);
 

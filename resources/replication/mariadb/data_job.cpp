@@ -264,12 +264,13 @@ Result<Done> DataJob::dump_primary(Session& primary, Login const& login) {
     step_ = Step::dumping;
     exact_ = false;
     if (auto locked = block_schema_changes(primary); !locked) return locked;
-    ToolCall const dump{"mariadb-dump",
-                        {"--no-defaults", "--protocol=tcp", "--host=" + login.address, "--user=" + login.user,
-                         "--port=" + std::to_string(login.port), "--all-databases", "--single-transaction", "--master-data=1",
-                         "--gtid", "--routines", "--events", "--hex-blob", "--dump-history", "--default-character-set=utf8mb4",
-                         "--ignore-table=mysql.help_topic", largest_packet, "--result-file=" + directory_.dump_path()},
-                        login.password};
+    ToolCall const dump{
+        "mariadb-dump",
+        {"--no-defaults", "--protocol=tcp", "--skip-ssl-verify-server-cert", "--host=" + login.address, "--user=" + login.user,
+         "--port=" + std::to_string(login.port), "--all-databases", "--single-transaction", "--master-data=1", "--gtid",
+         "--routines", "--events", "--hex-blob", "--dump-history", "--default-character-set=utf8mb4",
+         "--ignore-table=mysql.help_topic", largest_packet, "--result-file=" + directory_.dump_path()},
+        login.password};
     return watch_primary(primary, tools_.start(dump));
 }
 
@@ -296,7 +297,7 @@ Result<Done> DataJob::load_dump() {
                                             "--skip-print-query-on-error", "--init-command=SET sql_log_bin = 0"},
                               .input = directory_.dump_path()});
     if (!loaded) return Error{"cannot load the dump: " + loaded.error()};
-    if (auto opened = session.open({.socket = temporary_socket()}); !opened) return opened;
+    if (auto opened = session.open(temporary_login()); !opened) return opened;
     auto copied = session.first_row("SELECT @@gtid_slave_pos AS position", boot_now() + job_statement_timeout);
     if (!copied) return copied.failure();
     position_ = (*copied)["position"];
@@ -318,6 +319,12 @@ Result<Done> DataJob::store_position(Session& session) {
     return Done{};
 }
 
+Login DataJob::temporary_login() const {
+    Login login = settings_.local_login();
+    login.socket = temporary_socket();
+    return login;
+}
+
 Result<Done> DataJob::launch_temporary_server(std::vector<std::string> const& options) {
     auto argv = settings_.server_command(directory_.staging_path());
     if (!argv) return argv.failure();
@@ -330,7 +337,7 @@ Result<Done> DataJob::start_temporary_server(Session& session) {
     auto started =
         launch_temporary_server({"--log-error=" + temporary_log(), "--innodb-flush-log-at-trx-commit=0", largest_packet});
     if (!started) return started;
-    while (!session.open({.socket = temporary_socket()})) {
+    while (!session.open(temporary_login())) {
         if (session.access_denied()) return Error{"root@localhost must be able to log in with the plugin unix_socket"};
         auto const status = server_.status();
         if (!status) return status.failure();

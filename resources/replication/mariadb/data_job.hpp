@@ -56,6 +56,7 @@ private:
     Result<Done> store_position(Session& session);
     bool is_strict() const { return settings_.replication.mode == ReplicationMode::strict; }
     std::string temporary_socket() const { return settings_.socket + ".new"; }
+    Login temporary_login() const;
     std::string temporary_log() const { return directory_.staging_path() + "/clusterd-rebuild.err"; }
 
     Kind const kind_;

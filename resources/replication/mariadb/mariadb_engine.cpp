@@ -2,18 +2,23 @@
 //
 // A replica acknowledges a transaction when it is in the relay log, and a restarted replica discards its relay log. So from
 // follow() until everything is applied and replication is reset, the copy's id ends with the server's process.
+#include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_work.hpp"
+#include "resources/replication/file_activity.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
 #include "resources/replication/mariadb/control.hpp"
 #include "resources/replication/mariadb/data_job.hpp"
 #include "resources/replication/mariadb/digest.hpp"
+#include "resources/replication/mariadb/live_options.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
+#include "resources/replication/mariadb/replay_meter.hpp"
 #include "resources/replication/mariadb/replica_watch.hpp"
+#include "resources/replication/mariadb/scheduled_events.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
 #include <fmt/format.h>
 
-#include <strings.h>
 #include <algorithm>
 #include <csignal>
 #include <utility>
@@ -30,15 +35,11 @@ constexpr Duration rebuild_offer = std::chrono::milliseconds(2500);
 constexpr int failures_before_rebuild = 3;
 constexpr int failures_before_dump = 3;
 constexpr std::uint64_t notable_backlog = 100;
+constexpr Duration long_replay = std::chrono::seconds(5);
+constexpr Duration reader_check_interval = std::chrono::milliseconds(200);
 
 Instant soon(Instant deadline) {
     return std::min(deadline, boot_now() + short_call_timeout);
-}
-
-bool enables_events(ServerOptions const& options) {
-    auto const found = options.find("event-scheduler");
-    if (found == options.end()) return false;
-    return found->second.empty() || found->second == "1" || strcasecmp(found->second.c_str(), "on") == 0;
 }
 
 // A rebuild cannot repair other causes of a failed start, such as an unknown option.
@@ -60,7 +61,8 @@ public:
           provenance_(settings_.data, settings_.user, settings_.serial_file),
           process_(resource.name, context),
           control_(settings_),
-          replica_(settings_) {}
+          replica_(settings_),
+          activity_(resource) {}
 
     Result<CopyState> look(Instant deadline) override {
         if (auto const adopted = adopt(); !adopted) return adopted.failure();
@@ -94,13 +96,19 @@ public:
     Result<Done> stop(Instant deadline) override {
         job_.reset();
         problem_.clear();
-        if (!run_.answered) return kill_processes();
-        Instant const now = boot_now();
-        (void)leave_replication(now + (deadline - now) / 2);
-        if (auto const status = control_.status(soon(deadline)); !status) return status.failure();
-        auto stopped = shut_down(deadline);
-        if (stopped && examine() && directory_.is_initialized()) (void)seal(Provenance::Moment::stopped);
-        return stopped;
+        if (!run_.stopping) {
+            if (!run_.answered) return kill_processes();
+            Instant const now = boot_now();
+            (void)leave_replication(now + (deadline - now) / 2, true);
+            if (auto const status = control_.status(soon(deadline)); !status) return status.failure();
+            (void)run_.events.store_statuses(control_.session(), soon(deadline));
+            (void)shut_down(now);
+            run_.stopping = true;
+        }
+        auto const ended = activity_.await_exit(process_, deadline);
+        if (!ended) return ended.failure();
+        if (*ended) finish_stop();
+        return Done{};
     }
 
     Result<Done> follow(Instant deadline) override {
@@ -108,7 +116,7 @@ public:
         if (!before) return before.failure();
         if (before->receiving) return Done{};
         if (before->log_refused) count_setback(*before, "the primary cannot send its log: " + before->receive_error);
-        if (auto left = leave_replication(soon(deadline)); !left) return left;
+        if (auto left = leave_replication(soon(deadline), false); !left) return left;
         auto const status = replica_status(soon(deadline));
         if (!status) return status.failure();
         if (was_written_locally(*status)) return end_changed_replica();
@@ -119,7 +127,7 @@ public:
         run_.rebuild_cause = *obstacle;
         if (!obstacle->empty()) return Done{};
         if (auto stored = store_id(identity_.id, true); !stored) return stored;
-        return control_.start_replication(*login, status->stored(), soon(deadline));
+        return control_.start_replication(*login, tls_options_, status->stored(), soon(deadline));
     }
 
     Result<Done> unfollow(Instant deadline) override {
@@ -128,7 +136,7 @@ public:
         return control_.stop_receiving(*status, soon(deadline));
     }
 
-    Result<Done> rejoin(Instant deadline) override { return rebuild(identity_.origin, deadline); }
+    Result<Done> rejoin(Instant deadline) override { return may_rewind() ? rewind() : rebuild(identity_.origin, deadline); }
 
     // If the rebuild fails, the old data must not follow the primary again.
     Result<Done> replace(Instant deadline) override { return rebuild(Origin::claimed, deadline); }
@@ -137,15 +145,37 @@ public:
         auto const status = control_.status(soon(deadline));
         if (!status) return status.failure();
         if (!status->read_only) return Done{};
-        if (auto left = leave_replication(deadline); !left) return left;
+        if (auto left = leave_replication(deadline, true); !left) return left;
+        live_.watch(false, control_.session().login(), soon(deadline));
         if (auto owned = make_claimed_copy_own(deadline); !owned) return owned;
         if (auto begun = control_.begin_history(deadline); !begun) return begun;
         // Clients can be served without a replica, so a problem with its account does not prevent the promotion.
         auto const account = control_.create_replication_account(deadline);
         problem_ = account ? "" : "cannot create the replication account: " + account.error();
         run_.rebuild_cause.clear();
+        ScheduledEvents const events = std::exchange(run_.events, {});
+        auto const activated = events.activate(control_.session(), deadline);
+        run_.event_warning =
+            activated ? "" : "Scheduled events may not run: " + activated.error() + ". Check them with SHOW EVENTS.";
         if (auto set = set_waiting(waiting, deadline); !set) return set;
-        return control_.allow_writes(enables_events(options_), deadline);
+        return control_.allow_writes(events.scheduler_is_wanted(live_.enables_events()), deadline);
+    }
+
+    Result<Done> reload(Instant deadline) override {
+        auto const status = control_.status(soon(deadline));
+        if (!status) return status.failure();
+        run_.event_warning.clear();
+        return live_.reload(!status->read_only, control_.session().login(), deadline);
+    }
+
+    Result<SharedSettings> shared_settings(Instant deadline) override {
+        return ScheduledEvents::of_primary(control_.session(), live_.enables_events(), deadline);
+    }
+
+    Result<Done> take_settings(SharedSettings const& settings, Instant /*deadline*/) override {
+        run_.events.take(settings);
+        run_.upkeep_due = long_ago;
+        return Done{};
     }
 
     Result<Done> set_waiting(bool waiting, Instant deadline) override {
@@ -208,6 +238,8 @@ private:
     struct Run {
         bool expected = false;  // A server was started or found, and clusterd has not stopped it.
         bool answered = false;
+        bool rewinding = false;
+        bool stopping = false;
         bool must_wait = false;
         std::uint64_t log_start = 0;  // The size of the error log at the start.
         std::uint64_t most_received = 0;
@@ -219,6 +251,10 @@ private:
         Instant data_check_due = long_ago;
         Instant listener_check_due = long_ago;
         std::string listener_warning;
+        Instant upkeep_due = long_ago;
+        ScheduledEvents events;
+        std::string event_warning;
+        ReplayMeter replay;
     };
 
     // The real server never runs beside unfinished work, so any process then belongs to the job of an earlier engine.
@@ -277,6 +313,33 @@ private:
         if (!found) return found.failure();
         identity_ = *found;
         return Done{};
+    }
+
+    void finish_stop() {
+        run_.stopping = false;
+        if (examine() && directory_.is_initialized()) (void)seal(Provenance::Moment::stopped);
+    }
+
+    // A commit that waits for the replica is in the binary log, but is only prepared in InnoDB. Without waiting, the end of the log
+    // may be the only record of acknowledged writes. A server that has crashed leaves its pid file.
+    bool may_rewind() const {
+        return !job_ && !run_.expected && !run_.stopping && !start_was_tried_ && identity_.id != 0 &&
+               !identity_.ends_with_process && identity_.origin == Origin::own &&
+               settings_.replication.mode != ReplicationMode::async && directory_.has_file("clusterd-server.pid") &&
+               !directory_.has_unfinished_work();
+    }
+
+    // Crash recovery rolls the prepared commits back, and cuts them off the binary log. follow() then finds out whether that was
+    // enough. Until the server answers, the copy has no id and is marked so that it is replaced after any interruption.
+    Result<Done> rewind() {
+        auto ready = prepare_start();
+        if (ready) ready = examine();
+        if (!ready) return ready;
+        if (identity_.origin != Origin::own) return Error{"something other than clusterd has written to the copy"};
+        ready = store({0, false, Origin::claimed, identity_.sealed});
+        if (ready) ready = run_server({"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"});
+        run_.rewinding = static_cast<bool>(ready);
+        return ready;
     }
 
     Result<Done> rebuild(Origin origin, Instant deadline) {
@@ -351,14 +414,20 @@ private:
     Result<Done> launch() {
         auto ready = examine();
         if (ready && (identity_.id == 0 || identity_.ends_with_process)) ready = store_id(draw_copy_id(), false);
-        if (ready) ready = seal(Provenance::Moment::in_use);
-        if (!ready) return ready;
+        return ready ? run_server({}) : ready;
+    }
+
+    Result<Done> run_server(std::vector<std::string> const& last_options) {
+        start_was_tried_ = true;
+        if (auto sealed = seal(Provenance::Moment::in_use); !sealed) return sealed;
         auto argv = settings_.server_command(settings_.data);
         if (!argv) return argv.failure();
         argv->insert(argv->end(), {"--socket=" + settings_.socket, "--port=" + std::to_string(settings_.port),
                                    "--skip-networking=OFF", "--bind-address=" + settings_.listen, "--log-error=" + error_log()});
         for (std::string const& option : Settings::adjustments(options_)) argv->push_back(option);
         for (std::string const& name : directory_.other_directories()) argv->push_back("--ignore-db-dirs=" + name);
+        argv->insert(argv->end(), last_options.begin(), last_options.end());
+        live_.note_start(options_);
         run_.log_start = directory_.log_size(error_log());
         auto started = process_.start(*argv, settings_.user);
         run_.expected = static_cast<bool>(started);
@@ -387,23 +456,26 @@ private:
         auto const process = process_.status();
         if (!process) return process.failure();
         if (process->pid == 0) {
+            bool const was_stopping = run_.stopping;
+            if (was_stopping) finish_stop();
             describe_stopped(state, process->end);
+            if (was_stopping) state.role = CopyRole::unknown;  // A step from `starting` to `stopped` would count as a failed start.
             return Done{};
         }
-        run_.expected = true;
         state.id = identity_.id;
+        if (run_.stopping) return activity_.describe_shutdown(process->pid, state);
+        run_.expected = true;
         auto const status = control_.status(deadline);
-        if (!status && !run_.answered && control_.nobody_listens()) {
-            state.role = CopyRole::starting;
-            state.message = "the server is starting";
-            return Done{};
-        }
-        if (!status) return status.failure();
+        if (!status) return run_.answered ? status.failure() : describe_start(process->pid, status.failure(), state);
         if (!run_.answered) run_.logged_at_start = status->logged;
+        if (std::exchange(run_.rewinding, false)) (void)store({draw_copy_id(), false, Origin::own, identity_.sealed});
+        state.id = identity_.id;
         run_.answered = true;
+        start_was_tried_ = false;
         failed_starts_ = 0;
         if (auto listening = check_listener(); !listening) return listening;
         check_for_data(*status, deadline);
+        keep_up(*status, state, deadline);
         add_warning(state, version_warning(status->version));
         add_warning(state, run_.listener_warning);
         if (!status->durable)
@@ -421,11 +493,35 @@ private:
         return Done{};
     }
 
+    // The socket is open during the last part of a crash recovery, but nothing answers yet.
+    Result<Done> describe_start(int pid, Error const& failure, CopyState& state) {
+        bool const works = activity_.continues(pid);
+        bool const denied = control_.session().access_denied();
+        if (!denied && !control_.nobody_listens() && !(works && control_.session().server_is_silent())) return failure;
+        state.role = run_.rewinding ? CopyRole::rebuilding : CopyRole::starting;
+        state.message = run_.rewinding ? "taking back the commits that were never confirmed" : "the server is starting";
+        if (denied) add_warning(state, failure.message + ".");
+        if (works && !denied) state.attributes[copy_working_key] = "1";
+        return Done{};
+    }
+
+    void keep_up(ServerStatus const& status, CopyState& state, Instant deadline) {
+        if (boot_now() >= run_.upkeep_due) {
+            run_.upkeep_due = boot_now() + slow_check_interval;
+            Session& server = control_.session();
+            if (status.read_only && status.runs_events) (void)server.run({"SET GLOBAL event_scheduler = OFF"}, deadline);
+            if (status.receiving && run_.events.primary_has_events()) (void)run_.events.store_statuses(server, deadline);
+            live_.watch(!status.read_only, server.login(), deadline);
+        }
+        if (!live_.pending().empty()) state.attributes[restart_pending_key] = live_.pending();
+        if (!status.read_only) add_warning(state, run_.event_warning);
+    }
+
     // One thread accepts all new connections, and the open ones work without it. A refusal shows that this thread is alive.
     Result<Done> check_listener() {
         if (boot_now() < run_.listener_check_due) return Done{};
         Session client;
-        auto const opened = client.open(settings_.local_login());
+        auto const opened = client.open(control_.session().login());
         if (!opened && client.server_is_silent()) return Error{"the server does not accept new connections"};
         run_.listener_check_due = boot_now() + slow_check_interval;
         run_.listener_warning = opened ? ""
@@ -457,6 +553,7 @@ private:
         state.role = CopyRole::stopped;
         state.id = identity_.ends_with_process ? 0 : identity_.id;
         state.needs_rebuild = boot_now() < offers_rebuild_until_;
+        if (may_rewind()) state.attributes[rewinds_at_start_key] = "1";
         state.message = examined || !problem_.empty() ? problem_ : examined.error();
     }
 
@@ -491,6 +588,13 @@ private:
         state.streaming = status.connected;
         state.needs_rebuild = !run_.rebuild_cause.empty();
         problem_.clear();
+        run_.replay.observe(boot_now(), state.position.offset, state.position.offset - status.backlog());
+        run_.replay.describe(status.unapplied_bytes, state);
+        // A promotion that waited for a long backlog would run out of time, and could show no progress.
+        if (!status.receiving && run_.replay.advances() && run_.replay.remaining() > long_replay && context_.copy_view().owner) {
+            state.role = CopyRole::starting;
+            state.attributes[copy_working_key] = "1";
+        }
         if (state.streaming) rebuild_failure_.clear();
         if (state.needs_rebuild)
             state.message = rebuild_failure_.empty() ? run_.rebuild_cause : "the last rebuild failed: " + rebuild_failure_;
@@ -543,11 +647,17 @@ private:
     }
 
     // Stops receiving, applies the relay log, and resets replication. After that, the copy's id survives the process.
-    Result<Done> leave_replication(Instant deadline) {
+    Result<Done> leave_replication(Instant deadline, bool ends_readers) {
         auto status = replica_status(soon(deadline));
         if (!status) return status.failure();
         if (auto stopped = control_.stop_receiving(*status, soon(deadline)); !stopped) return stopped;
-        while ((status = replica_status(soon(deadline))) && status->backlog() != 0 && status->can_apply_backlog()) {
+        for (Instant readers_due = ends_readers && identity_.ends_with_process ? long_ago : forever;;) {
+            if (boot_now() >= readers_due) {
+                (void)control_.end_readers(soon(deadline));
+                readers_due = boot_now() + reader_check_interval;
+            }
+            status = replica_status(soon(deadline));
+            if (!status || status->backlog() == 0 || !status->can_apply_backlog()) break;
             if (boot_now() + std::chrono::milliseconds(200) >= deadline)
                 return Error{fmt::format("{} received transactions are not applied yet", status->backlog())};
             std::this_thread::sleep_for(apply_poll_interval);
@@ -565,17 +675,23 @@ private:
     }
 
     // Returns why only a rebuild can make this copy a replica of the primary, or an empty string.
-    Result<std::string> obstacle_to_following(Login const& login, GtidList const& position, Instant deadline) const {
+    Result<std::string> obstacle_to_following(Login const& login, GtidList const& position, Instant deadline) {
         Session primary;
         if (auto const opened = primary.open(login); !opened) return opened.failure();
         auto row = primary.first_row(
-            "SELECT @@read_only AS read_only, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, ''), "
+            "SELECT @@read_only AS read_only, @@have_ssl AS tls, @@version AS version, CONCAT_WS(',', NULLIF(@@gtid_binlog_state, "
+            "''), "
             "NULLIF(@@gtid_slave_pos, '')) AS known",
             deadline);
         if (!row) return row.failure();
         auto const read_only = parse_read_only((*row)["read_only"]);
         if (!read_only) return read_only.failure();
         if (*read_only) return Error{"the server is read-only"};
+        // From MariaDB 11.4 on, a replica verifies the certificate by means of the password, which an older primary cannot do.
+        bool const has_tls = (*row)["tls"] == "YES";
+        auto const series = parse_series((*row)["version"]);
+        tls_options_ = has_tls ? "MASTER_SSL = 1" : "MASTER_SSL = 0";
+        if (!has_tls || !series || *series < Series{11, 4}) tls_options_ += ", MASTER_SSL_VERIFY_SERVER_CERT = 0";
         auto const known = parse_gtids((*row)["known"]);
         if (!known) return known.failure();
         if (position.empty()) return std::string("this copy has never been a replica of the primary");
@@ -591,12 +707,16 @@ private:
     ServerProcess process_;
     Control control_;
     ReplicaWatch replica_;
+    FileActivity activity_;
+    LiveOptions live_{settings_};
     std::unique_ptr<DataJob> job_;
     ChannelKeys const keys_;
     std::unique_ptr<BackupSender> sender_;
 
     bool adopted_ = false;
     ServerOptions options_;
+    std::string tls_options_;
+    bool start_was_tried_ = false;
     CopyIdentity identity_;
     bool distrusted_ = false;  // The copy is foreign, but that could not be stored.
     Run run_;

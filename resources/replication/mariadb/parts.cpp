@@ -19,12 +19,6 @@ bool is_one_of(std::string const& word, std::initializer_list<std::string_view> 
     return std::find(words.begin(), words.end(), word) != words.end();
 }
 
-std::string sql_identifier(std::string const& name) {
-    std::string quoted = "`";
-    for (char const character : name) quoted.append(character == '`' ? 2 : 1, character);
-    return quoted + "`";
-}
-
 std::string short_digest(std::string const& text) {
     std::array<unsigned char, crypto_generichash_BYTES_MIN> hash{};
     crypto_generichash(hash.data(), hash.size(), reinterpret_cast<unsigned char const*>(text.data()), text.size(), nullptr, 0);

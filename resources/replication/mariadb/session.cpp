@@ -31,6 +31,12 @@ std::string literal(std::string_view text) {
     return quoted + "'";
 }
 
+std::string sql_identifier(std::string const& name) {
+    std::string quoted = "`";
+    for (char const character : name) quoted.append(character == '`' ? 2 : 1, character);
+    return quoted + "`";
+}
+
 std::uint64_t number_in(Row const& row, std::string const& column) {
     std::uint64_t number = 0;
     if (auto const found = row.find(column); found != row.end())
@@ -38,7 +44,19 @@ std::uint64_t number_in(Row const& row, std::string const& column) {
     return number;
 }
 
+// From MariaDB 11.4 on, the library demands TLS by default, which an older server may lack. So TLS is used if the server offers it.
 Result<Done> Session::open(Login const& login) {
+    bool const is_remote = login.socket.empty();
+    auto opened = open_as(login, is_remote);
+    if (!opened && is_remote && error_number_ == CR_SSL_CONNECTION_ERROR) return open_as(login, false);
+    if (opened || !access_denied() || login.spare_user.empty()) return opened;
+    Login spare = login;
+    std::swap(spare.user, spare.spare_user);
+    return open_as(spare, is_remote) ? Done{} : opened;
+}
+
+Result<Done> Session::open_as(Login const& login, bool uses_tls) {
+    login_ = login;
     close();
     error_number_ = 0;
     auto const& library = client_library();
@@ -50,9 +68,14 @@ Result<Done> Session::open(Login const& login) {
     unsigned const no_local_files = 0;
     library->set_option(connection_, MYSQL_OPT_LOCAL_INFILE, &no_local_files);
     library->set_option(connection_, MYSQL_SET_CHARSET_NAME, "utf8mb4");
+    my_bool const verifies = 0;
+    my_bool const encrypts = uses_tls ? 1 : 0;
+    library->set_option(connection_, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verifies);
+    library->set_option(connection_, MYSQL_OPT_SSL_ENFORCE, &encrypts);
     bool const local = !login.socket.empty();
-    if (library->connect(connection_, local ? "localhost" : login.address.c_str(), login.user.c_str(), login.password.c_str(),
-                         nullptr, static_cast<unsigned>(login.port), local ? login.socket.c_str() : nullptr, 0) == nullptr) {
+    std::string const password = login.user == "root" ? "" : login.password;
+    if (library->connect(connection_, local ? "localhost" : login.address.c_str(), login.user.c_str(), password.c_str(), nullptr,
+                         static_cast<unsigned>(login.port), local ? login.socket.c_str() : nullptr, 0) == nullptr) {
         Error const error = last_error();
         close();
         return error;

@@ -24,10 +24,12 @@ struct Login {
     int port = 0;
     std::string user = "root";
     std::string password = {};
+    std::string spare_user = {};  // It is tried if the server denies `user`.
 };
 
 // A string literal for SQL.
 std::string literal(std::string_view text);
+std::string sql_identifier(std::string const& name);
 // Returns 0 for a column that is missing or is not a number. Use parse_number() where 0 would be a valid answer.
 std::uint64_t number_in(Row const& row, std::string const& column);
 
@@ -43,6 +45,8 @@ public:
 
     // Gives up on a server that is silent for two seconds.
     Result<Done> open(Login const& login);
+    // The login that was accepted.
+    Login const& login() const { return login_; }
     void close();
     bool is_open() const { return connection_ != nullptr; }
 
@@ -60,11 +64,13 @@ public:
     bool lock_timed_out() const;
 
 private:
+    Result<Done> open_as(Login const& login, bool uses_tls);
     bool wait_for_response(Instant deadline) const;
     Error last_error();
 
     st_mysql* connection_ = nullptr;
     std::function<bool()> cancelled_;
+    Login login_;
     unsigned error_number_ = 0;
 };
 

@@ -7,6 +7,7 @@
 #include <strings.h>
 #include <unistd.h>
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <sstream>
 
@@ -75,6 +76,11 @@ Result<std::string> Settings::password() const {
     return line;
 }
 
+Login Settings::local_login() const {
+    auto const secret = password();
+    return {.socket = socket, .password = secret ? *secret : "", .spare_user = replication_account};
+}
+
 Result<Login> Settings::peer_login() const {
     auto const secret = password();
     if (!secret) return secret.failure();
@@ -103,6 +109,7 @@ Result<ServerOptions> Settings::server_options() const {
     for (std::string line; std::getline(lines, line);) {
         std::size_t const equals = std::min(line.find('='), line.size());
         std::string name = line.substr(0, equals);
+        for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
         std::replace(name.begin(), name.end(), '_', '-');
         for (std::string_view const prefix : {"--", "loose-"})
             if (name.starts_with(prefix)) name.erase(0, prefix.size());
@@ -130,9 +137,23 @@ std::vector<std::string> Settings::adjustments(ServerOptions const& options) {
     // A replica that flushes each transaction separately falls behind a primary that flushes groups, which delays a promotion.
     if (!options.contains("slave-parallel-threads") && !options.contains("slave-parallel-workers"))
         argv.insert(argv.end(), {"--slave-parallel-threads=8", "--slave-parallel-mode=conservative"});
+    if (!options.contains("expire-logs-days") && !options.contains("binlog-expire-logs-seconds") && !options.contains("log-bin"))
+        argv.emplace_back("--expire-logs-days=10");
     // A statement that calls a function such as UUID() would give each copy another value.
     if (strcasecmp(value("binlog-format", "").c_str(), "statement") == 0) argv.emplace_back("--binlog-format=MIXED");
     return argv;
+}
+
+bool Settings::overrides(std::string const& name, std::string const& value) {
+    if (name == "binlog-format") return strcasecmp(value.c_str(), "statement") == 0;
+    std::array const others{"datadir", "pid-file", "server-id",       "log-bin",     "log-bin-index",
+                            "socket",  "port",     "skip-networking", "bind-address"};
+    auto const is_fixed = [&](std::string_view option) {
+        option = option.substr(0, option.find('='));
+        return option == "--" + name || option == "--loose-" + name;
+    };
+    return std::any_of(fixed_options.begin(), fixed_options.end(), is_fixed) ||
+           std::find(others.begin(), others.end(), name) != others.end();
 }
 
 std::uint32_t Settings::draw_server_id() const {

@@ -20,8 +20,8 @@ using ServerOptions = std::map<std::string, std::string>;
 struct Settings {
     explicit Settings(ResourceSpec const& spec);
 
-    Login local_login() const { return {.socket = socket}; }
-    // These read the password file each time.
+    // These read the password file each time. If root needs a password, the local login uses the replication account.
+    Login local_login() const;
     Result<std::string> password() const;
     Result<Login> peer_login() const;
 
@@ -32,6 +32,8 @@ struct Settings {
     Result<std::vector<std::string>> server_command(std::string const& directory) const;
     // The further options of the real server, which depend on its configuration files.
     static std::vector<std::string> adjustments(ServerOptions const& options);
+    // Whether the command line overrides this option of the configuration files.
+    static bool overrides(std::string const& name, std::string const& value);
     // A random server id. The two nodes draw from different halves of the range.
     std::uint32_t draw_server_id() const;
 

@@ -32,6 +32,7 @@ public:
     }
 
     Result<Done> stop(Instant deadline) override {
+        if (server_.is_stopping()) return server_.stop_cleanly(deadline);
         auto const status = instance_.process.status();
         if (!status) return status.failure();
         if (status->pid == 0) return Done{};
@@ -56,7 +57,7 @@ public:
 
     // Only a server that has lost its position is certain to get a full transfer. The stop saves the old data if it can.
     Result<Done> replace(Instant deadline) override {
-        if (!stop(deadline)) {
+        if (!stop(deadline) || server_.is_stopping()) {
             if (auto const killed = server_.kill(deadline); !killed) return killed.failure();
         }
         std::optional<CleanStop> const saved = instance_.directory.clean_stop();
@@ -85,6 +86,7 @@ public:
         if (!info) return info.failure();
         if (instance_.roles->demotion_needs_stop()) {
             if (auto const stopped = server_.stop_cleanly(deadline); !stopped) return stopped.failure();
+            if (server_.is_stopping()) return Error{"Redis did not finish writing its data in time; increase offline-timeout"};
         }
         return info->position();
     }
@@ -134,6 +136,7 @@ private:
     Result<CopyState> look_at_process(Instant deadline) {
         auto const status = instance_.process.status();
         if (!status) return status.failure();
+        if (server_.is_stopping()) return server_.look_while_stopping(*status);
         if (status->pid == 0 || instance_.identity.phase() == Identity::Phase::starting) {
             checkup_.reset();
             last_seen_.reset();
@@ -143,7 +146,11 @@ private:
             Result<CopyState> state = server_.look_while_starting(status->pid, deadline);
             if (instance_.identity.phase() == Identity::Phase::starting) return state;
         }
-        return look_while_running(deadline);
+        Result<CopyState> state = look_while_running(deadline);
+        // Redis can be silent for long while it loads the primary's snapshot.
+        if (!state && last_seen_ && last_seen_->role == CopyRole::rebuilding && instance_.activity.continues(status->pid))
+            return *last_seen_;
+        return state;
     }
 
     Result<CopyState> look_while_running(Instant deadline) {
@@ -152,7 +159,8 @@ private:
         if (!info && last_seen_ && (is_locked_out || instance_.client.trouble() == Client::Trouble::too_many_clients)) {
             // The server lives, but nothing shows any more that the replica keeps up.
             last_seen_->acknowledged.reset();
-            last_seen_->warning = is_locked_out ? "clusterd cannot control the server: " + info.error() + "." : too_many_clients_warning;
+            last_seen_->warning =
+                is_locked_out ? "clusterd cannot control the server: " + info.error() + "." : too_many_clients_warning;
             if (is_locked_out) instance_.live.look(*last_seen_, deadline);
             return *last_seen_;
         }

@@ -1,5 +1,6 @@
 #include "resources/replication/redis/server.hpp"
 
+#include "clusterd/core/model/copy_work.hpp"
 #include "resources/common/inspection_tools.hpp"
 #include "resources/common/one_shot.hpp"
 #include "resources/replication/redis/preflight.hpp"
@@ -43,6 +44,7 @@ Instance::Instance(ResourceSpec const& resource, DriverContext const& context)
       client(settings, "127.0.0.1"),
       identity(resource.name),
       process(resource.name, context),
+      activity(resource),
       roles(settings.slots ? make_cluster_roles(settings, client) : make_standalone_roles(settings, client)) {
     (void)read_configuration();
 }
@@ -59,6 +61,7 @@ Result<RedisConfiguration> Server::prepare_start() {
     Settings const& settings = instance_.settings;
     cancelled_start_.clear();
     stop_requested_ = false;
+    stopping_.reset();
     data_refused_ = false;
     damage_seen_ = forever;
     instance_.client.close();
@@ -164,8 +167,10 @@ Result<CopyState> Server::look_while_starting(int pid, Instant deadline) {
     CopyState state = stored_state();
     state.role = CopyRole::starting;
     auto const info = instance_.client.info(deadline);
-    if (!info && instance_.client.trouble() == Client::Trouble::unreachable) return state;
+    bool const works = instance_.activity.continues(pid);
+    if (works) state.attributes[copy_working_key] = "1";
     if (!info && instance_.client.trouble() == Client::Trouble::login_refused) return cancel_start(info.error(), deadline);
+    if (!info && (works || instance_.client.trouble() == Client::Trouble::unreachable)) return state;
     if (!info) return info.failure();
     if (info->number("process_id") != static_cast<std::uint64_t>(pid))
         return cancel_start(fmt::format("the server on port {} is not the process that clusterd started; stop the other server, or "
@@ -243,6 +248,29 @@ Result<Info> Server::wait_until_quiet(Instant deadline) {
 }
 
 Result<Done> Server::stop_cleanly(Instant deadline) {
+    if (auto begun = stopping_ ? Done{} : begin_stop(deadline); !begun) return begun;
+    auto const ended = instance_.activity.await_exit(instance_.process, deadline);
+    if (!ended) return ended.failure();
+    return *ended ? finish_stop() : Done{};
+}
+
+Result<CopyState> Server::look_while_stopping(ServerProcess::Status const& status) {
+    if (status.pid == 0) {
+        bool const is_clean = static_cast<bool>(finish_stop());
+        CopyState state = look_while_stopped(status.end);
+        if (is_clean) state.role = CopyRole::unknown;  // A step from `starting` to `stopped` would count as a failed start.
+        return state;
+    }
+    CopyState state;
+    state.id = stopping_->id;
+    state.has_data = stopping_->has_data;
+    state.position = stopping_->position;
+    state.foreign = instance_.provenance.is_marked();
+    if (auto const works = instance_.activity.describe_shutdown(status.pid, state); !works) return works.failure();
+    return state;
+}
+
+Result<Done> Server::begin_stop(Instant deadline) {
     instance_.live.flush(deadline);
     auto const snapshot = instance_.client.setting("dbfilename", deadline);
     if (!snapshot) return snapshot.failure();
@@ -250,19 +278,25 @@ Result<Done> Server::stop_cleanly(Instant deadline) {
     if (!last) return last.failure();
     stop_requested_ = true;
     if (auto const accepted = instance_.client.shut_down(deadline); !accepted) return accepted.failure();
-    if (auto const ended = instance_.process.end(0, deadline); !ended) return ended.failure();
+    log_has_failed_ = last->aof_has_failed();
+    stopping_ = CleanStop{.id = instance_.identity.id(),
+                          .keys = last->keys(),
+                          .has_data = last->has_data(),
+                          .position = position(*last),
+                          .snapshot = *snapshot,
+                          .stamp = {}};
+    return Done{};
+}
+
+Result<Done> Server::finish_stop() {
+    CleanStop const stop = *std::exchange(stopping_, std::nullopt);
     auto const status = instance_.process.status();
     if (!status) return status.failure();
     if (status->end != exit_in_words(0)) return Error{"Redis " + status->end + " while it was saving its data"};
-    if (last->aof_has_failed())
+    if (log_has_failed_)
         return Error{"Redis could not write its append-only file; check the free space in " + instance_.settings.data};
     instance_.record_files(Provenance::Phase::stopped);
-    return instance_.directory.record_clean_stop({.id = instance_.identity.id(),
-                                                  .keys = last->keys(),
-                                                  .has_data = last->has_data(),
-                                                  .position = position(*last),
-                                                  .snapshot = *snapshot,
-                                                  .stamp = {}});
+    return instance_.directory.record_clean_stop(stop);
 }
 
 Result<Done> Server::kill(Instant deadline) {

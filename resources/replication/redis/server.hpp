@@ -1,6 +1,7 @@
 // Starts and stops the Redis server on this node, and carries the copy's id from a clean stop to the next start.
 #pragma once
 
+#include "resources/replication/file_activity.hpp"
 #include "resources/replication/redis/identity.hpp"
 #include "resources/replication/redis/live_settings.hpp"
 #include "resources/replication/redis/provenance.hpp"
@@ -25,6 +26,7 @@ struct Instance {
     LiveSettings live{settings, client};
     Identity identity;
     ServerProcess process;
+    FileActivity activity;
     std::unique_ptr<Roles> const roles;
 };
 
@@ -40,7 +42,10 @@ public:
     Result<Done> start_without_data();
 
     // Lets the peer's replica catch up, saves the data, and stops the server. No more writes may arrive.
+    // A save that is still making progress at the deadline continues, and the call may be repeated.
     Result<Done> stop_cleanly(Instant deadline);
+    [[nodiscard]] bool is_stopping() const { return stopping_.has_value(); }
+    Result<CopyState> look_while_stopping(ServerProcess::Status const& status);
     Result<Done> kill(Instant deadline);
 
     // Redis forgets its position when it loads an append-only file, so the position of the clean stop is reported instead.
@@ -55,6 +60,8 @@ private:
     bool files_have_changed();
     Result<Done> finish_start(Info const& loaded, Instant deadline);
     Result<CopyState> cancel_start(std::string const& cause, Instant deadline);
+    Result<Done> begin_stop(Instant deadline);
+    Result<Done> finish_stop();
     Result<Info> wait_until_quiet(Instant deadline);
 
     Instance& instance_;
@@ -62,6 +69,8 @@ private:
     ServerOutput output_;
     std::string cancelled_start_;
     bool stop_requested_ = false;
+    std::optional<CleanStop> stopping_;
+    bool log_has_failed_ = false;
     bool data_refused_ = false;
     Instant stopped_since_ = forever;
     Instant damage_seen_ = forever;

@@ -43,9 +43,9 @@ def example_xml(name, quorum, permit_s):
 class RedisConnection:
     """One connection that neither reconnects nor repeats a command."""
 
-    def __init__(self, address, port=6379, timeout=10, password=PASSWORD):
-        self._connection = debian_module("redis").Connection(address, port, password=password, socket_timeout=timeout,
-                                                             socket_connect_timeout=1, decode_responses=True)
+    def __init__(self, address, port=6379, timeout=10, password=PASSWORD, kind="Connection", **options):
+        self._connection = getattr(debian_module("redis"), kind)(host=address, port=port, password=password, socket_timeout=timeout,
+                                                                 socket_connect_timeout=1, decode_responses=True, **options)
         self._connection.connect()
 
     def __call__(self, *command):

@@ -144,9 +144,9 @@ def redis_checkup(run):
     with Pair(run, InspectedAdapter(), start=False) as pair:
         start_without_writer(pair)
         server = pair.server(run.alpha)
-        pair.ask(lambda connection: connection("ACL", "SETUSER", "default", "-replicaof"), "beta")
-        await_status(pair, "cannot run REPLICAOF")
-        pair.ask(lambda connection: connection("ACL", "SETUSER", "default", "+@all"), "beta")
+        pair.ask(lambda connection: connection("CONFIG", "SET", "min-replicas-to-write", 1), "beta")
+        await_status(pair, "min-replicas-to-write")
+        pair.ask(lambda connection: connection("CONFIG", "SET", "min-replicas-to-write", 0), "beta")
         with pair.in_client():
             primary = RedisConnection(config.ADDRESS)
         with contextlib.closing(primary):

@@ -51,7 +51,8 @@ def redis_adoption(run):
         for node in pair.nodes:
             found = pair.ask(lambda each: [each("CONFIG", "GET", name)[1] for name in ("appendonly", "maxmemory", "dbfilename")]
                              + each("MGET", "a", "b", "c") + each("ACL", "USERS"), node.name)
-            run.expect(found == ["yes", str(30 << 20), "shop.rdb", "1", "2", "3", "default", "shop"], f"{node.name} has {found}")
+            run.expect(found == ["yes", str(30 << 20), "shop.rdb", "1", "2", "3", "clusterd_replication", "default", "shop"],
+                       f"{node.name} has {found}")
 
 
 @scenario(daemons=False, fresh=True)

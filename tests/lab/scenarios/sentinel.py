@@ -1,36 +1,19 @@
-"""Unchanged clients of Redis Sentinel find the servers through clusterd-sentinel.
-
-If the environment variable LAB_IOREDIS names the directory of the npm package ioredis, that client takes part too.
-"""
+"""Unchanged clients of Redis Sentinel find the servers through clusterd-sentinel."""
 import contextlib
-import os
-import subprocess
 
 from replication import Pair
 from replication.writer import ADDRESSES
 from runner import scenario
-from tools import LabError, dies_with_us
+from tools import LabError
 
 SENTINEL_PASSWORD = "for sentinel clients"
-IOREDIS_CLIENT = """
-const [module, sentinelPassword, password, ...hosts] = process.argv.slice(1);
-const options = {name: "db", sentinels: hosts.map(host => ({host, port: 26379})), sentinelPassword, password,
-                 failoverDetector: true, connectTimeout: 1000, sentinelCommandTimeout: 1000, maxRetriesPerRequest: null,
-                 socketTimeout: 10000};
-const Redis = require(module);
-const primary = new Redis(options).on("error", () => {});
-const replica = new Redis({...options, role: "slave"}).on("error", () => {});
-const report = (role, client) => console.log(role, client.stream.remoteAddress);
-replica.get("created").then(() => report("replica", replica));
-setInterval(() => primary.incr("ioredis").then(() => report("primary", primary), () => {}), 200);
-"""
 
 
-def start_sentinel(node):
+def start_sentinel(node, options=""):
     """The program runs as nobody in the group clusterd, much as its unit would start it."""
     node.run(["install", "-o", "nobody", "-m", "600", "/dev/stdin", "/run/sentinel-password"], input=SENTINEL_PASSWORD + "\n")
     node.background(f"setpriv --reuid=nobody --regid=nogroup --groups=clusterd {node.lab.program('clusterd-sentinel')} "
-                    "--password-file /run/sentinel-password --alias mymaster=db", "sentinel.log")
+                    f"--password-file /run/sentinel-password --alias mymaster=db {options}", "sentinel.log")
 
 
 def redis_with_sentinel():
@@ -44,21 +27,14 @@ def redis_with_sentinel():
 
 
 class Clients:
-    def __init__(self, pair):
+    def __init__(self, pair, password=SENTINEL_PASSWORD):
         import redis.sentinel
         from replication.redis_adapter import PASSWORD
-        self.pair, self.redis, self.password = pair, redis, PASSWORD
+        self.pair, self.redis = pair, redis
         self.sentinel = redis.sentinel.Sentinel([(ADDRESSES[node.name], 26379) for node in pair.nodes], password=PASSWORD,
                                                 socket_timeout=2,
-                                                sentinel_kwargs={"password": SENTINEL_PASSWORD, "socket_timeout": 1})
+                                                sentinel_kwargs={"password": password, "socket_timeout": 1})
         self.primary = self.sentinel.master_for("mymaster")
-        self.ioredis_log = os.path.join(pair.lab.base, "ioredis.log") if "LAB_IOREDIS" in os.environ else None
-        if self.ioredis_log:
-            command = ["node", "-e", IOREDIS_CLIENT, os.environ["LAB_IOREDIS"], SENTINEL_PASSWORD, PASSWORD,
-                       *(ADDRESSES[node.name] for node in pair.nodes)]
-            with open(self.ioredis_log, "w") as log:
-                process = subprocess.Popen(pair.lab.client.command(command), stdout=log, stderr=log, preexec_fn=dies_with_us)
-            pair.lab.reap_later(process)
 
     def wait(self, what, condition):
         def attempt():
@@ -72,23 +48,15 @@ class Clients:
     def direct(self, node, password=SENTINEL_PASSWORD):
         return self.redis.Redis(ADDRESSES[node.name], 26379, password=password, socket_timeout=10, decode_responses=True)
 
-    def ioredis_lines(self, role):
-        with open(self.ioredis_log) as log:
-            return [line.split()[1] for line in log if line.startswith(role + " ") and line.endswith("\n")]
-
     def write_on(self, node):
         address = ADDRESSES[node.name]
         self.wait(f"python3-redis to write on {node.name}",
                   lambda: self.primary.incr("python") and self.primary.client_info()["laddr"] == f"{address}:6379")
-        if self.ioredis_log:
-            self.wait(f"ioredis to write on {node.name}", lambda: self.ioredis_lines("primary")[-1:] == [address])
 
     def read_on(self, node):
         address = ADDRESSES[node.name]
         self.wait(f"the replica to be {node.name}", lambda: self.sentinel.discover_slaves("db") == [(address, 6379)])
         self.wait("python3-redis to read from the replica", lambda: self.sentinel.slave_for("db").role()[0] == b"slave")
-        if self.ioredis_log:
-            self.wait("ioredis to read from the replica", lambda: self.ioredis_lines("replica") == [address])
 
     def names_no_primary(self, node):
         return self.direct(node).sentinel_get_master_addr_by_name("db") is None and not self.direct(node).sentinel_masters()

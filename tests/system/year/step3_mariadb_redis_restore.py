@@ -1,0 +1,15 @@
+"""A backup is taken and restored into the pair as docs/backups.md says, and undoes a deletion on both nodes."""
+SERVERS = ("mariadb", "redis")
+
+
+def play(db):
+    name = {"mariadb": "MariaDB", "redis": "Redis"}[db.kind]
+    if db.kind == "redis":
+        db.query("CONFIG SET appendonly yes\nCONFIG REWRITE")
+    with db.writer.paused():
+        db.await_writes_on(db.world["alpha"])
+        db.play_page("backups.md", name, lambda commands: commands.replace("redis-cli --askpass", " ".join(db.client)))
+        db.query("DEL ledger" if db.kind == "redis" else "DELETE FROM ledger")
+        db.play_page("backups.md", f"Restoring {name}")
+        db.settle()
+    db.ctl("copy", "verify", db.resource)
