@@ -2,7 +2,7 @@
 
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/unique_fd.hpp"
-#include "clusterd/platform/os/unit_files.hpp"
+#include "resources/replication/process_sockets.hpp"
 
 #include <fmt/format.h>
 
@@ -46,15 +46,9 @@ void restrict_unix_socket(int descriptor, std::filesystem::path const& working_d
 
 void restrict_sockets_of(int pid) {
     std::filesystem::path const directory = fmt::format("/proc/{}", pid);
-    UniqueFd const process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
     struct stat status{};
-    if (!process || stat(directory.c_str(), &status) != 0) return;
-    for (auto const& entry : unit_files::entries_of_directory(directory / "fd")) {
-        std::error_code error;
-        if (!std::filesystem::read_symlink(entry, error).string().starts_with("socket:")) continue;
-        UniqueFd const copy(static_cast<int>(syscall(SYS_pidfd_getfd, process.get(), std::stoi(entry.filename()), 0)));
-        if (copy) restrict_unix_socket(copy.get(), directory / "cwd", status.st_uid);
-    }
+    if (stat(directory.c_str(), &status) != 0) return;
+    for_each_socket_of(pid, [&](int descriptor) { restrict_unix_socket(descriptor, directory / "cwd", status.st_uid); });
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 #include "resources/replication/file_activity.hpp"
+#include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/mariadb/backup_sender.hpp"
 #include "resources/replication/mariadb/control.hpp"
 #include "resources/replication/mariadb/data_job.hpp"
@@ -12,9 +13,9 @@
 #include "resources/replication/mariadb/live_options.hpp"
 #include "resources/replication/mariadb/preconditions.hpp"
 #include "resources/replication/mariadb/provenance.hpp"
-#include "resources/replication/mariadb/replay_meter.hpp"
 #include "resources/replication/mariadb/replica_watch.hpp"
 #include "resources/replication/mariadb/scheduled_events.hpp"
+#include "resources/replication/process_sockets.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
 #include <fmt/format.h>
@@ -35,6 +36,7 @@ constexpr Duration rebuild_offer = std::chrono::milliseconds(2500);
 constexpr int failures_before_rebuild = 3;
 constexpr int failures_before_dump = 3;
 constexpr std::uint64_t notable_backlog = 100;
+constexpr Duration farewell_patience = std::chrono::milliseconds(20);
 constexpr Duration long_replay = std::chrono::seconds(5);
 constexpr Duration reader_check_interval = std::chrono::milliseconds(200);
 
@@ -133,7 +135,12 @@ public:
     Result<Done> unfollow(Instant deadline) override {
         auto const status = replica_status(soon(deadline));
         if (!status) return status.failure();
-        return control_.stop_receiving(*status, soon(deadline));
+        auto const process = process_.status();
+        auto stopping = std::async(std::launch::async, [&] { return control_.stop_receiving(*status, soon(deadline)); });
+        // The server connects once more to end its session on the primary, and would wait a second for a node that is gone.
+        while (!has_finished(stopping, farewell_patience))
+            if (process && !context_.copy_view().peer) abort_connection_attempts(process->pid, settings_.port);
+        return stopping.get();
     }
 
     Result<Done> rejoin(Instant deadline) override { return may_rewind() ? rewind() : rebuild(identity_.origin, deadline); }
@@ -254,7 +261,7 @@ private:
         Instant upkeep_due = long_ago;
         ScheduledEvents events;
         std::string event_warning;
-        ReplayMeter replay;
+        BacklogMeter replay;
     };
 
     // The real server never runs beside unfinished work, so any process then belongs to the job of an earlier engine.

@@ -1,5 +1,5 @@
 // How the Redis and MariaDB engines find changed settings, save them, and measure a replica's backlog.
-#include "resources/replication/mariadb/replay_meter.hpp"
+#include "resources/replication/mariadb/backlog_meter.hpp"
 #include "resources/replication/redis/setting_lines.hpp"
 
 #include <gtest/gtest.h>
@@ -32,8 +32,8 @@ TEST(RedisSettingLines, ASavedSettingReplacesItsLines) {
     EXPECT_EQ(redis::saved_setting_names(saved), (std::set<std::string>{"maxmemory", "user old"}));
 }
 
-TEST(MariadbReplayMeter, OnlyALastingBacklogIsReported) {
-    mariadb::ReplayMeter meter;
+TEST(MariadbBacklogMeter, OnlyALastingBacklogIsReported) {
+    mariadb::BacklogMeter meter;
     CopyState state;
     for (unsigned second = 1; second <= 10; ++second)
         meter.observe(Instant{} + std::chrono::seconds(second), second * 100UL + 5, second * 100UL);

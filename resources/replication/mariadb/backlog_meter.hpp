@@ -1,4 +1,4 @@
-// Measures how far a replica's tables are behind its relay log. Pure.
+// Measures how far a replica's tables are behind its relay log. Unlike ReplayMeter, it counts transactions. Pure.
 #pragma once
 
 #include "clusterd/core/model/copy_upkeep.hpp"
@@ -8,7 +8,7 @@
 
 namespace clusterd::mariadb {
 
-class ReplayMeter {
+class BacklogMeter {
 public:
     // Both numbers count transactions.
     void observe(Instant now, std::uint64_t received, std::uint64_t applied) {

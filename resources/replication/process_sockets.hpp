@@ -1,0 +1,14 @@
+// Access to the sockets of a database server's process.
+#pragma once
+
+#include <functional>
+
+namespace clusterd {
+
+// Calls `use` with a duplicate of each socket that the kernel lets this process have.
+void for_each_socket_of(int pid, std::function<void(int)> const& use);
+
+// Makes the process's unanswered TCP connection attempts to this port fail at once.
+void abort_connection_attempts(int pid, int port);
+
+}  // namespace clusterd
