@@ -19,9 +19,9 @@ skip_name_resolve
 tmpdir = /run/mariadb-tmp
 log_error = /run/lab/mariadb.log
 """
-BY_HAND = ("--user=mysql --read-only --log-bin=bin --log-slave-updates --sync-binlog=1 --gtid-strict-mode --slave-parallel-threads=8 "
+BY_HAND = ("--user=mysql --read-only --log-bin=bin --log-slave-updates --sync-binlog=1 --gtid-strict-mode "
            "--slave-parallel-mode=conservative --rpl-semi-sync-slave-enabled --rpl-semi-sync-master-wait-point=AFTER_SYNC "
-           "--rpl-semi-sync-slave-kill-conn-timeout=1")
+           "--rpl-semi-sync-slave-kill-conn-timeout=1 --slave-parallel-threads=8")
 TABLES = """USE shop; CREATE OR REPLACE TABLE history (id SERIAL, account INT);
 CREATE OR REPLACE TABLE accounts (id INT PRIMARY KEY, balance INT, filler VARBINARY(1000))
   SELECT seq AS id, 0 AS balance, REPEAT('x', 1000) AS filler FROM seq_1_to_1;
@@ -93,7 +93,8 @@ class ByHand(Setup):
         if self.leader:
             self.rebuild(node)
             return
-        node.run(["mariadb-install-db", "--no-defaults", "--user=mysql", f"--datadir={self.client.data}", "--skip-test-db"], timeout=600)
+        node.run(["mariadb-install-db", "--no-defaults", "--user=mysql", f"--datadir={self.client.data}", "--skip-test-db"],
+                 timeout=600)
         self.launch(node)
         sql(node, "GRANT REPLICATION SLAVE ON *.* TO copier IDENTIFIED BY 'copier'; SET GLOBAL read_only = OFF")
         self.leader = node
@@ -107,15 +108,16 @@ class ByHand(Setup):
                                       f"--datadir={data}", "--target-dir=/run/mysqld"])
         pipeline = " | ".join(shlex.join(map(str, each)) for each in (sender, node.command(["mbstream", "-x", "-C", data])))
         subprocess.run(["bash", "-o", "pipefail", "-c", pipeline], check=True, capture_output=True)
-        position = node.run(["sh", "-ec", f"mariadb-backup --no-defaults --prepare --target-dir={data} >&2; chown -R mysql: {data}; "
-                                          f"sync -f {data}; cut -f3 {data}/*_binlog_info"], timeout=3600).stdout.strip()
+        position = node.run(["sh", "-ec", f"mariadb-backup --no-defaults --prepare --target-dir={data} >&2; "
+                                          f"chown -R mysql: {data}; sync -f {data}; cut -f3 {data}/*_binlog_info"],
+                            timeout=3600).stdout.strip()
         self.launch(node)
         self.follow(node, position)
 
     def follow(self, node, position):
-        sql(node, f"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL gtid_slave_pos = '{position}'; CHANGE MASTER TO MASTER_HOST = "
-                  f"'{config.HEARTBEAT_NET}.{self.nodes.index(self.leader) + 1}', MASTER_USER = 'copier', MASTER_PASSWORD = 'copier', "
-                  "MASTER_USE_GTID = slave_pos; START SLAVE")
+        sql(node, f"SET GLOBAL rpl_semi_sync_master_enabled = OFF, GLOBAL gtid_slave_pos = '{position}'; "
+                  f"CHANGE MASTER TO MASTER_HOST = '{config.HEARTBEAT_NET}.{self.nodes.index(self.leader) + 1}', "
+                  "MASTER_USER = 'copier', MASTER_PASSWORD = 'copier', MASTER_USE_GTID = slave_pos; START SLAVE")
         sql(self.leader, "SET GLOBAL rpl_semi_sync_master_enabled = ON")
 
     def promote(self, node, position):
@@ -145,7 +147,7 @@ class Transfers:
 
     def repeat(self, setup, node, clients, statement):
         return running(setup, ["mariadb-slap", "--no-defaults", "-h", OWN_ADDRESSES[node.name], "-uclerk", "-pclerk", "--no-drop",
-                               "--create-schema=shop", f"--concurrency={clients}", "--number-of-queries=100000000", "-q", statement])
+                               "--create-schema=shop", f"--concurrency={clients}", "--number-of-queries=9999999", "-q", statement])
 
     def fill(self, setup, mib):
         sql(setup.primary(), TABLES.format(rows=mib * self.ROWS_PER_MIB))

@@ -146,6 +146,11 @@ bool Provenance::awaits_end() const {
     return record && (record->phase == Phase::running || record->phase == Phase::receiving);
 }
 
+bool Provenance::had_log(DataLayout const& layout) const {
+    std::optional<FilesRecord> const record = decode_files_record(directory_.read(files_record_file, longest_files_record));
+    return record && record->files.size() > record->files.count(layout.snapshot);
+}
+
 void Provenance::record(DataLayout const& layout, Phase phase) const {
     FilesRecord next{.phase = phase, .boot = name_of_this_boot(), .itself = {}, .files = data_files(directory_, layout)};
     // Otherwise a power cut could change a file's size or time.

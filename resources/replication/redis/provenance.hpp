@@ -23,6 +23,8 @@ public:
     [[nodiscard]] std::set<std::string> foreign_files(DataLayout const& layout) const;
     // Whether the record is that of a running server.
     [[nodiscard]] bool awaits_end() const;
+    // Whether the record has append-only files.
+    [[nodiscard]] bool had_log(DataLayout const& layout) const;
     // Accepts the files as they are now. On a full disk the record is emptied instead, which accepts any files.
     void record(DataLayout const& layout, Phase phase) const;
     // Notes which replication id the server's next snapshot will have. It does not wait for the disk.

@@ -51,7 +51,8 @@ Result<Done> examine_data(Settings const& settings, DataDirectory const& directo
     // 'appendonly' has just been turned on, or a snapshot has been restored. Redis alone would start empty.
     FileStamps const files = data_files(directory, layout);
     bool const begins_log = layout.loads_log && files.size() == 1 && snapshot_header(directory, layout.snapshot);
-    if (begins_log) {
+    // If append-only files have vanished since a crash, the snapshot may be much older than they were.
+    if (begins_log && (provenance.is_marked() || directory.clean_stop() || !provenance.had_log(layout))) {
         DataLayout only_snapshot = layout;
         only_snapshot.loads_log = false;
         // Append-only files under another name may be newer.

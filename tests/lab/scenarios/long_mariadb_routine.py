@@ -129,7 +129,8 @@ def mariadb_slow_start_is_no_hang(run):
         primary = pair.settle()
         pair.other(primary).terminate()
         primary.ctl("set", "db", "online-timeout=10s", check=True)
-        primary.run(["install", "-m", "644", "/dev/stdin", f"{DATA}/slow.sql"], input="DO LOAD_FILE('/usr/bin/bash'), SLEEP(1);\n" * 25)
+        primary.run(["install", "-m", "644", "/dev/stdin", f"{DATA}/slow.sql"],
+                    input="DO LOAD_FILE('/usr/bin/bash'), SLEEP(1);\n" * 25)
         primary.run(["tee", "-a", f"{DATA}/my.cnf"], input=f"init_file = {DATA}/slow.sql\n")
         pair.wait_for_write()
         old = pair.server(primary)

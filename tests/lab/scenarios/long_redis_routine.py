@@ -27,14 +27,15 @@ class WithTls:
     def prepare_tls(self, node):
         if not self.certificate:
             self.certificate = f"{node.lab.base}/tls.pem"
-            run_program(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=redis", "-keyout", self.certificate,
-                         "-out", self.certificate])
+            run_program(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=redis",
+                         "-keyout", self.certificate, "-out", self.certificate])
         with open(self.certificate) as file:
             install(node, "tls.pem", file.read())
         self.configure(node, TLS)
 
     def connect_with_tls(self, address, **options):
-        return RedisConnection(address, kind="SSLConnection", ssl_certfile=self.certificate, ssl_ca_certs=self.certificate, **options)
+        return RedisConnection(address, kind="SSLConnection", ssl_certfile=self.certificate, ssl_ca_certs=self.certificate,
+                               **options)
 
 
 class Hardened(WithTls, RedisAdapter):

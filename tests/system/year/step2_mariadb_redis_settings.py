@@ -3,7 +3,8 @@ from tools import wait_for
 
 SERVERS = ("mariadb", "redis")
 LINES = {"mariadb": "wait_timeout = 4444\nback_log = 55", "redis": "timeout 4444\ndatabases 55"}
-QUERIES = {"mariadb": ("SELECT @@global.wait_timeout", "SELECT @@back_log"), "redis": ("CONFIG GET timeout", "CONFIG GET databases")}
+QUERIES = {"mariadb": ("SELECT @@global.wait_timeout", "SELECT @@back_log"),
+           "redis": ("CONFIG GET timeout", "CONFIG GET databases")}
 
 
 def await_on_both(db, query, word):
