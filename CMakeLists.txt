@@ -65,6 +65,7 @@ room(simulation clusterd/simulation core)                # PURE: two cores and t
 room(config config core PkgConfig::TINYXML2 fmt::fmt)
 room(wire clusterd/wire core Boost::json PkgConfig::SODIUM fmt::fmt)   # bytes <-> values
 room(diagnosis clusterd/diagnosis wire)                  # PURE: the status document, and what it means
+room(operations clusterd/operations diagnosis config)    # PURE: the steps of updates, restarts and drills
 
 if(NOT CLUSTERD_CORE_ONLY)
   # The platform layer.
@@ -102,7 +103,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(agenthost clusterd/programs/agent resources agents diagnosis)
   target_link_libraries(agenthost PUBLIC hosts store)
   room(worker clusterd/programs/worker loop link quorum store gate hosts api metrics)
-  target_link_libraries(worker PUBLIC connections)
+  target_link_libraries(worker PUBLIC operations connections)
   target_link_libraries(agenthost PUBLIC files)
   target_compile_definitions(worker PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
 
@@ -137,7 +138,7 @@ if(NOT CLUSTERD_CORE_ONLY)
   room(sentinel clusterd/programs/sentinel daemonclient diagnosis Boost::headers Threads::Threads)
   program(clusterd-sentinel clusterd/programs/sentinel libexec/clusterd sentinel CLI11::CLI11 PkgConfig::SYSTEMD)
   room(clusterctlverbs clusterd/programs/clusterctl diagnosis config quorum simulation net databases daemonclient Boost::headers Threads::Threads PkgConfig::SODIUM CLI11::CLI11 fmt::fmt revision)
-  target_link_libraries(clusterctlverbs PUBLIC machine)
+  target_link_libraries(clusterctlverbs PUBLIC operations machine)
   target_link_libraries(agenthost PUBLIC machine)
   target_compile_definitions(clusterctlverbs PRIVATE CLUSTERD_VERSION="${PROJECT_VERSION}")
   program(clusterctl clusterd/programs/clusterctl bin clusterctlverbs)   # for everybody who may look

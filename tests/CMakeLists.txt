@@ -50,6 +50,7 @@ unit_tests(config)
 add_library(import ALIAS config)   # config/import is a part of config, and has a test program of its own
 unit_tests(import)
 unit_tests(wire diagnosis)
+unit_tests(operations)
 if(NOT CLUSTERD_CORE_ONLY)
   unit_tests(os net)
   unit_tests(link loop)

@@ -157,7 +157,7 @@ constexpr auto cause_table = std::to_array<CauseInfo>({
      "An operator paused a node, so no group moves to that node.",
      "When your maintenance work is done, run 'clusterctl resume NODE'."},
     {Cause::updating, "updating", Severity::warning, "an update is in progress",
-     "'clusterctl update' is updating one node after the other.", "To follow it: clusterctl update"},
+     "'clusterctl update' is updating one node after the other.", "To follow it: clusterctl operations"},
     {Cause::maintenance, "maintenance", Severity::warning, "a group is in maintenance",
      "A group is in maintenance mode, so the group's failed resources are not restarted.",
      "When your maintenance work is done, run 'clusterctl maintenance off GROUP'."},

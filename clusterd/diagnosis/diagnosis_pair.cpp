@@ -190,7 +190,11 @@ void examine_node(Findings& found, NodeStatus const& node) {
     };
     if (node.leaving)
         add(Cause::node_stopping, " is being stopped", ": the node's groups move to the other node or go offline.", {});
-    if (node.paused || node.state == NodeState::paused) {
+    // An update's own finding says what to do about its pause.
+    bool const in_update = std::ranges::any_of(found.status.typed_warnings, [](Warning const& warning) {
+        return warning.cause == Cause::updating || warning.cause == Cause::update_stopped;
+    });
+    if ((node.paused || node.state == NodeState::paused) && !in_update) {
         add(Cause::node_paused, " is paused", ": no group moves to that node.",
             "When your maintenance work is done: clusterctl resume " + node.name);
     }

@@ -1,4 +1,5 @@
 // libFuzzer: bytes from the peer as a report. What is taken must come back the same.
+#include "clusterd/wire/operation.hpp"
 #include "clusterd/wire/report.hpp"
 #include "clusterd/wire/trial.hpp"
 
@@ -8,6 +9,10 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
     using namespace clusterd;
     auto const trials = read_trial_report({reinterpret_cast<char const*>(data), size});
     if (trials && !read_trial_report(trial_report_json(*trials))) std::abort();
+    auto const order = ops::read_order({reinterpret_cast<char const*>(data), size});
+    if (order && !ops::read_job_order(ops::job_order_json({.order = *order}))) std::abort();
+    auto const operation = ops::read_operation({reinterpret_cast<char const*>(data), size});
+    if (operation && !ops::read_operation(ops::operation_json(*operation))) std::abort();
     auto const report = decode_report({reinterpret_cast<char const*>(data), size});
     if (!report) return 0;
     auto const again = decode_report(encode_report(*report));

@@ -84,10 +84,11 @@ def expect_revision(world, revision, names):
 
 def update_with_reboot(world):
     publish(world, 9001)
-    playbook(world, "update.yml", "--check", changes=True)
+    playbook(world, "update.yml", "--check", changes=False)
     expect_revision(world, 9001, [])
     beta = world["beta"]
-    beta.run(["touch", "/run/reboot-required"])
+    for node in world.pair():
+        node.run(["touch", "/run/reboot-required"])
     with concurrent.futures.ThreadPoolExecutor() as pool:
         update = pool.submit(playbook, world, "update.yml", changes=True)
         wait_for("beta to reboot", lambda: update.done() or beta.nspawn.poll() is not None, limit=600, every=0.5)
@@ -95,6 +96,9 @@ def update_with_reboot(world):
         expect_served_by(world, "alpha")
         expect(not world.version("alpha").endswith("-9001"), "the standby is updated first", world.version("alpha"))
         beta.boot()
+        wait_for("alpha to reboot", lambda: update.done() or world["alpha"].nspawn.poll() is not None, limit=600, every=0.5)
+        expect(not update.done(), "a reboot of alpha", "the end of the play")
+        world["alpha"].boot()
         update.result()
     expect_revision(world, 9001, ["alpha", "beta"])
     expect_served_by(world, "beta")
@@ -104,10 +108,10 @@ def update_with_reboot(world):
 def update_that_breaks_the_standby(world):
     world.type("gamma", "sed -i '$i rm /usr/sbin/nginx' unpacked/DEBIAN/postinst")
     publish(world, 9002)
-    playbook(world, "update.yml", changes=True, error="The update stopped at alpha", clusterd_update_timeout=15,
+    playbook(world, "update.yml", changes=False, error="alpha stays paused", clusterd_update_timeout=60,
              clusterd_update_packages=["clusterd"])
     expect(world["beta"].status()["nodes"][0]["paused"], "alpha stays paused", "a resumed node")
-    playbook(world, "update.yml", changes=True, error="check-standby")
+    playbook(world, "update.yml", changes=False, error="an earlier update has stopped")
     expect_revision(world, 9002, ["alpha"])
     expect_served_by(world, "beta")
 

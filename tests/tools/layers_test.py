@@ -15,6 +15,7 @@ LAYERS = [
     ["clusterd/core/node"],
     ["clusterd/wire", "clusterd/simulation", "config"],
     ["clusterd/diagnosis"],
+    ["clusterd/operations"],
     ["clusterd/platform/os"],
     ["clusterd/platform/loop", "clusterd/platform/net", "clusterd/platform/guard", "clusterd/platform/daemon"],
     ["clusterd/platform/databases"],

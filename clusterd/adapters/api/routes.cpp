@@ -2,6 +2,7 @@
 #include "clusterd/adapters/api/routes.hpp"
 
 #include "clusterd/diagnosis/status.hpp"
+#include "clusterd/wire/operation.hpp"
 
 #include <array>
 #include <cstdio>
@@ -259,7 +260,8 @@ std::optional<Answer> Routes::ask_duty(Call const& call) {
     std::string const id = fresh_id();
     auto const entry = duty_requests_.open(id, call.caller.access, call.now);
     if (!entry) return wrong(503, "too many requests are in progress. Wait until some have finished");
-    backend_.ask_duty(to, call.request.body, call.caller.name, [entry](Result<std::string> result) { entry->answer = std::move(result); });
+    auto const order = ops::read_order(to.duty == "operations" ? call.request.body : "");
+    backend_.ask_duty(to, call.request.body, who(order ? order->user : "", call.caller), [entry](Result<std::string> result) { entry->answer = std::move(result); });
     return Answer{202, accepted_json(id)};
 }
 

@@ -5,6 +5,7 @@
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 #include "clusterd/programs/clusterctl/files/files_verb.hpp"
 #include "clusterd/programs/clusterctl/importing/import_verb.hpp"
+#include "clusterd/programs/clusterctl/operations/operations_verb.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
@@ -212,6 +213,8 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     add_metrics(verbs, options, chosen);
     add_alert(verbs, options, chosen);
     add_drill(verbs, options, chosen);
+    add_update(verbs, options, chosen);
+    add_operations(verbs, options, chosen);
     add_clients(verbs, options, chosen);
     add_fence(verbs, options, chosen);
     add_quorum(verbs, options, chosen);

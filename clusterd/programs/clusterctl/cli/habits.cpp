@@ -53,7 +53,7 @@ constexpr Habit known_habits[] = {
      "Use 'clusterctl show config'."},
     {"create|resource create", "Use 'clusterctl add'. For other types of resources, use 'clusterctl edit'."},
     {"delete|rm|resource delete|resource remove", "Use 'clusterctl remove {}'."},
-    {"configure|config edit|cluster edit|set|update|property|constraint|"
+    {"configure|config edit|cluster edit|set|property|constraint|"
      "resource update|resource meta|resource group|stonith create",
      "The configuration is one XML file. Change the file with 'clusterctl edit', or with 'clusterctl apply FILE'."},
     {"reload|daemon-reload|cluster sync|sync",

@@ -6,6 +6,7 @@
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
+#include "clusterd/programs/worker/operations/operations_duty.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "clusterd/programs/worker/trials/trials.hpp"
 
@@ -18,6 +19,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"clients", clients::make_clients_duty});
     all.push_back({"loss", clients::make_loss_duty});
     all.push_back({"mirror", make_mirror_duty});
+    all.push_back({"operations", ops::make_operations_duty});
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
     all.push_back({"clues", make_clues_duty});

@@ -2,25 +2,32 @@
 - name: Check the variables
   ansible.builtin.import_tasks: variables.yml
 
-# One host runs the tasks for both nodes, so any failure ends the update of the whole pair.
 - name: Update the pair
   when: inventory_hostname in clusterd_nodes[:1]
   block:
-    - name: Find the standby
-      ansible.builtin.command: clusterctl --json status
-      register: clusterd_before
+    - name: Begin the update, or only plan it
+      ansible.builtin.command: >-
+        clusterctl --json --no-wait --reason "Ansible update" update {{ '--dry-run' if ansible_check_mode else '--yes' }}
+        --wait-limit {{ clusterd_update_timeout | int }}s {{ '' if clusterd_update_failback | bool else '--no-failback' }}
+        {% for name in clusterd_update_packages %} --package={{ name | quote }}{% endfor %}
+      register: clusterd_begun
       check_mode: false
       changed_when: false
 
-    - name: Update the node with fewer groups, and then the other one
-      ansible.builtin.include_tasks:
-        file: update_node.yml
-        apply:
-          delegate_to: "{{ clusterd_host }}"
-      vars:
-        clusterd_start: "{{ clusterd_before.stdout | from_json }}"
-        clusterd_owners: "{{ clusterd_start.groups | rejectattr('state', 'eq', 'offline') | map(attribute='owner') | select | list }}"
-        clusterd_retries: "{{ clusterd_update_timeout | int // 3 + 1 }}"
-      loop: "{{ clusterd_nodes[::-1] if 2 * clusterd_owners.count(clusterd_start.node) > clusterd_owners | length else clusterd_nodes }}"
-      loop_control:
-        loop_var: clusterd_host
+    - name: Note the update
+      ansible.builtin.set_fact:
+        clusterd_update: "{{ clusterd_begun.stdout | from_json }}"
+
+    # A reboot ends the connection, and Ansible does not retry a task after that.
+    - name: Follow the update
+      ansible.builtin.include_tasks: follow_update.yml
+      loop: "{{ range(5) | list }}"
+      when: not ansible_check_mode
+
+    - name: Require a finished update
+      ansible.builtin.assert:
+        that: clusterd_update.state == 'done'
+        fail_msg: "The update is {{ clusterd_update.state }}: {{ clusterd_update.message }}. {{ clusterd_update.next }}"
+        success_msg: "{{ clusterd_update.message }}"
+      changed_when: clusterd_update.updated is truthy
+      when: not ansible_check_mode

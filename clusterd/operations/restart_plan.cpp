@@ -1,9 +1,9 @@
 // See restart_plan.hpp.
-#include "clusterd/programs/clusterctl/commands/restart_plan.hpp"
+#include "clusterd/operations/restart_plan.hpp"
 
 #include "clusterd/core/model/names.hpp"
 
-namespace clusterd::tool {
+namespace clusterd::ops {
 namespace {
 
 // The status of 0.1.0 does not list the operators' orders. But a resource that is offline although nothing keeps it from starting
@@ -61,4 +61,4 @@ RestartPlan plan_restart(GroupSpec const& group, GroupStatus const& status, std:
     return plan;
 }
 
-}  // namespace clusterd::tool
+}  // namespace clusterd::ops

@@ -1,4 +1,4 @@
-#include "clusterd/programs/clusterctl/commands/client_gap.hpp"
+#include "clusterd/programs/agent/operations/client_gap.hpp"
 
 #include <arpa/inet.h>
 #include <netdb.h>
@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-namespace clusterd::tool {
+namespace clusterd::ops {
 
 namespace {
 using Clock = std::chrono::steady_clock;
@@ -103,4 +103,4 @@ std::chrono::milliseconds ClientGap::longest() {
     return std::chrono::duration_cast<std::chrono::milliseconds>(all);
 }
 
-}  // namespace clusterd::tool
+}  // namespace clusterd::ops

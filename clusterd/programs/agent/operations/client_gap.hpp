@@ -1,4 +1,4 @@
-// A client of a group while something happens to it: connects to its port again and again, and knows how long nobody answered. For drill_verb.cpp.
+// A client of a group while something happens to it: connects to its port again and again, and knows how long nobody answered.
 #pragma once
 
 #include <atomic>
@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-namespace clusterd::tool {
+namespace clusterd::ops {
 
 class ClientGap {
 public:
@@ -26,4 +26,4 @@ private:
     std::unique_ptr<Impl> impl_;
 };
 
-}  // namespace clusterd::tool
+}  // namespace clusterd::ops

@@ -1,4 +1,4 @@
-// Which commands make up `clusterctl restart NAME`. Pure, so that tests can call it.
+// Which commands make up `clusterctl restart NAME`.
 #pragma once
 
 #include "clusterd/core/model/spec.hpp"
@@ -6,7 +6,7 @@
 
 #include <set>
 
-namespace clusterd::tool {
+namespace clusterd::ops {
 
 struct RestartPlan {
     bool stop_first = true;              // false if nothing runs that would have to be stopped
@@ -19,4 +19,4 @@ struct RestartPlan {
 // `name` is the group itself or one of its resources.
 RestartPlan plan_restart(GroupSpec const& group, GroupStatus const& status, std::string const& name);
 
-}  // namespace clusterd::tool
+}  // namespace clusterd::ops

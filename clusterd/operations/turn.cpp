@@ -1,0 +1,55 @@
+// See turn.hpp.
+#include "clusterd/operations/turn.hpp"
+
+#include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/operations/record.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::ops {
+
+Command Turn::command(Verb verb, std::string const& target, std::string const& to) const {
+    Command made;
+    made.verb = verb;
+    made.target = target;
+    made.to = to;
+    made.user = operation.order.user;
+    made.reason = operation.order.reason;
+    if (made.reason.empty()) made.reason = operation.kind == Kind::drill ? "drill" : title_of(operation);
+    return made;
+}
+
+Verdict Turn::wait(std::string const& obstacle, Duration at_most) const {
+    if (obstacle.empty() || elapsed() < std::min(limit(), at_most)) return Wait{obstacle};
+    return TaskResult{State::timed_out, fmt::format("after {} s, {}", to_ms(elapsed()) / 1000, obstacle)};
+}
+
+Verdict Turn::outcome() const {
+    if (!attempt.result) return wait(elapsed() < limit() ? "" : "the step has not finished");
+    if (attempt.result->state == State::done) return Next{};
+    return *attempt.result;
+}
+
+Verdict Turn::retry(Duration at_most) const {
+    std::string const obstacle = attempt.result->message;
+    if (view.now.mono - attempt.answered >= std::chrono::seconds(2)) attempt = {.began = attempt.began};
+    return wait(obstacle, at_most);
+}
+
+bool Turn::is_calm(std::string const& obstacle, Duration time) const {
+    attempt.calm_since = obstacle.empty() ? std::min(attempt.calm_since, view.now.mono) : forever;
+    return obstacle.empty() && view.now.mono - attempt.calm_since >= time;
+}
+
+bool Turn::awaits_replica() const {
+    if (elapsed() >= std::min<Duration>(std::chrono::seconds(30), limit() / 2)) return false;
+    for (auto const& [name, each] : view.status.replicated)
+        for (CopyStatus const& copy : each.copies)
+            if ((operation.group.empty() || each.group == operation.group) && copy.state.attributes.contains(uncopied_key))
+                return true;
+    return false;
+}
+
+}  // namespace clusterd::ops

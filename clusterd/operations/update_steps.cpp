@@ -1,0 +1,206 @@
+// The steps of `clusterctl update`. The node that is being updated performs them.
+#include "clusterd/operations/record.hpp"
+#include "clusterd/operations/turn.hpp"
+#include "clusterd/wire/trial.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::ops {
+namespace {
+
+// For what will hardly pass by waiting longer.
+constexpr Duration short_patience = std::chrono::minutes(2);
+constexpr Duration longest_package_run = std::chrono::hours(3);
+// The groups must stay healthy for so long after a move, before the node that they came from is changed.
+constexpr Duration proving_time = std::chrono::seconds(5);
+
+Task package_task(Turn const& turn) {
+    Operation const& update = turn.operation;
+    return JobOrder{.kind = turn.step.kind,
+                    .order = update.order,
+                    .token = fmt::format("{}-{}-{}", update.id, update.epoch, update.step),
+                    .reboot = update.needs_reboot};
+}
+
+Verdict await_packages(Turn const& turn) {
+    if (turn.elapsed() >= std::max(turn.limit(), longest_package_run))
+        return TaskResult{State::timed_out, "the package manager has not finished. See 'systemctl status clusterd-update-step'"};
+    return Wait{turn.operation.abort_wanted ? "the installation must finish before the update is aborted" : ""};
+}
+
+TaskResult package_failure(Turn const& turn, char const* what) {
+    return {State::failed, fmt::format("the {} failed on {}: {}", what, turn.step.node, turn.attempt.result->message)};
+}
+
+bool was_changed(Turn const& turn) {
+    return std::ranges::count(turn.operation.updated, turn.step.node) > 0;
+}
+
+std::string finishing_obstacle(View const& view) {
+    for (GroupStatus const& group : view.status.groups)
+        if (group.finishing && group.finishing->node == view.status.self)
+            return fmt::format("connections to {} are still finishing on {}", group.name, view.self().name);
+    return {};
+}
+
+// This holds at the moment of each installation and each reboot.
+std::string takedown_obstacle(Turn const& turn) {
+    std::string const& node = turn.step.node;
+    if (std::string obstacle = sparing_obstacle(turn.view, node); !obstacle.empty()) return obstacle;
+    if (!turn.view.self().paused) return node + " is not paused";
+    auto const groups = movable_groups_on(turn.view, node);
+    return groups.empty() ? finishing_obstacle(turn.view) : fmt::format("group {} is still on {}", groups.front(), node);
+}
+
+Verdict fetch_packages(Turn const& turn) {
+    if (!turn.has_asked()) return package_task(turn);
+    if (!turn.attempt.result) return await_packages(turn);
+    Operation& update = turn.operation;
+    if (turn.attempt.result->state != State::done) return package_failure(turn, "download");
+    if (turn.attempt.result->message != "nothing" || was_changed(turn) || !update.paused.empty()) return Next{};
+    add_progress(update, turn.view.now, turn.step.node + " is up to date");
+    auto const here = update.steps.begin() + update.step;
+    return Next{static_cast<std::uint32_t>(std::ranges::find(here, update.steps.end(), StepKind::resume, &Step::kind) - here + 1)};
+}
+
+Verdict inspect_node(Turn const& turn, std::string const& node, std::string const& obstacle) {
+    if (!obstacle.empty()) return turn.wait(obstacle, short_patience);
+    auto const readiness = turn.view.readiness_of(node);
+    if (!turn.has_asked()) {
+        if (readiness) turn.attempt.round = readiness->round;
+        return Task(Inspect{});
+    }
+    bool const is_fresh = readiness && readiness->round != turn.attempt.round;
+    std::string const lack = is_fresh ? readiness_obstacle(*readiness) : node + " has not checked whether it could take over";
+    return lack.empty() ? Next{} : turn.wait(lack, short_patience);
+}
+
+Verdict drain_node(Turn const& turn) {
+    if (turn.has_asked()) return turn.outcome();
+    std::string obstacle = sparing_obstacle(turn.view, turn.step.node);
+    if (obstacle.empty() && !movable_groups_on(turn.view, turn.step.node).empty()) obstacle = copies_obstacle(turn.view);
+    if (!obstacle.empty() || turn.awaits_replica()) return turn.wait(obstacle);
+    Command pause = turn.command(Verb::pause, turn.step.node);
+    pause.drain = true;
+    turn.operation.paused = turn.step.node;
+    return Task(GiveCommands{{pause}});
+}
+
+Verdict prove_drain(Turn const& turn) {
+    std::string obstacle = takedown_obstacle(turn);
+    // finish-connections has its own limit.
+    if (!finishing_obstacle(turn.view).empty())
+        turn.attempt.began = std::max(turn.attempt.began, turn.view.now.mono - proving_time);
+    // A failed installation may have left the replica broken until it is repeated.
+    if (obstacle.empty() && !was_changed(turn)) obstacle = copies_obstacle(turn.view);
+    return turn.is_calm(obstacle, proving_time) ? Next{} : turn.wait(obstacle);
+}
+
+Verdict install_packages(Turn const& turn) {
+    Operation& update = turn.operation;
+    if (update.memo.empty()) {
+        if (std::string const obstacle = takedown_obstacle(turn); !obstacle.empty()) return turn.wait(obstacle, short_patience);
+        update.memo = turn.view.boot;
+        if (!was_changed(turn)) update.updated.push_back(turn.step.node);
+    }
+    if (update.memo != turn.view.boot) return TaskResult{State::failed, turn.step.node + " went down during the installation"};
+    if (!turn.has_asked()) return package_task(turn);
+    if (!turn.attempt.result) return await_packages(turn);
+    if (turn.attempt.result->state != State::done) return package_failure(turn, "installation");
+    bool const wanted = turn.attempt.result->message == "reboot";
+    update.needs_reboot = update.order.reboot == "always" || (wanted && update.order.reboot != "never");
+    if (wanted && !update.needs_reboot) add_progress(update, turn.view.now, turn.step.node + " still needs a reboot");
+    return Next{};
+}
+
+Verdict reboot_node(Turn const& turn) {
+    Operation& update = turn.operation;
+    std::string const& life = update.needs_reboot ? turn.view.boot : turn.view.run;
+    if (!update.memo.empty() && update.memo != life) return Next{};
+    if (turn.view.self().leaving) return Wait{};
+    if (turn.attempt.result && turn.attempt.result->state != State::done) return turn.retry(short_patience);
+    if (turn.has_asked()) return turn.wait(turn.step.node + " has not gone down");
+    if (std::string const obstacle = takedown_obstacle(turn); !obstacle.empty()) return turn.wait(obstacle, short_patience);
+    if (update.memo.empty())
+        add_progress(update, turn.view.now, turn.step.node + (update.needs_reboot ? ": reboot" : ": restart clusterd"));
+    update.memo = life;
+    return package_task(turn);
+}
+
+Verdict await_whole_pair(Turn const& turn) {
+    std::string obstacle = pair_obstacle(turn.view);
+    if (obstacle.empty()) obstacle = services_obstacle(turn.view);
+    if (obstacle.empty()) obstacle = copies_obstacle(turn.view);
+    return turn.is_calm(obstacle, std::chrono::seconds(1)) ? Next{} : turn.wait(obstacle);
+}
+
+Verdict try_services(Turn const& turn) {
+    if (!turn.operation.order.trial) return Next{};
+    if (!turn.has_asked()) return Task(AskDuty{turn.step.node, "trials", "run"});
+    if (!turn.attempt.result) return turn.outcome();
+    if (turn.attempt.result->state != State::done) return turn.retry(short_patience);
+    auto const report = read_trial_report(turn.attempt.result->message);
+    if (!report) return TaskResult{State::failed, report.error()};
+    for (GroupTrial const& group : report->groups)
+        for (TrialStatus const& trial : group.trials) {
+            std::string const text = fmt::format("the trial start of {} on {}", trial.resource, turn.step.node);
+            if (trial.outcome == trial_outcome::failed) return TaskResult{State::failed, text + " failed: " + trial.message};
+            if (trial.outcome == trial_outcome::inconclusive || trial.outcome == trial_outcome::not_run)
+                add_progress(turn.operation, turn.view.now, text + " proved nothing: " + trial.message);
+        }
+    return Next{};
+}
+
+Verdict resume_node(Turn const& turn) {
+    if (std::string const obstacle = pair_obstacle(turn.view); !obstacle.empty()) return turn.wait(obstacle);
+    if (!turn.has_asked()) return Task(GiveCommands{{turn.command(Verb::resume, turn.step.node)}});
+    if (turn.attempt.result && turn.attempt.result->state == State::done) turn.operation.paused.clear();
+    return turn.outcome();
+}
+
+Verdict bring_groups_home(Turn const& turn) {
+    if (turn.has_asked()) return turn.outcome();
+    GiveCommands moves;
+    for (std::string const& group : turn.step.names)
+        if (turn.view.owner_of(group) == turn.view.peer().name)
+            moves.commands.push_back(turn.command(Verb::move, group, turn.step.node));
+    if (moves.commands.empty()) return Next{};
+    if (turn.awaits_replica()) return Wait{};
+    if (Verdict whole = await_whole_pair(turn); !std::holds_alternative<Next>(whole)) return whole;
+    add_progress(turn.operation, turn.view.now,
+                 turn.step.text.empty() ? turn.step.node + ": take back its groups" : turn.step.text);
+    return Task(std::move(moves));
+}
+
+}  // namespace
+
+Verdict update_step(Turn const& turn) {
+    switch (turn.step.kind) {
+        case StepKind::fetch:
+            return fetch_packages(turn);
+        case StepKind::spare:
+            return inspect_node(turn, turn.view.peer().name, sparing_obstacle(turn.view, turn.step.node));
+        case StepKind::drain:
+            return drain_node(turn);
+        case StepKind::finish:
+            return prove_drain(turn);
+        case StepKind::install:
+            return install_packages(turn);
+        case StepKind::reboot:
+            return reboot_node(turn);
+        case StepKind::trial:
+            return try_services(turn);
+        case StepKind::ready:
+            return inspect_node(turn, turn.step.node, clones_obstacle(turn.view));
+        case StepKind::resume:
+            return resume_node(turn);
+        case StepKind::home:
+            return bring_groups_home(turn);
+        default:
+            return await_whole_pair(turn);
+    }
+}
+
+}  // namespace clusterd::ops

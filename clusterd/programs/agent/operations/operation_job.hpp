@@ -1,0 +1,10 @@
+// The job `operation` answers each JobOrder with a TaskResult (wire/operation.hpp).
+#pragma once
+
+#include "clusterd/programs/agent/jobs/job_channel.hpp"
+
+namespace clusterd::ops {
+
+void run_operation_job(JobChannel& channel);
+
+}  // namespace clusterd::ops
