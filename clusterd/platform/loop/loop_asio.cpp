@@ -128,10 +128,10 @@ public:
     Key add(Instant when, std::function<void()> due) {
         Key const key{when, ++last_};
         due_.emplace(key, std::move(due));
-        if (due_.begin()->first == key && !running_) arm();
+        if (due_.begin()->first.first != armed_for_ && !running_) arm();
         return key;
     }
-    void remove(Key key) { due_.erase(key); }  // the timerfd may fire for nothing, once
+    void remove(Key key) { due_.erase(key); }  // the timerfd may fire for nothing, unless another timer is added first
     void close() {
         due_.clear();
         boost::system::error_code ignored;
@@ -154,8 +154,9 @@ private:
     }
     void arm() {
         itimerspec at{};
-        if (!due_.empty() && due_.begin()->first.first != forever) {
-            std::int64_t const ns = std::max<std::int64_t>(due_.begin()->first.first.ns, 1);  // 0 would disarm it
+        armed_for_ = due_.empty() ? forever : due_.begin()->first.first;
+        if (armed_for_ != forever) {
+            std::int64_t const ns = std::max<std::int64_t>(armed_for_.ns, 1);  // 0 would disarm it
             at.it_value.tv_sec = ns / 1'000'000'000;
             at.it_value.tv_nsec = ns % 1'000'000'000;
         }
@@ -165,6 +166,7 @@ private:
     stream_descriptor descriptor_;
     std::map<Key, std::function<void()>> due_;
     std::uint64_t last_ = 0;
+    Instant armed_for_ = forever;
     bool running_ = false;  // run_due() arms once, at its end
 };
 
