@@ -154,7 +154,7 @@ std::vector<ElementInfo> make_elements() {
            .choices = {"default", "fast", "wan", "ultra"}},
           {.name = "heartbeat",
            .kind = Kind::duration,
-           .description = "the interval between heartbeats. A node without quorum also accesses the quorum disk at this interval; by default, the profile's value",
+           .description = "the interval between heartbeats; an idle pair may skip every second one. A node without quorum also accesses the quorum disk at this interval; by default, the profile's value",
            .min = "1ms",
            .max = "1min"},
           {.name = "suspect",

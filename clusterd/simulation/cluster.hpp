@@ -104,6 +104,8 @@ struct Setup {
     int links = 1;
     std::array<double, 2> rate{1.0, 1.0};       // of each node's clock
     bool initial_disk = true;                   // the disk was made by `quorum init`
+    // Without cues (core/membership/cue.hpp), each node takes its peer for version 0.2.0 and never rests. Recorded runs rely on that.
+    bool carries_cues = false;
 };
 
 // remains: a start or stop failed; something is left. dying: killed, but not gone, as a process that waits for a dead disk: it runs no

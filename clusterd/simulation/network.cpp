@@ -2,6 +2,8 @@
 // order, stands only between two given processes, and loses what is under way when it breaks.
 #include "clusterd/simulation/cluster.hpp"
 
+#include "clusterd/core/membership/cue.hpp"
+
 namespace clusterd::sim {
 
 void Cluster::send_heartbeat(Machine& m, Heartbeat const& h) {
@@ -34,6 +36,8 @@ void Cluster::arrive(NodeIndex from, int link, Heartbeat const& h) {
     if (prompt && to.node && !to.frozen) memory.heard[at(to.self)] = now;
     event::HeartbeatReceived received{h, link};
     if (conditions.old_heartbeats && h.offer.term == 0) received.heartbeat.offer = {};
+    if (!setup.carries_cues && h.greeting.incarnation == 0) received.heartbeat.greeting = {};
+    if (cue_of(received.heartbeat).announces_rest()) probe("a heartbeat announced a rest");
     if (to.powered) deliver(to, received);
 }
 

@@ -63,6 +63,7 @@ unity_batch(tests/unit/core change_test commands_test fencing_test forecast_test
             names_test operations_test reconciler_failures_test reconciler_glances_test)
 unity_batch(tests/unit/core planner_failover_test planner_test reconciler_recovery_test reconciler_care_test
             reconciler_checks_test reconciler_test timeline_test)
+unity_batch(tests/unit/core rests_test)
 unity_batch(tests/unit/core called_off_test pace_test peer_clock_test protection_test purity_test replication_test)
 unity_batch(tests/unit/core replicated_test foreign_data_test)
 unity_batch(tests/unit/api report_test restart_test typed_commands_test)

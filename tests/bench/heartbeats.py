@@ -16,7 +16,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "lab"))
 sys.dont_write_bytecode = True
 
 import config  # noqa: E402
-from heartbeats import EDGES, counts, gaps, part  # noqa: E402
+from heartbeats import EDGES, counts, gaps, part, without_rests  # noqa: E402
 from helper import Helper  # noqa: E402
 from runner import Run, Scenario  # noqa: E402
 from tools import boot_ms, wait_for  # noqa: E402
@@ -66,7 +66,7 @@ def used(node):
 
 
 def measure(arguments, checks):
-    lab = Lab(arguments.bin, xml=config.cluster_xml(extra=checked_groups() if checks else "", health=False))
+    lab = Lab(arguments.bin, xml=without_rests(config.cluster_xml(extra=checked_groups() if checks else "", health=False), 50))
     try:
         lab.up()
         lab.prepare_cluster()

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
 import config
+from heartbeats import without_rests
 from helper import Helper
 from many import FILE, dummies, started
 from node import Node
@@ -175,7 +176,7 @@ def measure_gaps(programs: str, count: int, repetitions: int, timing: str) -> di
     """Returns the longest gap of each repetition, by operation."""
 
     def xml(**options: object) -> str:
-        return config.cluster_xml(health=False, timing=timing, **options)
+        return without_rests(config.cluster_xml(health=False, timing=timing, **options), INTERVALS_MS[timing])
 
     lab = Lab(programs, xml=xml())
     try:

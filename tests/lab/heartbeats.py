@@ -36,6 +36,18 @@ def gaps(times):
     return [later - earlier for earlier, later in zip(times, times[1:])]
 
 
+def deviations(times, interval_ms):
+    """How far each pause is from the usual one, in ms. The confirmation that ends an exchange follows no pause."""
+    pauses = [each for each in gaps(times) if each > interval_ms / 4]
+    usual = part(pauses, 0.5)
+    return [abs(each - usual) for each in pauses]
+
+
+def without_rests(xml, interval_ms):
+    """A pair never rests if `suspect` is less than five intervals, so every longer pause is a delay."""
+    return xml.replace("<timing ", f'<timing suspect="{5 * interval_ms - 1}ms" ')
+
+
 def part(values, share):
     """The value below which that share of them is."""
     ordered = sorted(values)

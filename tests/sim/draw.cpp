@@ -405,6 +405,9 @@ void crowd(Scenario& s) {
 
 }  // namespace
 
+// An idle pair rests, except in the first ten billion of each block of 100 billion seeds, which holds the recorded ones.
+static bool is_resting_seed(std::uint64_t seed) { return seed % 100'000'000'000 >= 10'000'000'000; }
+
 static bool is_ultra_seed(std::uint64_t seed) { return seed >= 600'000'000'000 && seed < 700'000'000'000; }
 
 Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_days) {
@@ -417,6 +420,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     auto const profile = r.below(6);
     Timing const timing = timing_of(is_ultra_seed(seed) ? "ultra" : profile == 0 ? "fast" : profile <= 3 ? "default" : "wan");
     s.setup.seed = seed;
+    s.setup.carries_cues = is_resting_seed(seed);
     s.resource_trouble = s.mode == Mode::storm && r.chance(0.4);
     s.setup.config = sample_config(timing, &r);
     s.setup.links = r.chance(0.3) ? 2 : 1;

@@ -3,6 +3,7 @@
 
 #include "clusterd/adapters/link/address.hpp"
 #include "clusterd/adapters/link/replay.hpp"
+#include "clusterd/core/membership/cue.hpp"
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/wire/heartbeat.hpp"
 
@@ -108,7 +109,8 @@ struct Links::Impl {
     KeyRing keys;
     Instant other_key_heard = long_ago;
     ClusterTag cluster;
-    Duration silence, gap;
+    Duration silence, gap, interval;
+    Instant rest_began = long_ago;  // When the latest heartbeat on any link arrived, if it announced a rest.
     Callbacks callbacks;
     std::uint64_t counter = 0;
     Incarnation peer_incarnation = 0;  // that the core counts as its peer
@@ -129,6 +131,7 @@ struct Links::Impl {
     }
 
     void use_timing(Timing const& timing) {
+        interval = timing.heartbeat;
         silence = std::max(timing.suspect, 3 * timing.heartbeat);
         gap = std::max<Duration>(200ms, 3 * timing.heartbeat);  // TCP's first retransmission repairs a shorter one.
     }
@@ -302,6 +305,7 @@ struct Links::Impl {
         ++count.received;
         link.gap_ended = last_gap(link, link.info.last_packet);
         link.info.last_heard = loop.now().mono;
+        rest_began = cue_of(*heartbeat).announces_rest() ? link.info.last_heard : long_ago;
         if (by_other) other_key_heard = link.info.last_heard;
         callbacks.heartbeat(*heartbeat, index);
     }
@@ -341,8 +345,10 @@ struct Links::Impl {
         note(Severity::warning, reason);
     }
 
+    // The heartbeat that the peer skips in a rest is not missing, unless another link has delivered a later exchange.
     bool up(Link const& link) const {
-        return link.info.last_heard != long_ago && loop.now().mono - link.info.last_heard <= silence;
+        bool const rests = rest_began != long_ago && link.info.last_heard > rest_began - interval;
+        return link.info.last_heard != long_ago && loop.now().mono - link.info.last_heard <= (rests ? silence + interval : silence);
     }
 };
 

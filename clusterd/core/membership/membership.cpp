@@ -62,7 +62,9 @@ PermitSource Membership::permit_source(Now now) const {
     return role_ == Role::alone || holds_groups(now) ? PermitSource::alone : PermitSource::joined;
 }
 
-bool Membership::peer_heard(Now now) const { return peer_view_.heard_within(now, around.timing.suspect); }
+bool Membership::peer_heard(Now now) const {
+    return peer_view_.heard_within(now, around.timing.suspect) || pace_.has_rested(now.mono, around.timing);
+}
 
 bool Membership::echo_fresh(Now now) const { return peer_view_.echoed_within(now, around.timing.suspect); }
 
@@ -268,6 +270,7 @@ void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
         if (names_me && answers <= peer_view_.last_echo()) return;
         if (!names_me) {
             peer_view_.greet(h);
+            if (pace_.start_anew(now.mono)) next_heartbeat_ = now.mono;  // A cue would take the place of the greeting.
             heartbeat_owed_ = heartbeat_owed_ || h.abstains;  // It may be a farewell (farewell.hpp), which needs an echo to count.
             return;
         }
@@ -303,7 +306,7 @@ void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
         if (permit_is_doubted(now) && h.newest.term > around.newest.term) give_up_false_permit(out);
         consider_offer_to_me(now, h);
     }
-    if (newer) answer_if_nearly_due(now);
+    if (newer && cue_of(h).turn == Cue::Turn::none) answer_if_nearly_due(now);
     advance(now, out);
 }
 
@@ -328,9 +331,27 @@ void Membership::heard_while_joined(Now now, Heartbeat const& h, bool newer, Eff
     if (h.echo.incarnation != self_.incarnation || h.echo.sent > now.mono || h.echo.sent <= peer_view_.clock().asleep()) return;
     if (h.echo.sent > newest_echoed_) {
         newest_echoed_ = h.echo.sent;
-        if (now.mono - h.echo.sent < around.timing.suspect) last_grant_ = now.mono;
+        if (now.mono - h.echo.sent < around.timing.suspect) last_grant_ = std::max(last_grant_, now.mono);
     }
     renew_permit(now, h.echo.sent + P(), out);
+    if (newer) follow_cue(now, h);
+}
+
+void Membership::follow_cue(Now now, Heartbeat const& grant) {
+    next_heartbeat_ = pace_.hear(now.mono, grant, around.timing).value_or(next_heartbeat_);
+    last_grant_ = std::max(last_grant_, pace_.skipped());
+    if (pace_.owes_heartbeat()) heartbeat_owed_ = true;
+}
+
+void Membership::end_rest_for_news(Now now) {
+    HeartbeatPace::News const news{.joined_in = role_ == Role::joined ? terms_.joined() : 0,
+                                   .newest = around.newest,
+                                   .fitness = around.fitness,
+                                   .networks = around.networks,
+                                   .disk_fresh = disk_.fresh(),
+                                   .disk_ok = disk_answers(now),
+                                   .may_rest = around.may_rest && !abstains_};
+    if (pace_.observe(now.mono, news)) next_heartbeat_ = std::min(next_heartbeat_, last_sent_ + around.timing.heartbeat);
 }
 
 void Membership::send_heartbeat(Now now, Effects& out) {
@@ -343,6 +364,8 @@ void Membership::send_heartbeat(Now now, Effects& out) {
     h.own = role_ == Role::joined ? terms_.joined() : terms_.was_in();
     if (peer_view_.incarnation() != 0 && peer().sent != long_ago) h.echo = {peer_view_.incarnation(), peer().sent};
     h.greeting = peer_view_.greeting().incarnation == peer_view_.incarnation() ? Echo{} : peer_view_.greeting();
+    if (Cue const cue = pace_.send(now.mono, around.timing); cue != Cue{}) h.greeting = greeting_with(cue);
+    if (pace_.awaits_reply()) next_heartbeat_ = now.mono + around.timing.heartbeat / 2;
     bool const said = offer_.term != 0 && terms_.durable().highest >= offer_.term && terms_.durable().joined >= offer_.term;
     h.offer = offer_with_claims(abstains_ || !listed() ? 0 : around.tiebreak.claims);
     if (said) h.offer = offer_;
@@ -385,6 +408,7 @@ void Membership::advance(Now now, Effects& out) {
     disk_.note_votes(now, around.listed);
     start_cycle_if_due(now, out);
     start_read_if_due(now, out);
+    end_rest_for_news(now);
     // Never two of one moment: send times are their order. Nor one from the future: a permit is counted from it.
     if ((heartbeat_owed_ || now.mono >= next_heartbeat_) && now.mono > last_sent_) {
         if (now.mono >= next_heartbeat_) {

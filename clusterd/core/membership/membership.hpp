@@ -13,6 +13,7 @@
 #include "clusterd/core/model/events.hpp"
 #include "clusterd/core/membership/disk_view.hpp"
 #include "clusterd/core/membership/gateway_view.hpp"
+#include "clusterd/core/membership/heartbeat_pace.hpp"
 #include "clusterd/core/membership/peer_view.hpp"
 #include "clusterd/core/membership/term_ledger.hpp"
 #include "clusterd/core/membership/tiebreaker.hpp"
@@ -52,6 +53,7 @@ public:
         std::uint32_t scheduling_delay_us = 0;
         bool unfit = false;              // It is seeking, and can serve less than the peer could (node/serving_ability.hpp).
         Tiebreaker::Facts tiebreak;
+        bool may_rest = false;           // See allows_rests().
     };
 
     Membership(Self self, Terms stored, Now now);
@@ -229,6 +231,8 @@ private:
     void heard_while_joined(Now now, Heartbeat const& h, bool newer, Effects& out);
     void consider_offer_to_me(Now now, Heartbeat const& h);
     void answer_if_nearly_due(Now now);
+    void follow_cue(Now now, Heartbeat const& grant);
+    void end_rest_for_news(Now now);
     void accept_when_durable(Now now, Effects& out);
     void make_offer_if_due(Now now);
     void decide_step_one(Now now, event::CycleDone const& done);
@@ -260,6 +264,7 @@ private:
     Tiebreaker tiebreaker_;
     GatewayView gateway_;
     DeafPeer deaf_peer_;
+    HeartbeatPace pace_{self_.node};
     Instant last_contact_ = long_ago;  // The peer last echoed this node's heartbeats, and the two could have joined.
 
     Role role_ = Role::seeking;
@@ -274,7 +279,7 @@ private:
     Instant r_last_;                    // protocol.md, "echo"
     Instant joined_since_ = long_ago;
     DecisionId peer_brought_;  // the peer's newest when they joined
-    Instant last_grant_ = long_ago;     // receipt of the last fresh grant (or of joining)
+    Instant last_grant_ = long_ago;     // receipt of the last fresh grant (or of joining), or when the skipped one was due
     Instant newest_echoed_ = long_ago;  // newest send time of mine that a grant echoed
     Duration worst_margin_ = Duration::max();
 

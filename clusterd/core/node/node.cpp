@@ -93,6 +93,7 @@ void Node::Impl::surround() {
     bool const votes = membership.disk_id() != 0 && a.listed[at(Voter::quorum_disk)] == membership.disk_id();
     a.seed_disk = spec().quorum_disk.has_value() && (replication.new_cluster() || (membership.disk_fresh() && votes && !replaces_another(membership.disk_id())));
     a.tiebreak = tiebreak.facts(leave.requested());
+    a.may_rest = allows_rests(spec(), a.timing);
     a.unfit = tiebreak.weigh_ability(networks);
     // With a gateway, the node with fewer groups stops after an overlap. Groups that are being killed must not outweigh the peer's.
     bool const still_serves = membership.permitted(last) && !emergency.in_progress();

@@ -167,7 +167,7 @@ def recorded_peer_is_no_peer(run):
     run.start_both()
     recorded = os.path.join(run.beta.directory, "recorded")
     with run.watching() as probe:
-        with Attack(run.beta, "record", "eth1", recorded, "200") as attack:
+        with Attack(run.beta, "record", "eth1", recorded, "100") as attack:
             wait_for("packets to be recorded", lambda: "recorded" in attack.said())
         run.beta.kill_guard_and_worker()
         with Attack(run.beta, "replay", recorded, f"{config.HEARTBEAT_NET}.2", f"{config.HEARTBEAT_NET}.1"):

@@ -2,6 +2,7 @@
 #include "clusterd/adapters/link/link.hpp"
 
 #include "clusterd/adapters/link/address.hpp"
+#include "clusterd/core/membership/cue.hpp"
 #include "clusterd/wire/heartbeat.hpp"
 #include "tests/unit/link/pair.hpp"
 #include "tests/unit/link/test_loop.hpp"
@@ -96,6 +97,33 @@ TEST(Links, ALinkIsDownWhenNothingWasHeardForTheSuspectTime) {
     Instant const heard = a.links.info()[0].last_heard;
     ASSERT_TRUE(loop.run_until([&] { return !a.links.up(0); }));
     EXPECT_GE(loop.now().mono - heard, spec.timing.suspect);
+}
+
+TEST(Links, ARestExcusesOneHeartbeatButNoDeadLink) {
+    struct SkippingLoop : TestLoop {
+        Now now() const override { return {TestLoop::now().mono + skipped}; }
+        Duration skipped{0};
+    } loop;
+    Spec spec = pair_spec();
+    spec.timing.heartbeat = 1h;
+    spec.timing.suspect = 5h;
+    LinkSet const only_first{links_of(spec)};
+    std::uint16_t const port = test::free_port();
+    for (auto& node : spec.nodes) node.links.push_back({node.links[0].address, port});
+    Node a(loop, spec, NodeIndex::a), b(loop, spec, NodeIndex::b);
+    Heartbeat answer = heartbeat_of(NodeIndex::b);
+    answer.greeting = greeting_with({Cue::Turn::answer, true});
+    b.links.send(answer);
+    ASSERT_TRUE(loop.run_until([&] { return a.heard.size() == 2; }));
+    loop.skipped += 5h + 1s;
+    EXPECT_TRUE(a.links.up(0) && a.links.up(1));
+
+    b.links.use_links(only_first);
+    b.links.send(answer);
+    ASSERT_TRUE(loop.run_until([&] { return a.heard.size() == 3; }));
+    EXPECT_FALSE(a.links.up(1));
+    loop.skipped += 6h + 1s;
+    EXPECT_FALSE(a.links.up(0));
 }
 
 TEST(Links, AReplayedPacketCountsOnce) {

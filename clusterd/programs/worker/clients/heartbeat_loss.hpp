@@ -34,9 +34,11 @@ private:
 class ReceivedHeartbeats {
 public:
     // A long gap is an outage, which has findings of its own.
-    void add(std::int64_t sent, std::int64_t interval) {
+    void add(std::int64_t sent, std::int64_t interval, bool announces_rest = false) {
         if (sent <= newest_) return;
-        if (sent - newest_ > interval * 3 / 2 && sent - newest_ < interval * 8) found_.gaps.push_back({newest_, sent});
+        std::int64_t const usual = rests_ ? interval * 17 / 8 : interval * 3 / 2;
+        rests_ = announces_rest;
+        if (sent - newest_ > usual && sent - newest_ < interval * 8) found_.gaps.push_back({newest_, sent});
         newest_ = sent;
         interval_ = interval;
         std::erase_if(found_.gaps, [sent](HeartbeatGap const& gap) { return gap.after_ms < sent - loss_window_ms; });
@@ -54,6 +56,7 @@ public:
 private:
     HeartbeatGaps found_;
     std::int64_t newest_ = 0, interval_ = 0;
+    bool rests_ = false;
 };
 
 }  // namespace clusterd::clients

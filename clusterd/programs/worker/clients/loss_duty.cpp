@@ -1,6 +1,7 @@
 // See loss_duty.hpp.
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
 
+#include "clusterd/core/membership/cue.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/programs/worker/clients/heartbeat_loss.hpp"
@@ -24,7 +25,8 @@ public:
         auto const* const heard = std::get_if<event::HeartbeatReceived>(&event);
         if (heard == nullptr) return;
         if (std::exchange(peer_, heard->heartbeat.incarnation) != heard->heartbeat.incarnation) received_ = {};
-        received_.add(sent_ms(heard->heartbeat), to_ms(context_.node.timing().heartbeat));
+        received_.add(sent_ms(heard->heartbeat), to_ms(context_.node.timing().heartbeat),
+                      cue_of(heard->heartbeat).announces_rest());
         if (!timer_ && received_.are_lasting(received_.gaps())) ask_soon();
     }
 

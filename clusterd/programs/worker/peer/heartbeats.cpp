@@ -1,6 +1,8 @@
 // See heartbeats.hpp.
 #include "clusterd/programs/worker/peer/heartbeats.hpp"
 
+#include "clusterd/core/membership/cue.hpp"
+
 #include <fmt/format.h>
 
 #include <cmath>
@@ -25,12 +27,14 @@ void Heartbeats::use_links(LinkSet const& set) {
 void Heartbeats::received(Heartbeat const& heartbeat, int link) {
     Instant const now = uses_.loop.now().mono;
     auto const index = static_cast<std::size_t>(link);
-    if (index >= last_received_.size()) last_received_.resize(index + 1, long_ago);
-    Instant const previous = std::exchange(last_received_[index], now);
+    if (index >= last_received_.size()) last_received_.resize(index + 1);
+    Cue const cue = cue_of(heartbeat);
+    Arrival const previous = std::exchange(last_received_[index], Arrival{now, cue.announces_rest()});
     Timing const& timing = uses_.node.timing();
-    if (previous != long_ago) {
-        uses_.counts.heartbeat(index, now - previous, timing.heartbeat, timing.permit);
-        if (now - previous > 2 * timing.suspect) link_recovered_();
+    if (previous.at != long_ago) {
+        Duration const expected = (previous.announced_rest ? 2 : 1) * timing.heartbeat;
+        if (cue.turn != Cue::Turn::confirmation) uses_.counts.heartbeat(index, now - previous.at, expected, timing.permit);
+        if (now - previous.at > 2 * timing.suspect) link_recovered_();
     }
     // A copy from another link contains nothing new, and a step for it would double the cost.
     Echo const identity{heartbeat.incarnation, heartbeat.sent};

@@ -33,12 +33,17 @@ public:
     std::string clock_rate_warning() const;  // Empty if the clocks run at nearly the same rate.
 
 private:
+    struct Arrival {
+        Instant at = long_ago;
+        bool announced_rest = false;
+    };
+
     void received(Heartbeat const& heartbeat, int link);
 
     NodeIndex self_;
     Uses uses_;
     std::function<void()> link_recovered_;
-    std::vector<Instant> last_received_;  // By link.
+    std::vector<Arrival> last_received_;  // By link.
     Echo newest_;                         // Of any link.
     ClockRate peer_clock_;
     Links links_;
