@@ -115,6 +115,8 @@ bool ReplicatedService::copy_call(NodeIndex node, ActionKind kind) {
 
 void ReplicatedService::start_server(NodeIndex node) {
     SimulatedServer& server = servers[at(node)];
+    if (server.incomplete)
+        throw Violation("replication", "a server starts on the half-rebuilt copy of " + std::string(name_of(node)));
     bool const starts_writable = behaviour.broken == BrokenPromise::starts_writable && !server.history.empty();
     server.foreign_server = false;
     server.role = CopyRole::starting;
@@ -141,7 +143,7 @@ bool ReplicatedService::rebuild(NodeIndex node) {
     if (!keeps_id) server.id = 0;
     server.log.clear();
     server.history.clear();
-    server.needs_rebuild = !keeps_id;
+    server.needs_rebuild = server.incomplete = !keeps_id;
     cluster_.after(cluster_.draw(behaviour.rebuild), [this, node, &server, life = server.life] {
         if (server.life != life) return;
         SimulatedServer const& primary = servers[at(other(node))];
@@ -149,7 +151,7 @@ bool ReplicatedService::rebuild(NodeIndex node) {
         if (primary.role != CopyRole::primary || cluster_.now < cut_until) return;
         server.log = primary.log;
         server.log.resize(server.log.size() - random_.below(std::min<std::size_t>(server.log.size(), 20) + 1));
-        server.needs_rebuild = false;
+        server.needs_rebuild = server.incomplete = false;
     });
     return true;
 }

@@ -3,7 +3,7 @@
 // It knows nothing of time or of the cluster. replicated_service.hpp drives it.
 #pragma once
 
-#include "clusterd/core/model/copies.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 
 #include <vector>
 
@@ -35,6 +35,8 @@ struct SimulatedServer {
     bool following = false;
     bool streaming = false;
     bool needs_rebuild = false;
+    bool incomplete = false;  // A rebuild has begun to change the data in place.
+    std::map<std::string, std::string> attributes;
     bool foreign = false;
     bool foreign_server = false;
     bool accepts_writes = false;  // A primary that is being demoted does not.
@@ -67,6 +69,8 @@ struct SimulatedServer {
         state.foreign_server = foreign_server;
         state.final_position = final_position;
         state.acknowledged = acknowledged;
+        state.attributes = attributes;
+        if (incomplete) state.attributes[copy_incomplete_key] = "1";
         return state;
     }
 };

@@ -152,7 +152,7 @@ void ReplicatedService::restore(NodeIndex node) {
     server.log = {{++last_number_, cluster_.now}};
     server.id = ++last_number_;
     server.history.clear();
-    server.needs_rebuild = false;
+    server.needs_rebuild = server.incomplete = false;
     server.foreign = restored_[at(node)] = true;
     crash_server(node, false);
 }
@@ -167,7 +167,7 @@ void ReplicatedService::crash_server(NodeIndex node, bool loses_data) {
         owed_by_move_.reset();
         server.log.clear();
         server.id = 0;
-        server.needs_rebuild = server.foreign = restored_[at(node)] = false;
+        server.needs_rebuild = server.incomplete = server.foreign = restored_[at(node)] = false;
     }
     Running& resource = running(node);
     if (resource.busy || resource.truth != Truth::on) return;

@@ -44,7 +44,7 @@ public:
     // When this returns, nothing more is received from the peer. Everything that was received is kept.
     virtual Result<Done> unfollow(Instant deadline) = 0;
     // Begins to rewind or replace the data, and returns at once. The id is dropped first, and a new one is drawn last. The old
-    // data stays beside the new data until the rebuild has succeeded.
+    // data stays intact until the rebuild has succeeded, or is first marked durably as incomplete (core/model/copy_work.hpp).
     virtual Result<Done> rejoin(Instant deadline) = 0;
     // Like rejoin(), but nothing of the old data is reused, so the result equals the primary whatever the old data was. It may be
     // called while the server is stopped, or is a replica that follows nobody. If it cannot work, look() gives the cause in the

@@ -14,7 +14,7 @@ from runner import Run
 from tools import LabError, wait_for
 from world import Lab
 
-DISK_MIB = 1024
+DISK_MIB = 16384  # The image is sparse.
 LIMIT_S = 120
 THIRD_MACHINE = f"{config.SERVICE_NET}.{config.CLIENT_HOST}"
 OWN_ADDRESSES = {name: ADDRESSES[name] for name in config.NODES}

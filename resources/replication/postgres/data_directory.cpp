@@ -27,7 +27,10 @@ Result<std::string> read_as(Account const& owner, std::string const& path) {
 bool DataDirectory::is_empty() const {
     ActingAs const acting(owner_);
     std::error_code error;
-    return std::filesystem::is_empty(path_, error) && !error;
+    if (contains("PG_VERSION")) return false;
+    if (std::filesystem::is_empty(path_, error) && !error) return true;
+    using Names = std::vector<std::string>;
+    return list() == Names{"pg_wal"} && (list("pg_wal").empty() || list("pg_wal") == Names{"lost+found"});
 }
 
 bool DataDirectory::contains(std::string const& name) const {
@@ -105,12 +108,19 @@ UniqueFd DataDirectory::open_parent() const {
     return {};
 }
 
-bool DataDirectory::has_outside_parts() const {
-    ActingAs const acting(owner_);
-    struct stat data{};
-    struct stat wal{};
-    if (stat(path_.c_str(), &data) != 0 || lstat((path_ + "/pg_wal").c_str(), &wal) != 0) return false;
-    return S_ISLNK(wal.st_mode) || wal.st_dev != data.st_dev || !list("pg_tblspc").empty();
+Result<Done> DataDirectory::set_condition(Condition condition, std::uint64_t major) const {
+    return write("PG_VERSION", fmt::format("{}{}\n{}", condition == Condition::unusable ? "incomplete\n" : "", major,
+                                           condition == Condition::recovering ? "incomplete\n" : ""));
+}
+
+bool DataDirectory::is_incomplete() const {
+    return read("PG_VERSION").find("incomplete") != std::string::npos;
+}
+
+std::uint64_t DataDirectory::version() const {
+    std::string text = read("PG_VERSION");
+    text.erase(0, text.find_first_of("0123456789"));
+    return number_in(text.substr(0, text.find_first_of(".\n")));
 }
 
 }  // namespace clusterd::postgres

@@ -22,7 +22,7 @@ public:
 
     std::string const& path() const { return path_; }
     Account const& owner() const { return owner_; }
-    // It is false if the directory cannot be read.
+    // It is false if the directory cannot be read. An empty pg_wal does not count, because a mount point cannot be removed.
     bool is_empty() const;
     bool contains(std::string const& name) const;
     // The names in a subdirectory. The list is empty if the subdirectory cannot be read.
@@ -49,8 +49,14 @@ public:
     LockFile lock_file() const { return parse_lock_file(read("postmaster.pid")); }
     // The id of a process that runs a server on this directory, or 0.
     int running_server() const;
-    // Tablespaces or the WAL are stored elsewhere, so a copy of this directory would share them with the original.
-    bool has_outside_parts() const;
+
+    // A copy that is changed in place is marked in PG_VERSION. pg_rewind leaves that file alone, every restore replaces it, and no
+    // server starts while it says `unusable`.
+    enum class Condition : std::uint8_t { complete, unusable, recovering };
+    Result<Done> set_condition(Condition condition, std::uint64_t major) const;
+    bool is_incomplete() const;
+    // The major version, or 0.
+    std::uint64_t version() const;
 
     // Opens the parent directory for a change that root must make. The owner can redirect the path at any time, so this fails
     // unless the directory that was opened really contains a data directory of the owner.

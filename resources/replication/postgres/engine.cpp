@@ -1,8 +1,11 @@
 // The engine of <postgres>. docs/types/postgres.md describes what it does to the server.
 #include "resources/replication/engine.hpp"
 
+#include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 #include "config/attributes.hpp"
 #include "resources/common/readiness_check.hpp"
+#include "resources/replication/postgres/archive_handover.hpp"
 #include "resources/replication/postgres/checkup.hpp"
 #include "resources/replication/postgres/digest.hpp"
 #include "resources/replication/postgres/follower.hpp"
@@ -10,6 +13,8 @@
 #include "resources/replication/postgres/primary.hpp"
 #include "resources/replication/postgres/provenance.hpp"
 #include "resources/replication/postgres/rebuild.hpp"
+#include "resources/replication/postgres/server_children.hpp"
+#include "resources/replication/postgres/shutdown.hpp"
 #include "resources/replication/postgres/stalled_start.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
@@ -28,6 +33,11 @@ constexpr Duration rebuild_request_period = std::chrono::milliseconds(1500);
 // After a switchover the core starts the demoted server at once. A later start means that the group was offline.
 constexpr Duration start_after_switchover = std::chrono::seconds(2);
 constexpr int failed_starts_before_rebuild = 3;
+constexpr Duration longest_restore = std::chrono::seconds(20);
+constexpr Duration longest_last_archive_command = std::chrono::seconds(30);
+// A shorter shutdown is reported only when it has ended.
+constexpr Duration long_shutdown = std::chrono::seconds(1);
+constexpr char const* incomplete_text = "the copy is half rebuilt, and is unusable until a rebuild from the primary succeeds";
 
 // No look can notice a hung server during a call. The core repeats a change of a setting that has failed.
 Instant setting_deadline(Instant deadline) {
@@ -43,6 +53,7 @@ public:
         CopyState state;
         state.port = static_cast<std::uint16_t>(Attributes(resource_.attributes).number("port", 5432));
         finish_background_task();
+        if (lingering_) watch_lingering();
         auto const status = process_.status();
         if (!status) return status.failure();
         if (auto const found = locate(); !found) {
@@ -60,14 +71,20 @@ public:
         if (makes_copy) {
             state.role = task_->task() == Rebuild::Task::create ? CopyRole::starting : CopyRole::rebuilding;
             state.message = task_->progress();
+        } else if (lingering_) {
+            state.role = CopyRole::starting;
+            state.message = "finishing its shutdown or the archiving of its WAL";
         } else if (status->pid == 0) {
             describe_stopped(*status, state);
         } else if (auto const described = describe_running(status->pid, state, deadline); !described) {
             return described.failure();
         }
         state.has_data = has_data(state.role, deadline);
-        if (state.role == CopyRole::replica && installation_.data.has_outside_parts())
-            state.attributes["no-rebuild"] = "it has tablespaces or a separate WAL directory; see docs/types/postgres.md";
+        if (status->pid != 0)
+            watch_recovery(status->pid, state);
+        else if (installation_.data.is_incomplete())
+            describe_incomplete(state);
+        archive_.publish(state.role == CopyRole::primary || lingering_.has_value(), state);
         return state;
     }
 
@@ -81,19 +98,26 @@ public:
         if (done) done = check_no_other_server(installation_);
         if (done) done = create_work_directory(installation_);
         if (!done) return done;
+        if (installation_.data.is_incomplete()) return Error{incomplete_text};
         if (!installation_.data.is_empty()) return launch(deadline);
         task_.emplace(installation_, context_, Rebuild::Task::create);
         return Done{};
     }
 
+    // The core repeats the call for a server that is still at work.
     Result<Done> stop(Instant deadline) override {
-        abandon();
-        if (seen_running_ && own_server_runs()) provenance_.note(Seal::Phase::stopping);
-        if (auto const ended = process_.end(SIGINT, deadline); !ended) return ended.failure();
-        stopped_on_request_ = true;
-        Result<Done> ended = end_leftovers();
-        note_exit();
-        return ended;
+        std::optional<Lingering> const lingering = lingering_;
+        begin_stop();
+        for (int signal = SIGINT; !process_.end(signal, boot_now() + std::chrono::milliseconds(100)); signal = 0) {
+            auto const status = process_.status();
+            if (!status) return status.failure();
+            if (lingering && archive_.peer_can_continue(peer_attributes())) stop_archiver(status->pid);
+            if (signal == 0) end_other_senders(installation_, status->pid);
+            bool const works = activity_.observe(status->pid);
+            if (ms_left(deadline) <= 0) return works ? Result<Done>(Done{}) : Error{"the server did not exit in time"};
+        }
+        if (lingering) archive_.note_progress(lingering->log_end);
+        return finish_stop();
     }
 
     Result<Done> follow(Instant /*deadline*/) override {
@@ -109,7 +133,9 @@ public:
     Result<Done> promote(bool waiting, Instant deadline) override {
         follower_.reset();
         rebuild_failure_.clear();
-        return primary_.promote(waiting, deadline);
+        Result<Done> promoted = primary_.promote(waiting, deadline);
+        skips_restore_ = primary_.restore_hung();
+        return promoted;
     }
 
     Result<Done> set_waiting(bool waiting, Instant deadline) override {
@@ -119,7 +145,14 @@ public:
     // A fast shutdown ends the log with a checkpoint, and waits until the connected replica has confirmed it.
     Result<LogPosition> demote(Instant deadline) override {
         if (auto const found = locate(); !found) return found.failure();
-        if (auto const stopped = stop(deadline); !stopped) return stopped.failure();
+        begin_stop();
+        auto const ended = end_log(installation_, process_, !cluster_view().properties.contains(going_offline_key), deadline);
+        if (!ended) return ended.failure();
+        if (*ended == ShutdownEnd::checkpointing) {
+            lingering_ = Lingering{last_position_.offset, boot_now(), boot_now() + resource_.offline_timeout};
+            return last_position_.offset != 0 ? Result<LogPosition>(last_position_) : Error{"the server did not exit in time"};
+        }
+        if (auto const stopped = *ended == ShutdownEnd::exited ? finish_stop() : Done{}; !stopped) return stopped.failure();
         auto control = Tools(installation_, context_).control_data(installation_.data, deadline);
         if (!control) return control.failure();
         std::string const state = (*control)["Database cluster state"];
@@ -133,12 +166,14 @@ public:
                          .lsn = was_primary ? lsn_in((*control)["Latest checkpoint location"]) + shutdown_record_size
                                             : lsn_in((*control)["Minimum recovery ending location"]),
                          .promotions = installation_.data.promotions()};
+        if (was_primary) archive_.note_progress(end.lsn);
+        if (*ended == ShutdownEnd::archiving) lingering_ = Lingering{end.lsn, boot_now(), boot_now() + resource_.offline_timeout};
         return LogPosition{end.history(), end.lsn};
     }
 
     // A server in single-user mode has no clients, and may be in the middle of a repair.
     ForeignServer foreign_server() override {
-        if (!locate() || installation_.data.lock_file().single_user) return {};
+        if (!locate() || installation_.data.lock_file().single_user || installation_.data.is_incomplete()) return {};
         return {installation_.data.running_server(), SIGINT};
     }
 
@@ -160,10 +195,95 @@ public:
 
     void abandon() override {
         task_.reset();
+        lingering_.reset();
         forget_server();
     }
 
 private:
+    // A demoted primary can commit nothing more, but its archiver or its checkpointer still works.
+    struct Lingering {
+        Lsn log_end = 0;
+        Instant since;
+        Instant until;
+    };
+
+    CopyView cluster_view() const { return context_.copy_view ? context_.copy_view() : CopyView{}; }
+    CopyProperties peer_attributes() const { return cluster_view().peer.value_or(CopyState{}).attributes; }
+
+    void begin_stop() {
+        abandon();
+        if (seen_running_ && own_server_runs()) provenance_.note(Seal::Phase::stopping);
+        stopped_on_request_ = true;
+    }
+
+    Result<Done> finish_stop() {
+        Result<Done> ended = end_leftovers();
+        note_exit();
+        return ended;
+    }
+
+    // The archiver finishes its present file, which would otherwise stay truncated in the archive.
+    void stop_archiver(int postmaster) { signal_as(installation_.data.owner(), children_titled(postmaster, "archiver"), SIGTERM); }
+
+    // The core takes the server for a starting one, and has had time to stop it if it is not wanted.
+    void watch_lingering() {
+        auto const status = process_.status();
+        if (!status) return;
+        archive_.note_progress(lingering_->log_end);
+        bool const is_long = boot_now() - lingering_->since >= long_shutdown;
+        if (status->pid != 0) {
+            bool const log_has_ended = parse_control_head(installation_.data.read("global/pg_control")).stopped();
+            if (log_has_ended && archive_.peer_can_continue(peer_attributes())) {
+                stop_archiver(status->pid);
+                lingering_->until = std::min(lingering_->until, boot_now() + longest_last_archive_command);
+            } else if (activity_.observe(status->pid)) {
+                lingering_->until = boot_now() + resource_.offline_timeout;
+            }
+            if (is_long) end_other_senders(installation_, status->pid);
+            if (boot_now() >= lingering_->until) (void)process_.end(SIGQUIT, boot_now());
+        } else if (is_long) {
+            if (switchover_until_ > lingering_->since) switchover_until_ = boot_now() + start_after_switchover;
+            note_exit();
+            if (auto const started = start(boot_now() + launch_timeout); !started) start_failure_ = started.error();
+        }
+    }
+
+    static void describe_incomplete(CopyState& state) {
+        state.attributes[copy_incomplete_key] = "1";
+        if (state.role != CopyRole::stopped) return;
+        state.needs_rebuild = true;
+        state.message += (state.message.empty() ? "" : "; ") + std::string(incomplete_text);
+    }
+
+    bool is_in_long_shutdown(int pid) {
+        LockFile const lock = installation_.data.lock_file();
+        bool const stops = lock.pid == pid && lock.stopping;
+        stopping_since_ = stops ? std::min(stopping_since_, boot_now()) : forever;
+        return stops && boot_now() - stopping_since_ >= long_shutdown * 3 && activity_.observe(pid);
+    }
+
+    void watch_recovery(int pid, CopyState& state) {
+        if (state.role == CopyRole::primary || state.streaming) return;
+        if (state.role == CopyRole::starting && activity_.observe(pid)) state.attributes[copy_working_key] = "1";
+        // A restored backup may need the archive. Any other copy can get the log from the primary.
+        if (restore_.observe(pid) < longest_restore || installation_.data.contains("backup_label")) return;
+        start_failure_ = "restore_command does not return, so the server is restarted without it";
+        skips_restore_ = true;
+        (void)process_.end(SIGINT, boot_now());
+    }
+
+    void prepare_for_role_change(ServerView const& view, CopyState& state, Instant deadline) {
+        last_position_ = state.position;
+        CopyView const cluster = cluster_view();
+        CopyProperties const peer = cluster.peer ? cluster.peer->attributes : CopyProperties{};
+        if (view.primary) move_preparation_.look(view, cluster, state, deadline);
+        if (!view.primary && peer.contains(copy_moving_key)) end_conflicting_sessions(server_, deadline);
+        archive_.look(view, peer, deadline);
+        if (boot_now() < next_directory_check_) return;
+        next_directory_check_ = boot_now() + std::chrono::seconds(5);
+        (void)note_outside_directories(installation_, outside_directories(installation_.data));
+    }
+
     Result<Done> locate() {
         if (located_) return Done{};
         auto found = find_installation(resource_);
@@ -184,18 +304,16 @@ private:
 
     Result<Done> rebuild(bool replaces, Instant deadline) {
         if (auto const found = locate(); !found) return found.failure();
-        if (installation_.data.has_outside_parts())
-            return Error{installation_.data.path() +
-                         " has tablespaces or a separate WAL directory, which clusterd cannot rebuild. "
-                         "Move this copy away, as docs/types/postgres.md describes"};
         bool const rewinds = !replaces && follower_.way() == WayBack::rewind;
         Result<Done> done = stop(deadline);
+        if (done && own_server_runs()) return Error{"the server is still shutting down"};
         if (done) done = check_no_other_server(installation_);
         if (done) done = create_work_directory(installation_);
         if (done) done = provenance_.check_replaceable();
         if (done) done = replaces ? provenance_.before_replacement() : provenance_.before_rewind();
         if (!done) return done;
         failed_starts_ = 0;
+        start_failure_.clear();
         task_.emplace(installation_, context_, rewinds ? Rebuild::Task::rewind : Rebuild::Task::base_backup,
                       follower_.compared_history());
         return Done{};
@@ -211,6 +329,9 @@ private:
 
     void forget_server() {
         server_.disconnect();
+        move_preparation_.reset();
+        archive_.forget_server();
+        stopping_since_ = forever;
         follower_.reset();
         launched_ = false;
         answered_ = false;
@@ -218,7 +339,8 @@ private:
 
     Result<Done> launch(Instant deadline) {
         Tools tools(installation_, context_);
-        auto const log_size = launch_server(installation_, tools, process_, boot_now() < switchover_until_, deadline);
+        Arguments const settings = std::exchange(skips_restore_, false) ? Arguments{"restore_command="} : Arguments{};
+        auto const log_size = launch_server(installation_, tools, process_, boot_now() < switchover_until_, settings, deadline);
         if (!log_size) return log_size.failure();
         log_start_ = *log_size;
         launched_ = true;
@@ -257,23 +379,28 @@ private:
         state.message = start_failure_;
     }
 
+    bool admits_connections(int pid, CopyState& state, Instant deadline) {
+        LockFile const lock = installation_.data.lock_file();
+        state.message = lock.pid == pid && lock.stopping ? "shutting down" : "recovering";
+        if (lock.pid == pid && lock.ready) return true;
+        if (!stalled_start_.observe(pid)) return false;
+        start_failure_ = "the server cannot accept connections with the WAL that it has; see " + installation_.log_file();
+        failed_starts_ = failed_starts_before_rebuild;
+        launched_ = true;
+        (void)process_.end(SIGINT, deadline);
+        return false;
+    }
+
     Result<Done> describe_running(int pid, CopyState& state, Instant deadline) {
         state.role = CopyRole::starting;
-        if (!answered_) {
-            LockFile const lock = installation_.data.lock_file();
-            state.message = "recovering";
-            if (lock.pid != pid || !lock.ready) {
-                if (!stalled_start_.observe(pid)) return Done{};
-                start_failure_ = "the server cannot accept connections with the WAL that it has; see " + installation_.log_file();
-                failed_starts_ = failed_starts_before_rebuild;
-                launched_ = true;
-                (void)process_.end(SIGINT, deadline);
-                return Done{};
-            }
-        }
+        if (!answered_ && !admits_connections(pid, state, deadline)) return Done{};
         // A recovery conflict or an administrator can end a connection of a healthy server.
         auto view = server_.view(deadline);
         if (!view && ms_left(deadline) > 0) view = server_.view(deadline);
+        if (!view && is_in_long_shutdown(pid)) {
+            state.message = "shutting down";
+            return Done{};
+        }
         if (!view && (answered_ || !launched_)) return view.failure();
         if (!view) {
             state.message = view.error() + ". pg_hba.conf must admit this user with the method peer";
@@ -292,6 +419,7 @@ private:
             primary_.look(*view, state, deadline);
         else
             follower_.look(*view, state, deadline);
+        prepare_for_role_change(*view, state, deadline);
         if (view->replay_paused && !limits_checked_) restart_if_limits_are_too_low(deadline);
         limits_checked_ = view->replay_paused;
         if (state.streaming) rebuild_failure_.clear();
@@ -337,6 +465,15 @@ private:
     Checkup checkup_{installation_, server_, context_};
     std::optional<Rebuild> task_;
     StalledStart stalled_start_;
+    ServerActivity activity_;
+    RestoreWatch restore_;
+    MovePreparation move_preparation_{server_};
+    ArchiveHandover archive_{installation_, server_, context_};
+    std::optional<Lingering> lingering_;
+    LogPosition last_position_;
+    bool skips_restore_ = false;  // It applies to the next start.
+    Instant stopping_since_ = forever;
+    Instant next_directory_check_ = long_ago;
 
     bool launched_ = false;      // This engine has started the server that runs.
     bool answered_ = false;      // That server has finished starting.

@@ -124,7 +124,8 @@ LockFile parse_lock_file(std::string_view text) {
     return {.pid = static_cast<int>(number_in(lines[0]) & 0x7fffffffU),
             .socket_directory = std::string(lines[4]),
             .ready = trimmed(lines[7]) == "ready",
-            .single_user = single_user};
+            .single_user = single_user,
+            .stopping = trimmed(lines[7]) == "stopping"};
 }
 
 ControlData parse_control_data(std::string_view text) {
@@ -142,7 +143,8 @@ ControlHead parse_control_head(std::string_view bytes) {
             .stopped_as_primary = state == 1,
             .stopped_as_replica = state == 2,
             .checkpoint = number_at<Lsn>(bytes, 32),
-            .timeline = number_at<Timeline>(bytes, 48)};
+            .timeline = number_at<Timeline>(bytes, 48),
+            .in_last_checkpoint = state == 3};
 }
 
 Lsn slot_position(std::string_view bytes) {
@@ -151,8 +153,16 @@ Lsn slot_position(std::string_view bytes) {
 }
 
 bool segment_contains(std::string_view name, std::uint64_t size, Lsn position) {
-    return name.size() == 24 && size != 0 &&
-           name.ends_with(fmt::format("{:08X}{:08X}", position >> 32U, (position & 0xffffffffU) / size));
+    return size != 0 && segment_start(name, size) == position - position % size;
+}
+
+std::optional<Lsn> segment_start(std::string_view name, std::uint64_t size) {
+    if (name.size() != 24 || name.find_first_not_of("0123456789ABCDEF") != std::string_view::npos) return std::nullopt;
+    return (number_in(name.substr(8, 8), 16) << 32U) + number_in(name.substr(16), 16) * size;
+}
+
+std::string segment_name(Timeline timeline, Lsn position, std::uint64_t size) {
+    return fmt::format("{:08X}{:08X}{:08X}", timeline, position >> 32U, (position & 0xffffffffU) / size);
 }
 
 std::optional<Seal> parse_seal(std::string_view text) {

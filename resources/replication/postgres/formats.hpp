@@ -29,6 +29,7 @@ struct LockFile {
     std::string socket_directory;
     bool ready = false;
     bool single_user = false;
+    bool stopping = false;
 };
 LockFile parse_lock_file(std::string_view text);
 
@@ -46,6 +47,7 @@ struct ControlHead {
     bool stopped_as_replica = false;
     Lsn checkpoint = 0;
     Timeline timeline = 0;
+    bool in_last_checkpoint = false;  // A primary has no sessions left, and writes its shutdown checkpoint.
     bool stopped() const { return stopped_as_primary || stopped_as_replica; }
 };
 ControlHead parse_control_head(std::string_view bytes);
@@ -54,6 +56,10 @@ ControlHead parse_control_head(std::string_view bytes);
 Lsn slot_position(std::string_view bytes);
 // Whether a file of this name and size is the WAL segment for the position, on any timeline.
 bool segment_contains(std::string_view name, std::uint64_t size, Lsn position);
+
+// Where the WAL segment of this name begins. It is absent for any other file.
+std::optional<Lsn> segment_start(std::string_view name, std::uint64_t size);
+std::string segment_name(Timeline timeline, Lsn position, std::uint64_t size);
 
 // The content of clusterd.seal. See provenance.hpp.
 struct Seal {

@@ -16,11 +16,6 @@ namespace {
 constexpr std::uint64_t oldest_version = 15;
 constexpr std::uint64_t newest_conceivable_version = 40;
 
-std::uint64_t version_of(DataDirectory const& data) {
-    std::string const text = data.read("PG_VERSION");
-    return number_in(text.substr(0, text.find_first_of(".\n")));
-}
-
 // The version 0 stands for the newest one that is installed.
 std::string packaged_programs(std::uint64_t version) {
     std::uint64_t const lowest = version != 0 ? version : oldest_version;
@@ -74,8 +69,8 @@ Result<Done> check_content(Installation const& found) {
     struct statx status{};
     if (statx(AT_FDCWD, data.path().c_str(), 0, 0, &status) == 0 && (status.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
         return Error{data.path() + " is a mount point, so a rebuild could not replace it. Move the data into a subdirectory"};
-    if (data.is_empty()) return Done{};
-    std::uint64_t const version = version_of(data);
+    if (data.is_empty() || data.is_incomplete()) return Done{};
+    std::uint64_t const version = data.version();
     if (version == 0) return Error{data.path() + " is not empty, and is not a PostgreSQL data directory. Correct the path"};
     if (version < oldest_version)
         return Error{fmt::format("{} belongs to PostgreSQL {}. Upgrade it to {} or later", data.path(), version, oldest_version)};
@@ -88,7 +83,7 @@ Result<Done> check_content(Installation const& found) {
 }  // namespace
 
 std::uint64_t Installation::version() const {
-    return version_of(data);
+    return data.version();
 }
 
 std::string Installation::log_file() const {
@@ -143,7 +138,7 @@ Result<Installation> find_installation(ResourceSpec const& resource) {
     found.data = DataDirectory(*path, *owner);
     found.work = DataDirectory(*path + ".clusterd", *owner);
     std::uint64_t const version =
-        found.cluster.empty() ? version_of(found.data) : number_in(found.cluster.substr(0, found.cluster.find('/')));
+        found.cluster.empty() ? found.data.version() : number_in(found.cluster.substr(0, found.cluster.find('/')));
     found.programs = given.text("programs", packaged_programs(version));
     return found;
 }

@@ -8,6 +8,7 @@
 namespace clusterd::postgres {
 
 inline constexpr char const* replication_role = "clusterd_replication";
+inline constexpr char const* rewind_application = "clusterd-rewind";
 
 struct Installation {
     std::string resource;

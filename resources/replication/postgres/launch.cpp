@@ -1,6 +1,7 @@
 #include "resources/replication/postgres/launch.hpp"
 
 #include "clusterd/platform/os/files.hpp"
+#include "resources/replication/postgres/layout.hpp"
 #include "resources/replication/postgres/provenance.hpp"
 
 #include <fmt/format.h>
@@ -32,6 +33,7 @@ Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instan
                        "recovery_target=", "recovery_target_lsn=", "recovery_target_name=", "recovery_target_time=",
                        "recovery_target_xid=", "recovery_target_timeline=latest", "wal_retrieve_retry_interval=1s",
                        "wal_receiver_timeout=10s", fmt::format("max_slot_wal_keep_size={}MB", found.slot_limit_mib)};
+    if (std::string const wal = wal_link_target(found.data); !wal.empty()) settings.push_back("clusterd.wal_directory=" + wal);
     if (!found.cluster.empty()) {
         auto const port = tools.configured(found.data, "port", deadline);
         if (!port) return port.failure();
@@ -136,7 +138,7 @@ Result<bool> admit_peer(Installation const& found, std::string const& hba_file) 
 }
 
 Result<std::size_t> launch_server(Installation const& found, Tools& tools, ServerProcess& process, bool keep_log_end,
-                                  Instant deadline) {
+                                  Arguments const& more_settings, Instant deadline) {
     auto control = tools.control_data(found.data, deadline);
     if (!control) return control.failure();
     auto const settings = fixed_settings(found, tools, deadline);
@@ -161,6 +163,7 @@ Result<std::size_t> launch_server(Installation const& found, Tools& tools, Serve
     if (recovers) command = {"/bin/sh", "-c", recover_then_serve, "sh", found.program("postgres"), found.data.path()};
     append(command, found.server_arguments(found.data));
     append_settings(command, *settings);
+    append_settings(command, more_settings);
     append_settings(command, {*start_name});
     if (crashed || !recovers) append_settings(command, *raised);
     UniqueFd const log = open_log(found, O_WRONLY | O_CREAT | O_APPEND);

@@ -22,7 +22,7 @@ Result<Done> check_no_other_server(Installation const& installation);
 // Prepares the files and starts the process. With `keep_log_end`, nothing is added to the log of a cleanly stopped primary, so that
 // it can follow the peer without a rewind. Returns the size of the server's log file before the start.
 Result<std::size_t> launch_server(Installation const& installation, Tools& tools, ServerProcess& process, bool keep_log_end,
-                                  Instant deadline);
+                                  Arguments const& more_settings, Instant deadline);
 
 // The cause of a failure, if the server has logged one after the offset `from`.
 std::string logged_failure(Installation const& installation, std::size_t from);

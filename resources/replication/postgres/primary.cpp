@@ -1,8 +1,10 @@
 #include "resources/replication/postgres/primary.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/postgres/archive_handover.hpp"
 #include "resources/replication/postgres/commit_waiting.hpp"
 #include "resources/replication/postgres/launch.hpp"
+#include "resources/replication/postgres/server_children.hpp"
 
 #include <fmt/format.h>
 
@@ -10,6 +12,7 @@ namespace clusterd::postgres {
 namespace {
 
 constexpr Duration repair_interval = std::chrono::seconds(1);
+constexpr Duration longest_restore_in_promotion = std::chrono::seconds(3);
 
 // The functions are those that pg_rewind needs. The peer requests a checkpoint before it runs pg_rewind.
 constexpr std::string_view role_statements = R"(
@@ -17,10 +20,30 @@ constexpr std::string_view role_statements = R"(
     ALTER ROLE {0} LOGIN REPLICATION PASSWORD {1};
     DO $$ BEGIN IF current_setting('transaction_timeout', true) IS NOT NULL THEN
         ALTER ROLE {0} SET transaction_timeout = 0; END IF; END $$;
+    DO $$ BEGIN IF to_regrole('pg_use_reserved_connections') IS NOT NULL THEN
+        GRANT pg_use_reserved_connections TO {0}; END IF; END $$;
     GRANT pg_checkpoint TO {0};
     GRANT CONNECT ON DATABASE postgres TO {0};
     GRANT EXECUTE ON FUNCTION pg_ls_dir(text, boolean, boolean), pg_stat_file(text, boolean), pg_read_binary_file(text),
         pg_read_binary_file(text, bigint, bigint, boolean) TO {0})";
+
+// pg_rewind fetches all of pg_wal, including the unused segments. Its call matches these argument types better than those of the
+// built-in function, and it skips a file for which it gets null. Any other caller gets the built-in function, with its own rights.
+constexpr std::string_view rewind_filter_statement = R"(
+    SET LOCAL lock_timeout = '200ms';
+    CREATE OR REPLACE FUNCTION pg_catalog.pg_read_binary_file(text, bigint, integer, boolean) RETURNS bytea LANGUAGE sql
+    SET search_path = pg_catalog AS $$ SELECT pg_read_binary_file($1, $2, $3::bigint, $4)
+        WHERE current_setting('application_name') <> '{}' OR $1 !~ '^pg_wal/[0-9A-F]{{24}}([.]partial)?$' $$;
+    DO $$ BEGIN IF (SELECT proacl IS NOT NULL FROM pg_proc WHERE oid = to_regprocedure('pg_read_binary_file(text, int8, int4, bool)'))
+        THEN RAISE 'clusterd does not speed up pg_rewind, because of the default privileges for functions'; END IF; END $$)";
+
+// The server does not tell which session has the snapshot or the page that the replay waits for.
+constexpr char const* conflicts_query = R"(
+    SELECT (SELECT count(pg_terminate_backend(c.pid)) FROM pg_stat_get_activity(NULL) c
+            WHERE c.backend_type = 'client backend' AND c.application_name <> 'clusterd-control'
+            AND CASE WHEN s.wait_event_type = 'Lock' THEN c.pid = ANY (pg_blocking_pids(s.pid)) ELSE c.state <> 'idle' END)
+    FROM pg_stat_get_activity(NULL) s
+    WHERE s.backend_type = 'startup' AND (s.wait_event_type IN ('Lock', 'BufferPin') OR s.wait_event LIKE 'RecoveryConflict%'))";
 
 // A slot that has exceeded its limit is useless until it is created again.
 constexpr std::string_view slot_statements = R"(
@@ -29,8 +52,16 @@ constexpr std::string_view slot_statements = R"(
 
 }  // namespace
 
+bool end_conflicting_sessions(LocalServer& server, Instant deadline) {
+    auto const row = server.query(conflicts_query, deadline);
+    return row && row->exists;
+}
+
 Result<Done> drop_old_slots(LocalServer& server, Instant deadline) {
-    std::string const slots = " FROM pg_replication_slots WHERE slot_name ~ '^clusterd_[0-9a-f]{16}$'";
+    std::string const slots = fmt::format(
+        " FROM pg_replication_slots WHERE slot_name ~ '^clusterd_[0-9a-f]{{16}}$' AND (slot_name <> '{}' OR "
+        "(SELECT count(*) FROM pg_replication_slots) >= current_setting('max_replication_slots')::int)",
+        archive_slot);
     auto const unused =
         server.await("SELECT count(pg_terminate_backend(active_pid)) = 0" + slots, "an old slot to be released", deadline);
     if (!unused) return unused.failure();
@@ -54,10 +85,17 @@ Result<Done> Primary::begin_timeline(ServerView const& view, bool waiting, Insta
 // The startup process may notice the request and then sleep for wal_retrieve_retry_interval. Another request wakes it.
 Result<Done> Primary::await_promotion(Instant deadline) {
     if (auto const requested = server_.query("SELECT pg_promote(false)", deadline); !requested) return requested.failure();
+    int const postmaster = installation_.data.running_server();
+    RestoreWatch restore;
     while (pause_before(deadline)) {
-        auto const promoted = server_.query("SELECT NOT pg_is_in_recovery()", deadline);
+        constexpr char const* question = "SELECT NOT pg_is_in_recovery()";
+        auto promoted = server_.query(question, deadline);
+        if (!promoted) promoted = server_.query(question, deadline);  // A conflict with the replay can end this connection too.
         if (!promoted) return promoted.failure();
         if (promoted->is_true(0)) return installation_.data.remove("promote");
+        restore_hung_ = restore.observe(postmaster) >= longest_restore_in_promotion;
+        if (restore_hung_) return Error{"restore_command does not return, so the server is restarted without it"};
+        if (end_conflicting_sessions(server_, deadline)) (void)server_.query("SELECT pg_promote(false)", deadline);
         (void)server_.query(
             "SELECT pg_promote(false) FROM pg_stat_get_activity(NULL) WHERE wait_event = 'RecoveryRetrieveRetryInterval'",
             deadline);
@@ -66,6 +104,7 @@ Result<Done> Primary::await_promotion(Instant deadline) {
 }
 
 Result<Done> Primary::promote(bool waiting, Instant deadline) {
+    restore_hung_ = false;
     if (auto const ended = server_.end_earlier_connections(deadline); !ended) return ended.failure();
     auto const before = server_.view(deadline);
     if (!before) return before.failure();
@@ -114,6 +153,7 @@ Result<Done> Primary::provide_role(Instant deadline) {
                                         fmt::format(role_statements, replication_role, sql_literal(*verifier)),
                                     deadline);
     if (!made) return made.failure();
+    (void)server_.query(fmt::format(rewind_filter_statement, rewind_application), deadline);
     password_ = *password;
     return Done{};
 }

@@ -8,6 +8,9 @@ namespace clusterd::postgres {
 // Drops the slots of earlier promotions, and ends the connections that use them.
 Result<Done> drop_old_slots(LocalServer& server, Instant deadline);
 
+// Ends the transactions of a replica's clients if the replay waits for one of them. Returns true if it did wait.
+bool end_conflicting_sessions(LocalServer& server, Instant deadline);
+
 class Primary {
 public:
     Primary(Installation const& installation, LocalServer& server) : installation_(installation), server_(server) {}
@@ -16,6 +19,8 @@ public:
     Result<Done> set_waiting(bool waiting, Instant deadline);
     // Repairs what is missing, and completes the state of a primary.
     void look(ServerView const& view, CopyState& state, Instant deadline);
+    // The last promotion has failed because restore_command did not return.
+    bool restore_hung() const { return restore_hung_; }
 
 private:
     Result<Done> begin_timeline(ServerView const& view, bool waiting, Instant deadline);
@@ -29,6 +34,7 @@ private:
     std::string password_;         // The role was last given this password.
     Instant next_repair_ = long_ago;
     std::string problem_;
+    bool restore_hung_ = false;
 };
 
 }  // namespace clusterd::postgres

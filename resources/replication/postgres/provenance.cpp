@@ -70,6 +70,10 @@ ControlHead control_head(DataDirectory const& directory) {
     return parse_control_head(directory.read(control_file));
 }
 
+bool has_no_copy(DataDirectory const& directory) {
+    return directory.is_empty() || directory.is_incomplete();
+}
+
 bool was_promoted_by_hand(DataDirectory const& directory) {
     Promotions const promotions = directory.promotions();
     return !promotions.empty() && control_head(directory).timeline > promotions.rbegin()->first;
@@ -136,7 +140,7 @@ bool Provenance::primary_log_continues() const {
 }
 
 Provenance::Verdict Provenance::inspect(bool own_server_runs) const {
-    if (installation_.data.is_empty()) return {};
+    if (has_no_copy(installation_.data)) return {};
     std::optional<Seal> const seal = stored_seal();
     CopyId const id = seal && seal->id == 0 ? 0 : installation_.data.id(installation_.pair.node);
     Change const change = change_since(seal, own_server_runs);
@@ -259,13 +263,13 @@ Result<Done> Provenance::claim(bool own_server_runs) const {
 }
 
 Result<Done> Provenance::before_rewind() const {
-    if (installation_.data.is_empty()) return Done{};
+    if (has_no_copy(installation_.data)) return Done{};
     auto const stored = store({}, Seal::Phase::stopped);
     return stored ? installation_.data.drop_id() : stored;
 }
 
 Result<Done> Provenance::before_replacement() const {
-    return installation_.data.is_empty() ? Done{} : leave_history(false);
+    return has_no_copy(installation_.data) ? Done{} : leave_history(false);
 }
 
 // A missing id also makes the copy foreign, and its removal needs no free space.

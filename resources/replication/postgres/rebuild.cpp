@@ -13,10 +13,8 @@
 namespace clusterd::postgres {
 namespace {
 
-constexpr Duration longest_step = std::chrono::hours(24 * 7);
 constexpr Duration longest_silence = std::chrono::seconds(8);
 constexpr Duration shortest_catch_up_limit = std::chrono::minutes(5);
-constexpr Duration peer_statement_timeout = std::chrono::seconds(3);
 
 // This name is not the synchronous standby's, because a copy that may still be thrown away must not confirm a commit.
 constexpr char const* rebuild_application = "clusterd-rebuild";
@@ -49,6 +47,7 @@ Rebuild::Rebuild(Installation const& installation, DriverContext const& context,
       task_(task),
       compared_history_(std::move(compared_history)),
       new_copy_(installation.work.path() + "/new", installation.work.owner()),
+      saved_configuration_(installation.work.path() + "/configuration", installation.work.owner()),
       tools_(installation, context),
       began_(boot_now()),
       step_("preparing"),
@@ -94,35 +93,46 @@ std::string Rebuild::progress() const {
     return backup_progress_.empty() ? step_ : step_ + ": " + backup_progress_;
 }
 
+void Rebuild::announce(std::string const& description) {
+    std::lock_guard const lock(mutex_);
+    step_ = description;
+}
+
 Result<Done> Rebuild::step(std::string const& description, Arguments command, Duration limit) {
-    if (!description.empty()) {
-        std::lock_guard const lock(mutex_);
-        step_ = description;
-    }
+    if (!description.empty()) announce(description);
     auto const output = tools_.run(std::move(command), boot_now() + limit);
     if (!output) return output.failure();
     return Done{};
 }
 
-Result<Done> Rebuild::remove_new_copy() {
-    if (!has_leftovers(installation_)) return Done{};
-    return step({}, {"rm", "-rf", "--one-file-system", "--", new_copy_.path()}, longest_step);
+Result<Done> Rebuild::remove_all(Arguments const& paths) {
+    if (paths.empty()) return Done{};
+    Arguments command{"rm", "-rf", "--one-file-system", "--"};
+    append(command, paths);
+    return step({}, std::move(command));
 }
 
 Result<Done> Rebuild::run() {
-    if (auto const removed = remove_new_copy(); !removed || task_ == Task::clean_up) return removed;
+    if (auto const removed = remove_all(rebuild_leftovers(installation_)); !removed || task_ == Task::clean_up) return removed;
     Result<Done> outcome = task_ == Task::create ? create() : rebuild();
-    if (!outcome) (void)remove_new_copy();
+    DataDirectory const& data = installation_.data;
+    if (!outcome) (void)remove_all(rebuild_leftovers(installation_));
+    if (data.is_incomplete())
+        (void)data.set_condition(DataDirectory::Condition::unusable, data.version());
+    else if (saved_configuration_.contains("."))
+        (void)remove_all({saved_configuration_.path()});
     return outcome;
 }
 
 Result<Done> Rebuild::create() {
-    auto const made = step("creating an empty database",
-                           {installation_.program("initdb"), "--pgdata", new_copy_.path(), "--encoding=UTF8", "--locale=C.UTF-8",
-                            "--auth-local=peer", "--auth-host=scram-sha-256", "--data-checksums", "--no-sync"},
-                           longest_step);
-    if (!made) return made.failure();
-    return install(false);
+    auto const layout = Layout::plan(installation_, {}, false);
+    if (!layout) return layout.failure();
+    Arguments command{installation_.program("initdb")};
+    append(command, {"--pgdata", new_copy_.path(), "--encoding=UTF8", "--locale=C.UTF-8", "--auth-local=peer",
+                     "--auth-host=scram-sha-256", "--data-checksums", "--no-sync"});
+    append(command, layout->options());
+    auto const made = step("creating an empty database", std::move(command));
+    return made ? install(*layout, false) : made;
 }
 
 Result<Done> Rebuild::rebuild() {
@@ -133,88 +143,77 @@ Result<Done> Rebuild::rebuild() {
         std::lock_guard const lock(mutex_);
         source_history_ = survey->log.end.history();
     }
+    if (installation_.data.is_incomplete()) return base_backup(*survey, true, {});
     auto control = tools_.control_data(installation_.data, boot_now() + longest_step);
     // The server prints the identifier as a signed number, and pg_controldata prints it as an unsigned number.
     auto const system = static_cast<std::int64_t>(control ? number_in((*control)["Database system identifier"]) : 0);
     bool const same_system = std::to_string(system) == survey->log.end.system;
-    Result<Done> made = Error{};
-    if (task_ == Task::rewind && compared_history_ == survey->log.end.history()) {
-        made = rewind(*survey);
-        if (made) made = catch_up(*survey, same_system);
-    }
-    if (!made) {
-        made = base_backup(*survey, made.error());
-        if (made) made = catch_up(*survey, same_system);
-    }
-    if (!made) return made;
-    // A different database may hold something that exists nowhere else, even if it looks empty.
-    return install(!same_system);
+    if (auto const saved = save_configuration(same_system); !saved) return saved.failure();
+    if (task_ != Task::rewind || compared_history_ != survey->log.end.history()) return base_backup(*survey, same_system, {});
+    auto const rewound = rewind(*survey);
+    if (rewound || cancelled_) return rewound;
+    // The primary may have gone, or may have other tablespaces by now.
+    auto const again = survey_peer(installation_, boot_now() + peer_statement_timeout);
+    return again ? base_backup(*again, same_system, rewound.error()) : rewound;
 }
 
-// pg_rewind destroys its target if it fails, so it works on a copy. Some filesystems share the unchanged blocks.
-Result<Done> Rebuild::rewind(Survey const& survey) {
-    std::string const& peer = installation_.pair.peer;
-    auto const copied = step("copying the old data before the rewind",
-                             {"cp", "-a", "--reflink=auto", "-T", "--", installation_.data.path(), new_copy_.path()}, longest_step);
-    if (!copied) return copied.failure();
-    // Before the first checkpoint of the new timeline, pg_rewind reports that there is nothing to do.
-    for (Timeline seen = survey.checkpoint_timeline; seen != survey.log.end.timeline;) {
-        if (cancelled_) return Error{"the rewind was cancelled"};
-        (void)run_on_peer(installation_, "CHECKPOINT", boot_now() + peer_statement_timeout);
-        auto const again = survey_peer(installation_, boot_now() + peer_statement_timeout);
-        if (!again) return again.failure();
-        seen = again->checkpoint_timeline;
-    }
-    auto const rewound = step("rewinding to the log of " + peer,
-                              {installation_.program("pg_rewind"), "--target-pgdata", new_copy_.path(), "--no-ensure-shutdown",
-                               "--no-sync", "--source-server", installation_.peer_connection(rebuild_application)},
-                              longest_step);
-    if (!rewound) return rewound.failure();
-    if (!new_copy_.contains("backup_label")) return Error{"pg_rewind found nothing to rewind"};
-    // The recovery starts at the last common checkpoint, and would wait for a segment that the primary has removed.
-    if (!has_first_segment(new_copy_.read("backup_label"), new_copy_.list("pg_wal")))
-        return Error{"the primary no longer has the log of the last common checkpoint"};
-    // The copy becomes consistent with a record after the end of the rewind, and an idle primary would not write one.
-    auto const written =
-        run_on_peer(installation_, "SELECT pg_logical_emit_message(true, 'clusterd', '')", boot_now() + peer_statement_timeout);
-    if (!written) return written.failure();
-    return Done{};
-}
-
-Result<Done> Rebuild::base_backup(Survey const& survey, std::string const& rewind_failure) {
-    if (auto const removed = remove_new_copy(); !removed) return removed.failure();
+Result<Done> Rebuild::base_backup(Survey const& survey, bool same_system, std::string const& rewind_failure) {
+    auto const layout = Layout::plan(installation_, survey.layout, same_system);
+    if (!layout) return layout.failure();
+    Arguments command{installation_.program("pg_basebackup")};
+    append(command,
+           {"--pgdata", new_copy_.path(), "--checkpoint=fast", "--wal-method=stream", "--slot", survey.log.end.replica_name(),
+            "--no-password", "--no-manifest", "--no-sync", "--dbname", installation_.peer_connection(rebuild_application)});
+    append(command, layout->options());
     std::string const cause = rewind_failure.empty() ? "" : " (the rewind failed: " + rewind_failure + ")";
-    return step("taking a base backup from " + installation_.pair.peer + cause,
-                {installation_.program("pg_basebackup"), "--pgdata", new_copy_.path(), "--checkpoint=fast", "--wal-method=stream",
-                 "--slot", survey.log.end.replica_name(), "--no-password", "--no-manifest", "--no-sync", "--dbname",
-                 installation_.peer_connection(rebuild_application)},
-                longest_step);
+    Result<Done> done = installation_.data.is_incomplete() ? remove_all(table_directories(installation_)) : Done{};
+    if (done) done = step("taking a base backup from " + installation_.pair.peer + cause, std::move(command));
+    if (done) done = catch_up(new_copy_, survey);
+    // A different database may hold something that exists nowhere else, even if it looks empty.
+    return done ? install(*layout, !same_system) : done;
 }
 
 // Both tools bring the peer's configuration files. They stay only in a first replica.
-Result<Done> Rebuild::keep_configuration() {
-    Arguments command{"cp", "-a", "--remove-destination", "--target-directory", new_copy_.path(), "--"};
-    std::size_t const without_files = command.size();
+Result<Done> Rebuild::save_configuration(bool same_system) {
+    Arguments files;
     for (std::string const& name : installation_.data.list())
-        if (is_configuration_file(name)) command.push_back(installation_.data.path() + "/" + name);
-    if (command.size() == without_files) return Done{};
-    return step({}, std::move(command), longest_step);
+        if (same_system && is_configuration_file(name)) files.push_back(installation_.data.path() + "/" + name);
+    if (files.empty()) return remove_all({saved_configuration_.path()});
+    Arguments command{"sh", "-ec", R"(rm -rf "$0"; mkdir "$0"; cp -a -- "$@" "$0"; sync --file-system "$0")",
+                      saved_configuration_.path()};
+    append(command, files);
+    return step({}, std::move(command));
+}
+
+Result<Done> Rebuild::remove_configuration(DataDirectory const& copy) {
+    Arguments paths;
+    for (std::string const& name : saved_configuration_.list()) paths.push_back(copy.path() + "/" + name);
+    return remove_all(paths);
+}
+
+Result<Done> Rebuild::restore_configuration(DataDirectory const& copy) {
+    if (saved_configuration_.list().empty()) return Done{};
+    Arguments command{"cp", "-a", "--target-directory", copy.path(), "--"};
+    for (std::string const& name : saved_configuration_.list()) command.push_back(saved_configuration_.path() + "/" + name);
+    auto const removed = remove_configuration(copy);
+    return removed ? step({}, std::move(command)) : removed;
 }
 
 // The server replays the log until the copy is consistent, and exits. It admits no client.
-Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
-    if (new_copy_.promotions() != survey.log.end.promotions) return Error{"the primary was restarted"};
-    Result<Done> done = new_copy_.drop_id();
-    if (done && same_system) done = keep_configuration();
-    if (done) done = new_copy_.write("standby.signal", "");
+Result<Done> Rebuild::catch_up(DataDirectory const& copy, Survey const& survey) {
+    if (copy.promotions() != survey.log.end.promotions) return Error{"the primary was restarted"};
+    Result<Done> done = copy.drop_id();
+    if (done) done = restore_configuration(copy);
+    if (done) done = copy.write("standby.signal", "");
     if (!done) return done;
     Arguments command{installation_.program("postgres")};
-    append(command, installation_.server_arguments(new_copy_));
+    append(command, installation_.server_arguments(copy));
     append_settings(command, {"hot_standby=off",
                               "listen_addresses=",
                               fmt::format("unix_socket_directories=@clusterd-{}", draw_copy_id()),
                               "ssl=off",
                               "archive_mode=off",
+                              "restore_command=",
                               "logging_collector=off",
                               "log_destination=stderr",
                               "wal_log_hints=on",
@@ -228,31 +227,55 @@ Result<Done> Rebuild::catch_up(Survey const& survey, bool same_system) {
                               "recovery_target_timeline=latest",
                               "recovery_min_apply_delay=0",
                               "fsync=off",
-                              "wal_retrieve_retry_interval=200ms",
+                              "wal_retrieve_retry_interval=50ms",
                               "primary_slot_name=" + survey.log.end.replica_name(),
                               "primary_conninfo=" + installation_.peer_connection(rebuild_application)});
     return step("replaying the log of " + installation_.pair.peer, std::move(command),
                 shortest_catch_up_limit + (boot_now() - began_) * 10);
 }
 
+// The earlier steps flush nothing, because one flush of the filesystem is much faster than one for each file.
+Result<Done> Rebuild::flush(DataDirectory const& copy) {
+    Arguments command{"sync", "--file-system", "--", copy.path()};
+    for (std::string const& directory : outside_directories(copy)) command.push_back(directory);
+    return step("flushing the new copy to the disk", std::move(command));
+}
+
+Result<Done> Rebuild::complete_in_place() {
+    DataDirectory const& data = installation_.data;
+    Result<Done> done = flush(data);
+    if (done && !data.is_incomplete()) return Error{data.path() + " was changed during the rebuild"};
+    if (done) done = Provenance(installation_).adopt(data);
+    return done ? data.set_condition(DataDirectory::Condition::complete, data.version()) : done;
+}
+
+Result<Done> Rebuild::install_in_parts(Layout const& layout, std::string const& kept_as) {
+    DataDirectory const& data = installation_.data;
+    DataDirectory const old(installation_.work.path() + "/" + (kept_as.empty() ? "old" : kept_as), data.owner());
+    std::string const old_version = data.read("PG_VERSION");
+    Result<Done> done = data.set_condition(DataDirectory::Condition::unusable, new_copy_.version());
+    if (done) done = layout.move_in(new_copy_, old.path(), !kept_as.empty());
+    if (done && !kept_as.empty()) done = old.write("PG_VERSION", old_version);
+    if (done && !kept_as.empty() && !layout.old_wal().empty())
+        done =
+            step({}, {"mv", "-T", "--", layout.old_wal(), old.path() + (old.contains("pg_wal") ? "/pg_wal.earlier" : "/pg_wal")});
+    return done ? complete_in_place() : done;
+}
+
 // The old copy takes the place of the new one. Under the name "new", the next clean-up removes it.
-Result<Done> Rebuild::install(bool keep_old) {
-    // The earlier steps flush nothing, because one flush of the filesystem is much faster than one for each file.
-    Arguments flush{"sync", "--file-system", "--", new_copy_.path()};
-    for (std::string const& tablespace : new_copy_.list("pg_tblspc"))
-        flush.push_back(new_copy_.path() + "/pg_tblspc/" + tablespace);
-    auto const flushed = step("flushing the new copy to the disk", std::move(flush), longest_step);
-    if (!flushed) return flushed.failure();
+Result<Done> Rebuild::install(Layout const& layout, bool keep_old) {
     Provenance const provenance(installation_);
-    if (auto const adopted = provenance.adopt(new_copy_); !adopted) return adopted.failure();
-    if (task_ == Task::create && !installation_.data.is_empty())
+    Result<Done> done = flush(new_copy_);
+    if (done && layout.is_plain()) done = provenance.adopt(new_copy_);
+    if (done && task_ == Task::create && !installation_.data.is_empty())
         return Error{installation_.data.path() + " has been filled meanwhile"};
-    if (auto const unchanged = provenance.check_replaceable(); !unchanged) return unchanged.failure();
+    if (done) done = provenance.check_replaceable();
+    if (!done) return done;
+    std::string const kept_as = keep_old ? fmt::format("replaced-{}", std::time(nullptr)) : "";
+    if (!layout.is_plain()) return install_in_parts(layout, kept_as);
     if (!keep_old) return exchange_with_data(installation_, "new");
-    std::string const name = fmt::format("replaced-{}", std::time(nullptr));
-    auto const renamed = step({}, {"mv", "-T", "--", new_copy_.path(), installation_.work.path() + "/" + name}, longest_step);
-    if (!renamed) return renamed.failure();
-    return exchange_with_data(installation_, name);
+    done = step({}, {"mv", "-T", "--", new_copy_.path(), installation_.work.path() + "/" + kept_as});
+    return done ? exchange_with_data(installation_, kept_as) : done;
 }
 
 }  // namespace clusterd::postgres

@@ -1,9 +1,11 @@
-// Makes a new copy in DATA.clusterd/new, on a thread of its own, and exchanges it with the data directory in one atomic step.
+// Rewinds or replaces the copy, on a thread of its own.
 //
-// The data directory is only read until the new copy has reached a consistent state. After a failure or a crash at any point, it
-// therefore holds either the complete old copy or the complete new one.
+// A rewind changes the data in place. A base backup is made beside the old copy, and takes its place once it is consistent. After a
+// failure or a crash at any point, the data directory has the complete old copy or the complete new one, or is marked as
+// incomplete.
 #pragma once
 
+#include "resources/replication/postgres/layout.hpp"
 #include "resources/replication/postgres/survey.hpp"
 #include "resources/replication/postgres/tools.hpp"
 
@@ -33,25 +35,40 @@ public:
     std::optional<Result<Done>> poll();
     std::string progress() const;
 
-    static bool has_leftovers(Installation const& installation) { return installation.work.contains("new"); }
+    static bool has_leftovers(Installation const& installation) { return !rebuild_leftovers(installation).empty(); }
 
 private:
+    static constexpr Duration longest_step = std::chrono::hours(24 * 7);
+    static constexpr Duration peer_statement_timeout = std::chrono::seconds(3);
+
     Result<Done> run();
     Result<Done> create();
     Result<Done> rebuild();
+    Result<Done> base_backup(Survey const& survey, bool same_system, std::string const& rewind_failure);
+    Result<Done> catch_up(DataDirectory const& copy, Survey const& survey);
+    Result<Done> install(Layout const& layout, bool keep_old);
+    Result<Done> install_in_parts(Layout const& layout, std::string const& kept_as);
+    Result<Done> complete_in_place();
+
+    // These are in rewind.cpp.
     Result<Done> rewind(Survey const& survey);
-    Result<Done> base_backup(Survey const& survey, std::string const& rewind_failure);
-    Result<Done> catch_up(Survey const& survey, bool same_system);
-    Result<Done> keep_configuration();
-    Result<Done> install(bool keep_old);
-    Result<Done> remove_new_copy();
-    Result<Done> step(std::string const& description, Arguments command, Duration limit);
+    Result<Done> await_source(Survey const& survey);
+    Result<Done> prepare_rewound_log();
+
+    Result<Done> save_configuration(bool same_system);
+    Result<Done> remove_configuration(DataDirectory const& copy);
+    Result<Done> restore_configuration(DataDirectory const& copy);
+    Result<Done> flush(DataDirectory const& copy);
+    Result<Done> remove_all(Arguments const& paths);
+    void announce(std::string const& description);
+    Result<Done> step(std::string const& description, Arguments command, Duration limit = longest_step);
     void watch_primary();
 
     Installation const installation_;
     Task const task_;
     std::string const compared_history_;
     DataDirectory const new_copy_;
+    DataDirectory const saved_configuration_;
     Tools tools_;
     Instant const began_;
     std::atomic<bool> cancelled_ = false;

@@ -1,33 +1,20 @@
 #include "resources/replication/postgres/stalled_start.hpp"
 
 #include "clusterd/platform/os/clock.hpp"
-#include "clusterd/platform/os/files.hpp"
+#include "resources/replication/postgres/server_children.hpp"
 
-#include <fmt/format.h>
-
-#include <sstream>
+#include <utility>
 
 namespace clusterd::postgres {
 namespace {
 
 constexpr Duration longest_startup_sleep = std::chrono::seconds(10);
 
-std::string process_file(int pid, char const* name) {
-    auto const text = os::read_file(fmt::format("/proc/{0}/task/{0}/{1}", pid, name), 65536);
-    return text ? *text : std::string();
-}
-
-int startup_process(int postmaster) {
-    std::istringstream children(process_file(postmaster, "children"));
-    for (int child = 0; children >> child;)
-        if (process_file(child, "cmdline").find(": startup ") != std::string::npos) return child;
-    return 0;
-}
-
 }  // namespace
 
 bool StalledStart::observe(int postmaster) {
-    int const startup = startup_process(postmaster);
+    std::vector<int> const found = children_titled(postmaster, "startup");
+    int const startup = found.empty() ? 0 : found.front();
     std::string title = startup == 0 ? "" : std::to_string(startup) + process_file(startup, "cmdline");
     bool const restores = startup != 0 && !process_file(startup, "children").empty();
     if (startup == 0 || restores || title != title_) {

@@ -18,27 +18,44 @@ constexpr std::string_view survey_query = R"(
            pg_size_bytes(current_setting('wal_segment_size')),
            (SELECT timeline_id FROM pg_control_checkpoint()),
            (SELECT pg_size_pretty(backup_streamed) || ' of ' || pg_size_pretty(backup_total) FROM pg_stat_progress_basebackup
-            WHERE backup_total IS NOT NULL LIMIT 1)
+            WHERE backup_total IS NOT NULL LIMIT 1),
+           (SELECT concat_ws(chr(10), string_agg(oid || ':' || pg_tablespace_location(oid), chr(10)),
+                             'wal:' || current_setting('clusterd.wal_directory', true),
+                             'version:' || current_setting('server_version_num')::int / 10000) FROM pg_tablespace)
     FROM left(pg_walfile_name(pg_current_wal_flush_lsn()), 8) timeline)";
 
-}  // namespace
-
-Result<PostgresRow> run_on_peer(Installation const& installation, std::string const& statement, Instant deadline) {
+Result<Done> log_in_on_peer(PostgresSession& peer, Installation const& installation, bool replication, Instant deadline) {
     auto const password = installation.password();
     if (!password) return password.failure();
-    PostgresSession peer;
     auto const opened = open_session(peer,
                                      {{"hostaddr", installation.pair.peer_address},
                                       {"port", std::to_string(installation.port)},
                                       {"user", replication_role},
                                       {"password", *password},
+                                      {"replication", replication ? "database" : "false"},
                                       {"application_name", "clusterd-peer"}},
                                      nullptr, deadline);
-    if (!opened)
-        return Error{fmt::format(
-            "cannot log in to the server on {} ({}, port {}): {}. Check the firewall, and that {} is the same on "
-            "both nodes",
-            installation.pair.peer, installation.pair.peer_address, installation.port, opened.error(), installation.password_file)};
+    if (opened) return Done{};
+    std::string advice = "Check the firewall, and that " + installation.password_file + " is the same on both nodes";
+    for (char const* phrase : {"max_wal_senders", "connection slots", "too many c"})
+        if (opened.error().find(phrase) != std::string::npos) advice = "End some connections there, or raise that limit";
+    return Error{fmt::format("cannot log in to the server on {} ({}, port {}): {}. {}", installation.pair.peer,
+                             installation.pair.peer_address, installation.port, opened.error(), advice)};
+}
+
+}  // namespace
+
+Result<Done> check_peer_admits_clients(Installation const& installation, Instant deadline) {
+    PostgresSession peer;
+    return log_in_on_peer(peer, installation, false, deadline);
+}
+
+// A replication connection also runs SQL, and does not count towards max_connections.
+Result<PostgresRow> run_on_peer(Installation const& installation, std::string const& statement, Instant deadline) {
+    PostgresSession peer;
+    auto opened = log_in_on_peer(peer, installation, false, deadline);
+    if (!opened && ms_left(deadline) > 0) opened = log_in_on_peer(peer, installation, true, deadline);
+    if (!opened) return opened.failure();
     auto row = peer.query(statement, deadline);
     if (!row) return Error{fmt::format("cannot query the server on {}: {}", installation.pair.peer, row.error())};
     return row;
@@ -51,9 +68,9 @@ Result<Survey> survey_peer(Installation const& installation, Instant deadline) {
     survey.log.end = {row->text(0), static_cast<Timeline>(number_in(row->text(1), 16)), lsn_in(row->text(2)),
                       parse_promotions(row->text(3))};
     survey.log.switch_points = parse_switch_points(row->text(4));
-    if (std::string const segment = row->text(5); segment.size() == 16)
-        survey.log.oldest =
-            (number_in(segment.substr(0, 8), 16) << 32U) + number_in(segment.substr(8), 16) * number_in(row->text(6));
+    survey.segment_size = number_in(row->text(6));
+    survey.log.oldest = segment_start("00000000" + row->text(5), survey.segment_size).value_or(0);
+    survey.layout = parse_control_data(row->text(9));
     survey.checkpoint_timeline = static_cast<Timeline>(number_in(row->text(7)));
     survey.backup_progress = failure_in(row->text(8));
     if (!survey.log.end.promotions.contains(survey.log.end.timeline))

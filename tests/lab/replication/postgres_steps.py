@@ -2,7 +2,7 @@
 import json
 
 from replication.postgres_adapter import as_postgres, sql
-from tools import LabError
+from tools import LabError, signal_process
 
 
 def findings(node, code):
@@ -81,3 +81,43 @@ def restore_and_choose(pair, back_up, restore):
     pair.run.expect(sql(other, "TABLE state") == "mistake", "the other copy was not preserved")
     pair.settle(node.name)
     pair.wait("both copies to equal the backup", lambda: [sql(each, "TABLE state") for each in pair.nodes] == ["backup"] * 2)
+
+
+def start_with(pair, *settings):
+    """Starts a pair that was made with `start=False`, with these lines in postgresql.conf and the primary on alpha."""
+    as_postgres(pair.nodes[0], "tee", "-a", f"{pair.adapter.data}/postgresql.conf", input="\n".join(settings) + "\n")
+    pair.start()
+    return pair.nodes
+
+
+def outage_of(pair, what, action):
+    """Records and returns the longest time without an acknowledged write, in milliseconds."""
+    first = pair.wait_for_write()
+    action()
+    pair.wait_for_write()
+    times = sorted(ack.ended for ack in pair.writer.acks() if ack.ended >= first.ended)
+    outage = pair.run.numbers[f"{what}_ms"] = round(max(later - earlier for earlier, later in zip(times, times[1:])))
+    return outage
+
+
+def move_away(node):
+    node.ctl("move", "data", check=True, timeout=180)
+
+
+def rebuild(pair, node):
+    before = id_of(pair, node)
+    order(node, "rebuild")
+    pair.wait("a new copy", lambda: id_of(pair, node) != before)
+    pair.settle()
+
+
+def was_rewound(pair, node):
+    return "pg_rewind" in shell(pair, node, "cat $PGDATA/backup_label.old")
+
+
+def signal_titled(pair, node, title, number):
+    """Returns the server's processes that got the signal."""
+    found = [each for each in pair.adapter.server_processes(node) if title in " ".join(each.arguments)]
+    for each in found:
+        signal_process(each.pid, number)
+    return found

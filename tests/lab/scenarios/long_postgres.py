@@ -148,8 +148,6 @@ def postgres_touched_by_hand(run):
         replica.start()
         pair.settle(primary.name)
         run.expect(not pair.counts["discards"] and not pair.counts["refusals"], f"the operator was needed: {pair.counts}")
-        refused = pair.other(primary).ctl("copy", "rebuild", "db", input="db\n", check=False)
-        run.expect("tablespaces" in refused.stderr, f"a rebuild that cannot work was not refused: {refused.stderr}")
         sql(primary, "DROP TABLESPACE s")
         pair.wait("the replay", lambda: not shell(pair, replica, "ls $PGDATA/pg_tblspc"))
 

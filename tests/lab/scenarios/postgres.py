@@ -96,7 +96,6 @@ def postgres_with_debians_layout(run):
         label = beta.run(["cat", f"{adapter.data}/backup_label.old"]).stdout
         run.expect("pg_rewind" in label, f"the old primary was not rewound: {label}")
         run.expect(sql(beta, "SHOW work_mem") == "6MB", "the rewind has replaced the node's own settings")
-        pair.wait("the old data to be removed", lambda: "new" not in beta.run(["ls", f"{adapter.data}.clusterd"]).stdout.split())
 
 
 def a_predecessor_cannot_stop_the_waiting(pair, primary):

@@ -79,3 +79,11 @@ mutant("different-copy-current", "A replica stays current although it differs fr
        (QUESTIONS, "if («result.verdict != Verdict::different») return;", "true"))
 mutant("lone-node-adopts-its-data", "At the first start, a node that is alone chooses data that clusterd did not write.",
        (LEADER, "!has_data(chosen) || «copy(chosen)->state.foreign»)", "false"))
+mutant("half-rebuilt-copy-chosen", "`copy use` is accepted for a copy whose rebuild was interrupted.",
+       ("copy_commands.cpp", "copy(node) != nullptr && «is_incomplete(copy(node)->state)»)", "false"))
+mutant("half-rebuilt-copy-started", "A server is started on a copy whose rebuild was interrupted.",
+       (REPLICA, "bool const may_start = «!s.own.needs_rebuild» &&", "true"))
+mutant("current-copy-rewound", "A copy is rewound in place although it is not marked as outdated.",
+       (REPLICA, "return «s.is_marked()» && s.record != nullptr && s.record->is_current", "true"))
+mutant("rewound-without-current-primary", "A copy is rewound in place although the primary's copy is not current.",
+       (REPLICA, "s.record != nullptr && «s.record->is_current(other(s.self))»;", "true"))

@@ -173,5 +173,23 @@ TEST(PostgresSnapshot, OnlyACompleteAndNewerSnapshotIsTransplanted) {
     EXPECT_FALSE(transplanted_snapshot(replica, "pid:2\ndbid:5\nxmin:7\nsof:0\nrec:0\nmore:1\n"));
 }
 
+TEST_F(PostgresProvenance, AHalfRewoundCopyHasNoIdUntilARestoreMakesItForeign) {
+    put("PG_VERSION", "15\n");
+    start();
+    stop();
+    copy("/pg", "/backup");
+    ASSERT_TRUE(provenance.before_rewind());
+    for (auto const condition : {DataDirectory::Condition::unusable, DataDirectory::Condition::recovering}) {
+        ASSERT_TRUE(found.data.set_condition(condition, 15));
+        put("clusterd.seal", "of the peer");
+        EXPECT_EQ(found.data.version(), 15U);
+        EXPECT_EQ(provenance.inspect(false).id, 0U);
+        EXPECT_TRUE(provenance.check_replaceable());
+    }
+    copy("/backup", "/pg");
+    EXPECT_FALSE(found.data.is_incomplete());
+    EXPECT_TRUE(provenance.inspect(false).foreign);
+}
+
 }  // namespace
 }  // namespace clusterd::postgres

@@ -1,0 +1,66 @@
+#include "resources/replication/postgres/server_children.hpp"
+
+#include "clusterd/platform/os/clock.hpp"
+#include "clusterd/platform/os/files.hpp"
+
+#include <fmt/format.h>
+
+#include <csignal>
+#include <sstream>
+#include <utility>
+
+namespace clusterd::postgres {
+namespace {
+
+constexpr Duration longest_idleness = std::chrono::seconds(15);
+
+std::vector<int> server_children(int postmaster) {
+    std::istringstream listed(process_file(postmaster, "children"));
+    std::vector<int> children;
+    for (int child = 0; listed >> child;) children.push_back(child);
+    return children;
+}
+
+}  // namespace
+
+std::string process_file(int pid, char const* name) {
+    auto const text = os::read_file(fmt::format("/proc/{0}/task/{0}/{1}", pid, name), 65536);
+    return text ? *text : std::string();
+}
+
+std::vector<int> children_titled(int postmaster, std::string_view kind) {
+    std::vector<int> children = server_children(postmaster);
+    std::string const mark = fmt::format(": {} ", kind);
+    std::erase_if(children, [&](int child) { return process_file(child, "cmdline").find(mark) == std::string::npos; });
+    return children;
+}
+
+void signal_as(Account const& owner, std::vector<int> const& processes, int signal) {
+    ActingAs const acting(owner);
+    for (int const pid : processes) kill(pid, signal);
+}
+
+// Refused clients come and go, so only the processes that recover or write count.
+bool ServerActivity::observe(int postmaster) {
+    std::string titles = std::to_string(postmaster);
+    for (int const child : server_children(postmaster)) {
+        std::string const title = process_file(child, "cmdline");
+        auto const has = [&title](char const* word) { return title.find(word) != std::string::npos; };
+        if (!has(": startup ") && !has(": checkpointer ") && !has(": archiver ") && !has("--single")) continue;
+        titles += title;
+        std::string const status = process_file(child, "stat");
+        if (status.find(") R ") != std::string::npos || status.find(") D ") != std::string::npos) last_busy_ = boot_now();
+    }
+    if (std::exchange(titles_, titles) != titles) last_busy_ = boot_now();
+    return boot_now() < last_busy_ + longest_idleness;
+}
+
+Duration RestoreWatch::observe(int postmaster) {
+    std::string command;
+    for (int const startup : children_titled(postmaster, "startup")) command += process_file(startup, "children");
+    Instant const now = boot_now();
+    if (std::exchange(command_, command) != command || command.empty()) since_ = now;
+    return now - since_;
+}
+
+}  // namespace clusterd::postgres

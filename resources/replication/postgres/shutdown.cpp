@@ -1,0 +1,90 @@
+#include "resources/replication/postgres/shutdown.hpp"
+
+#include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/core/model/copy_work.hpp"
+#include "clusterd/platform/os/clock.hpp"
+#include "resources/replication/postgres/server_children.hpp"
+
+#include <algorithm>
+#include <csignal>
+
+namespace clusterd::postgres {
+namespace {
+
+// Each changed page is in the log once after a checkpoint, so the log's length bounds the work of the next checkpoint.
+constexpr Lsn quickly_flushed_log = 16U << 20U;
+constexpr Duration quick_checkpoint = std::chrono::milliseconds(250);
+constexpr int most_checkpoints = 4;
+constexpr Duration patience_with_senders = std::chrono::milliseconds(500);
+constexpr Duration patience_with_archiver = std::chrono::milliseconds(60);
+
+}  // namespace
+
+void MovePreparation::reset() {
+    session_.close();
+    checkpoints_ = 0;
+    replay_awaited_until_ = forever;
+}
+
+bool MovePreparation::has_much_to_write(Lsn end, Instant deadline) {
+    if (end - redo_ > quickly_flushed_log && boot_now() >= next_redo_check_) {
+        next_redo_check_ = boot_now() + std::chrono::seconds(1);
+        auto const row = server_.query("SELECT redo_lsn FROM pg_control_checkpoint()", deadline);
+        if (row) redo_ = std::min(lsn_in(row->text(0)), end);
+    }
+    return end - redo_ > quickly_flushed_log;
+}
+
+// Each checkpoint has to write only what has changed during the previous one.
+bool MovePreparation::checkpoints_are_done(Instant deadline) {
+    if (checkpoints_ == 0) {
+        (void)server_.open(session_, deadline);
+    } else if (session_.is_open()) {
+        if (!session_.has_answer()) return false;
+        bool const was_quick = boot_now() - checkpoint_began_ < quick_checkpoint;
+        if (!session_.receive(deadline) || was_quick || checkpoints_ >= most_checkpoints) session_.close();
+    }
+    ++checkpoints_;
+    checkpoint_began_ = boot_now();
+    return !session_.is_open() || !session_.send("CHECKPOINT");
+}
+
+// The replica works off its backlog first, because the pages would change again meanwhile.
+void MovePreparation::look(ServerView const& view, CopyView const& cluster, CopyState& state, Instant deadline) {
+    bool const moving = cluster.properties.contains(copy_moving_key);
+    if (!moving) reset();
+    if (moving) replay_awaited_until_ = std::min(replay_awaited_until_, boot_now() + longest_move_preparation / 2);
+    bool const awaits_replay = checkpoints_ == 0 && boot_now() < replay_awaited_until_ && cluster.peer &&
+                               cluster.peer->attributes.contains(replay_bytes_key);
+    bool unflushed = checkpoints_ != 0 || awaits_replay || has_much_to_write(view.end.lsn, deadline);
+    if (moving && unflushed && !awaits_replay) unflushed = !checkpoints_are_done(deadline);
+    if (unflushed) state.attributes[copy_unflushed_key] = "1";
+}
+
+void end_other_senders(Installation const& installation, int postmaster) {
+    std::vector<int> senders = children_titled(postmaster, "walsender");
+    for (int const own : children_titled(postmaster, std::string("walsender ") + replication_role)) std::erase(senders, own);
+    signal_as(installation.data.owner(), senders, SIGTERM);
+}
+
+Result<ShutdownEnd> end_log(Installation const& installation, ServerProcess& process, bool hurries, Instant deadline) {
+    Instant const began = boot_now();
+    ServerActivity activity;
+    Instant archiving_until = forever;
+    for (int signal = SIGINT; !process.end(signal, boot_now() + std::chrono::milliseconds(10)); signal = 0) {
+        auto const status = process.status();
+        if (!status) return status.failure();
+        ControlHead const control = parse_control_head(installation.data.read("global/pg_control"));
+        bool const writes = control.in_last_checkpoint && activity.observe(status->pid);
+        if (ms_left(deadline) <= 0 && control.stopped_as_primary) return ShutdownEnd::archiving;
+        if (ms_left(deadline) <= 0)
+            return writes ? Result<ShutdownEnd>(ShutdownEnd::checkpointing) : Error{"the server did not exit in time"};
+        if (boot_now() - began >= patience_with_senders) end_other_senders(installation, status->pid);
+        if (!hurries || !control.stopped_as_primary) continue;
+        archiving_until = std::min(archiving_until, boot_now() + patience_with_archiver);
+        if (boot_now() >= archiving_until && !children_titled(status->pid, "archiver").empty()) return ShutdownEnd::archiving;
+    }
+    return ShutdownEnd::exited;
+}
+
+}  // namespace clusterd::postgres
