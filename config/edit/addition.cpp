@@ -302,7 +302,7 @@ private:
 
     void write_resources() {
         auto const joined = [](std::vector<std::string> const& names) { return fmt::format("{}", fmt::join(names, " ")); };
-        std::string const name = resource_name();
+        std::string const name = resource_name_ = resource_name();
         std::vector<std::string> needed = needed_in_group(wanted_.kind);
         bool const new_address = wanted_.kind != Kind::address && !address_.empty() && known_address_.resource == nullptr;
         if (new_address && wanted_.kind == Kind::service) {
@@ -324,6 +324,16 @@ private:
         if (child == parent.children.end())
             throw std::runtime_error(name + " is not in the configuration's text. Use 'clusterctl edit'");
         return *child;
+    }
+
+    // An address that is the only resource of its group is there for the new database, and must wait for the promotion.
+    ElementText const* lone_address(ElementText const& root) const {
+        if (wanted_.kind != Kind::database || wanted_.depends || known_address_.resource == nullptr ||
+            group_->resources.size() != 1)
+            return nullptr;
+        ElementText const& address =
+            child_named(child_named(root, group_name_, "group"), known_address_.resource->name, known_address_.resource->type);
+        return address.attribute("depends") == nullptr ? &address : nullptr;
     }
 
     Edit insert() {
@@ -348,6 +358,7 @@ private:
         ElementText const root = outline_of(xml_);
         TextEditor editor(xml_);
         editor.append(group_ == nullptr ? root : child_named(root, group_name_, "group"), lines_);
+        if (ElementText const* const address = lone_address(root)) editor.add(*address, "depends", resource_name_);
         edit.xml = editor.result();
         edit.added = lines_;
         return edit;
@@ -363,6 +374,7 @@ private:
     NewResource new_;
     GroupSpec const* group_ = nullptr;  // It is null if the group is new.
     std::string group_name_;
+    std::string resource_name_;
     std::vector<std::string> lines_;
 };
 

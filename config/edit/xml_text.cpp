@@ -149,6 +149,11 @@ void TextEditor::remove(ElementText const& element) {
         replacements_.push_back({element.begin, std::min(xml_.find_first_not_of(" \t", element.end), xml_.size()), ""});
 }
 
+void TextEditor::add(ElementText const& element, std::string const& name, std::string const& value) {
+    std::size_t const end = element.attributes.back().end;
+    replacements_.push_back({end, end, " " + name + "=\"" + value + "\""});
+}
+
 void TextEditor::change(AttributeText const& attribute, std::string const& value) {
     if (value.empty())
         replacements_.push_back({attribute.begin, attribute.end, ""});

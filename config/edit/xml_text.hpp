@@ -46,6 +46,8 @@ public:
     void append(ElementText const& parent, std::vector<std::string> const& lines);
     // Also removes the element's line if nothing else is in that line.
     void remove(ElementText const& element);
+    // The element has other attributes, but not this one. The value is a plain name.
+    void add(ElementText const& element, std::string const& name, std::string const& value);
     // An empty value removes the attribute.
     void change(AttributeText const& attribute, std::string const& value);
     // Puts another attribute in its place.

@@ -2,6 +2,7 @@
 #include "clusterd/platform/machine/texts.hpp"
 #include "clusterd/programs/agent/mirrors/drbd_file.hpp"
 #include "clusterd/programs/agent/starts/line_formats.hpp"
+#include "clusterd/wire/database_step.hpp"
 #include "clusterd/wire/machine_facts.hpp"
 #include "resources/common/server_settings.hpp"
 #include "resources/storage/mirror_words.hpp"
@@ -30,5 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(unsigned char const* data, std::size_t siz
     machine::configured_routes(text, "default");
     if (machine::without_words(std::string(text), {"alpha", "10.0.0.1"}).size() > size) std::abort();
     static_cast<void>(machine::from_json<machine::Survey>(text));
+    static_cast<void>(clusterd::parse_database_request(text));
+    static_cast<void>(clusterd::parse_database_reply(text));
     return 0;
 }

@@ -1,4 +1,4 @@
-"""The example mariadb-replicated.xml for examples.py, set up as docs/recipes/mariadb.md describes."""
+"""The example mariadb-replicated.xml for examples.py."""
 from containers import NET
 from exampleclients import Question
 from probe import expect

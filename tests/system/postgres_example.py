@@ -1,4 +1,4 @@
-"""The example postgresql-replicated.xml for examples.py, set up as docs/recipes/postgresql.md describes."""
+"""The example postgresql-replicated.xml for examples.py."""
 from containers import NET
 from exampleclients import postgres
 from probe import expect

@@ -59,6 +59,7 @@ std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::
     ResourceSpec resource;
     resource.type = order.type;
     resource.attributes = {{"unit", order.subject}, {"cluster", order.subject}, {"protocol", "smb"}};
+    if (order.type == "redis") resource.attributes = {{"config", order.subject}};
     Footprint footprint = footprint_of(resource);
     if (!footprint.is_known)
         if (auto const packages = packages_of_files(footprint.unit_files)) add_packaged_configuration(footprint, *packages);
@@ -69,7 +70,7 @@ std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::
         if (std::ranges::any_of(sets, [&](ProposedSet const& set) { return lies_within(path, set.path); })) continue;
         sets.push_back({.path = path,
                         .validate = can_be_tested(path, order.type, footprint) ? footprint.validate : "",
-                        .reloads = footprint.reloads});
+                        .reloads = footprint.reloads || order.type == "mariadb" || order.type == "redis"});
         for (std::string const& local : footprint.local)
             if (local.starts_with(path + "/")) sets.back().excluded.push_back(local.substr(path.size() + 1));
     }

@@ -33,7 +33,7 @@ bool names_an_essential_file(std::string directive) {
     for (char& letter : directive) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
     if (directive.find('/') != std::string::npos || mentions(directive, {"-base", "cache", "log"})) return false;
     return mentions(directive, {"crt", "cert", "key", "ssl", "tls", "include", "ca-file", "cafile", "crl", "user_file", "userfile",
-                                "conf-file", "conf-dir", "hba_file", "ident_file"});
+                                "conf-file", "conf-dir", "hba_file", "ident_file", "aclfile"});
 }
 
 std::string word_after(std::vector<std::string> const& words, std::string_view key) {

@@ -83,6 +83,22 @@ class Database:
         wait_active(node)
         self.settle()
 
+    def hand_back(self):
+        node = self.primary()
+        self.ctl("remove", self.group, "--hand-back", "--yes")
+        self.point_clients_to(node)
+
+    def point_clients_to(self, node):
+        with self.writer.paused():
+            self.alone_on = node
+
+    def await_all_well(self):
+        def is_well():
+            text = self.primary().run(["clusterctl", "status"]).stdout
+            expect(not re.search(r"^!.*(config|postgres|mysql|mariadb|redis)", text, re.MULTILINE), "no problem", text)
+            return True
+        wait_for("a status without a problem of the database", is_well, 120, 1)
+
     def play_page(self, page, heading, edit=lambda commands: commands):
         """Types the page's sh blocks under the heading, and returns the output. A question gets the resource's name."""
         with open(os.path.join(TOP, "docs", page)) as file:

@@ -75,6 +75,7 @@ class Redis(Database):
     client = ("env", "REDISCLI_AUTH=" + PASSWORD, "redis-cli")
     errors = (redis.RedisError, OSError)
     ledger_query = "SMEMBERS ledger"
+    user = None
     setting, version_query = ("CONFIG GET maxclients", "maxclients\n777"), "EVAL 'return redis.REDIS_VERSION' 0"
 
     def put_into_production(self):
@@ -83,7 +84,7 @@ class Redis(Database):
             node.systemctl("enable", "--now", self.unit)
 
     def connect(self):
-        return redis.Redis(self.host(), password=PASSWORD, socket_timeout=5, single_connection_client=True)
+        return redis.Redis(self.host(), username=self.user, password=PASSWORD, socket_timeout=5, single_connection_client=True)
 
     def store(self, connection, number):
         """Planned work must keep every write. A power cut must keep those that the replica has confirmed."""

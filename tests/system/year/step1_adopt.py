@@ -30,8 +30,8 @@ def play(db):
         db.play_page(db.recipe, "Set up the pair", lambda commands: commands.replace(QUORUM, QUORUM + FOR_THE_TEST))
     db.writer.await_write()
     say(f"The application's outages: {[round(each, 1) for each in db.writer.outages]} s")
-    with db.writer.paused():
-        db.alone_on = None
+    expect(len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)
+    db.point_clients_to(None)
     db.settle()
     query, value = db.setting
     expect(db.query(query, db.replica()) == value, "the primary's setting on the replica", db.query(query, db.replica()))

@@ -1,6 +1,7 @@
 // The list of jobs. Each is a function in its own file or folder.
 #include "clusterd/programs/agent/clients/clients_job.hpp"
 #include "clusterd/programs/agent/files/files_job.hpp"
+#include "clusterd/programs/agent/jobs/adoption_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
@@ -16,6 +17,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"clients", clients::run_clients_job});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"operation", ops::run_operation_job});
+    all.push_back({"adoption", run_adoption_job});
     all.push_back({"preflight", run_preflight_job});
     all.push_back({"clues", run_clues_job});
     all.push_back({"self-check", run_self_check_job});

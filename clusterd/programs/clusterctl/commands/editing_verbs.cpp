@@ -5,6 +5,9 @@
 #include "clusterd/programs/clusterctl/commands/apply.hpp"
 #include "clusterd/programs/clusterctl/commands/apply_precautions.hpp"
 #include "clusterd/programs/clusterctl/compare/service_files.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/databases/hand_back.hpp"
 #include "clusterd/programs/clusterctl/mirrors/mirror_commands.hpp"
 #include "clusterd/wire/api.hpp"
 #include "config/edit/edits.hpp"
@@ -32,7 +35,9 @@ struct EditRequest {
     std::string depends;
     bool read_only = false;
     bool no_files = false;
+    std::string primary, root_password_file;
     std::string removed;
+    bool hand_back = false;
     bool keep_dependents = false;
     bool with_dependents = false;
     bool dry_run = false;
@@ -149,8 +154,18 @@ int add_resource(Options const& options, EditRequest const& request) {
     }
     if (!options.socket.starts_with("https://")) {
         addition.local_subnets = subnets_of_this_machine();
-        if (addition.kind == Addition::Kind::database && addition.subject == "redis") complete_from_installed_redis(addition);
+        if (addition.kind == Addition::Kind::database) {
+            AdoptionWish const wish = adoption_wish(addition.subject, request.primary, request.root_password_file);
+            if (auto const code = adopt_database(options, {addition, wish, request.choices, !request.no_files, request.dry_run}))
+                return *code;
+            if (addition.subject == "redis") complete_from_installed_redis(addition);
+        }
     }
+    if (std::string const type = database_type_of(addition.subject); addition.kind == Addition::Kind::service && !type.empty())
+        fmt::print(stderr,
+                   "clusterctl: note: a service's data is not replicated. Unless it is on a shared or mirrored disk, use "
+                   "'clusterctl add database {}'.\n",
+                   type);
     ServiceFiles files(options, request.choices);
     auto const change = [&](std::string const& xml, Spec const& spec) {
         return files.edit(xml, spec, addition, !request.no_files);
@@ -161,6 +176,7 @@ int add_resource(Options const& options, EditRequest const& request) {
 int remove_name(Options const& options, EditRequest const& request) {
     auto dependents = request.keep_dependents ? editing::Dependents::keep : editing::Dependents::refuse;
     if (request.with_dependents) dependents = editing::Dependents::remove;
+    if (request.hand_back) return hand_back_database(options, request.removed, dependents, request.choices, request.dry_run);
     return edit_configuration(options, request, [&](std::string const& xml, Spec const& /*spec*/) {
         return editing::with_removal(xml, request.removed, dependents);
     });
@@ -207,6 +223,8 @@ void add_removal(Syntax const& app, Options const& options, Chosen& chosen) {
                                     "Keep the resources that depend on it, without that dependency");
     verb.add_flag("--with-dependents", request->with_dependents, "Also remove the resources that cannot run without it")
         .excludes(keep);
+    verb.add_flag("--hand-back", request->hand_back,
+                  "Leave the database running under its own systemd unit, on the primary's node");
     add_apply_options(verb, *request);
     verb.callback([&options, &chosen, request] { chosen = [&options, request] { return remove_name(options, *request); }; });
 }
@@ -247,11 +265,17 @@ void add_editing(Syntax const& app, Options const& options, Chosen& chosen) {
         .type_name("LIST");
     share.add_flag("--read-only", request->read_only, "Clients can only read");
 
-    Syntax const database = command("database", Addition::Kind::database, "Add a database that is replicated between the nodes");
-    database.add_option("SERVER", subject, "postgres, mariadb or redis").required();
+    Syntax const database =
+        command("database", Addition::Kind::database, "Adopt a database server, and replicate it to the other node");
+    database.add_option("SERVER", subject, "postgres, mariadb or redis, or the unit of one of several servers").required();
+    database.add_option("--primary", request->primary, "If both nodes have data: the node whose data is used").type_name("NODE");
+    database
+        .add_option("--root-password-file", request->root_password_file,
+                    "MariaDB: a file with the password of root, if root needs one")
+        .type_name("FILE");
     database
         .add_option("--password-file", request->options["password-file"],
-                    "The file with the password for replication, on either node")
+                    "The file with the password for replication, on either node (default: a new one)")
         .type_name("FILE");
     database.add_option("--data", request->options["data"], "The data directory on each node").type_name("PATH");
     database.add_option("--cluster", request->options["cluster"], "PostgreSQL: a cluster of Debian or Ubuntu, such as 15/main")

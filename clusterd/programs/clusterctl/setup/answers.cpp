@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/answers.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 #include "config/text/spelling.hpp"
 #include "config/types.hpp"
 
@@ -72,7 +73,25 @@ std::optional<Error> check_fence_choices(Answers const& answers) {
     return std::nullopt;
 }
 
+std::optional<Error> check_database_choices(Answers const& answers) {
+    if (answers.database.empty()) return std::nullopt;
+    if (database_type_of(answers.database).empty())
+        return Error{"--database '" + answers.database + "' is not postgres, mariadb or redis. For another server, use --service"};
+    if (!answers.from.empty() || answers.undo) return Error{"a cut-over gets the groups from the old manager. Omit the database"};
+    if (!answers.services.empty())
+        return Error{"set up the database first, and then run 'clusterctl add service " + answers.services.front() + "'"};
+    return std::nullopt;
+}
+
 }  // namespace
+
+void recognise_database(Answers& answers) {
+    auto const unit =
+        std::ranges::find_if(answers.services, [](std::string const& name) { return !database_type_of(name).empty(); });
+    if (unit == answers.services.end() || !answers.database.empty() || answers.shares_data == "yes") return;
+    answers.database = *unit;
+    answers.services.erase(unit);
+}
 
 ThirdVote Answers::vote() const {
     if (!quorum_disk.empty()) return ThirdVote::disk;
@@ -198,6 +217,7 @@ Result<std::string> etcd_urls(std::string const& text, std::string const& cluste
 
 std::optional<Error> check_answers(Answers const& answers) {
     if (auto error = check_values(answers)) return error;
+    if (auto error = check_database_choices(answers)) return error;
     if (std::find(answers.services.begin(), answers.services.end(), "") != answers.services.end())
         return Error{"--service is empty. Name a systemd service, or omit the option"};
     std::array const votes{answers.quorum_disk, answers.witness, answers.etcd, answers.fence_agent, answers.gateway};

@@ -34,6 +34,8 @@ struct Answers {
     bool yes = false, dry_run = false, join = false, skip_test = false, keep_key = false;
     bool no_files = false;
 
+    std::string database = {}, primary = {}, root_password_file = {}, root_password = {};
+
     ThirdVote vote() const;
     std::vector<std::string> units() const;  // The services, with the suffix .service.
 };
@@ -69,6 +71,10 @@ Result<FenceParameter> parse_fence_parameter(std::string const& text);
 
 // The URLs of --etcd, separated by spaces. A URL without a path gets the cluster's name as its path.
 Result<std::string> etcd_urls(std::string const& text, std::string const& cluster);
+
+// Two database servers that are not replicated would have different data. Unless the user says that the data is shared,
+// such a service therefore becomes `database`.
+void recognise_database(Answers& answers);
 
 // The first error in the choices that have been made. The message names the option.
 std::optional<Error> check_answers(Answers const& answers);

@@ -119,6 +119,10 @@ std::optional<std::string> find_existing_cluster(Session& session) {
                                local.name, local.cluster_remnant)};
     RunningCluster const cluster = read_running_cluster(*session.nodes[0]);
     Spec const& spec = cluster.spec;
+    // The cluster may run a database's unit as a plain service.
+    Answers as_database = session.answers;
+    recognise_database(as_database);
+    if (differences_from(spec, as_database, "").empty()) session.answers = std::move(as_database);
     if (session.answers.peer.empty() || peer_names_this_machine(session))
         set_host_of_peer(session.answers, cluster.peer_spec().links.at(0).address);
     if (finds_blank_peer(session, cluster)) {

@@ -41,13 +41,17 @@ void save_set_on_peer(Session& session, FilesSpec const& set) {
 
 }  // namespace
 
+machine::FirstCopy plan_copy_between(Machine& from, Machine& to, machine::ProposalOrder const& order,
+                                     std::vector<FilesSpec> const& existing) {
+    machine::Proposal const source = proposal_of(from, order);
+    return plan_first_copy(source, source.sets.empty() ? machine::Proposal() : proposal_of(to, {.sets = source.sets}), existing);
+}
+
 void plan_file_copies(Session& session) {
     Plan& plan = session.plan;
     for (std::size_t index = 0; index < plan.units.size() && !session.answers.no_files; ++index) {
-        machine::Proposal const source = proposal_of(*session.nodes[0], {"service", plan.units[index]});
-        machine::Proposal const target =
-            source.sets.empty() ? machine::Proposal() : proposal_of(*session.nodes[1], {.sets = source.sets});
-        machine::FirstCopy const copy = plan_first_copy(source, target, plan.copy.sets);
+        machine::FirstCopy const copy =
+            plan_copy_between(*session.nodes[0], *session.nodes[1], {"service", plan.units[index]}, plan.copy.sets);
         for (FilesSpec set : copy.sets) {
             std::string const name = set.name = editing::files_name(plan.group, set.path);
             for (int number = 2; std::ranges::count(plan.copy.sets, set.name, &FilesSpec::name) > 0; ++number)

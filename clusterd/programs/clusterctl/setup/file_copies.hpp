@@ -5,6 +5,8 @@
 
 namespace clusterd::tool::setup {
 
+machine::FirstCopy plan_copy_between(Machine& from, Machine& to, machine::ProposalOrder const& order,
+                                     std::vector<FilesSpec> const& existing);
 // Sets Plan::copy, and changes nothing.
 void plan_file_copies(Session& session);
 // Before clusterd starts: lets the peer restore its files if setup is undone.

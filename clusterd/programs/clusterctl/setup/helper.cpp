@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/setup/helper.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/machine/databases/steps.hpp"
 #include "clusterd/platform/os/clock.hpp"
 #include "clusterd/platform/os/files.hpp"
 #include "clusterd/programs/clusterctl/client/ask_duty.hpp"
@@ -127,6 +128,8 @@ private:
                 return {.text = other_holder_of(request.target, request.source)};
             case Action::find_files:
                 return {.text = find_service_files(request.content)};
+            case Action::find_databases:
+                return {.text = machine::perform_database_step(request.content)};
             case Action::lock:
                 lock();
                 return {};

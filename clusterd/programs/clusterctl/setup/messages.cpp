@@ -14,7 +14,7 @@ BOOST_DESCRIBE_ENUM(Action, identify, inspect, locate, find_unit, find_firewalls
                     find_peer_disk, find_holder, install_file, run_command, lock, read_clocks, measure_delays, start_echo,
                     stop_echoes, probe_link, probe_address, ping, connect, inspect_disk, check_fence, query_daemon, read_vote,
                     write_file, add_witness, init_vote, release_units, find_files, save_files, start_daemon, start_drill,
-                    poll_drill, stop_drill, stop_daemon, undo, keep, cut_over)
+                    poll_drill, stop_drill, stop_daemon, undo, keep, cut_over, find_databases)
 BOOST_DESCRIBE_STRUCT(OwnAddress, (), (interface, address, prefix, mtu, permanent))
 BOOST_DESCRIBE_STRUCT(UnitAccount, (), (name, uid, gid))
 BOOST_DESCRIBE_STRUCT(ListeningPort, (), (address, port))

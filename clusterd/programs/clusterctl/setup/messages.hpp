@@ -31,6 +31,7 @@ enum class Action : std::uint8_t {
     read_file,       // target -> text: the encoded content; numbers: 1 if the file is secret; list: see file_rights.hpp
     find_peer_disk,  // target: a mirror -> text: the path of the other node's disk, if it is known
     find_files,      // content -> text; see file_copies.hpp
+    find_databases,  // content -> text; see wire/database_step.hpp
     lock,            // Fails while another setup uses the machine.
     read_clocks,     // -> numbers: the wall clock and the boot clock, in microseconds
     measure_delays,  // -> numbers: the worst fsync and the worst scheduling delay, in microseconds

@@ -51,6 +51,9 @@ struct Plan {
     std::vector<PlannedFile> files;
 
     Warnings warnings;
+
+    std::string database = {};               // The type of the database that is adopted once the pair runs.
+    std::vector<std::string> adoption = {};  // Those steps, in words.
 };
 
 // Call this first, because the advice of every other check assumes that the peer runs no cluster.

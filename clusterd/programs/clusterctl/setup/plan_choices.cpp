@@ -1,6 +1,7 @@
 // The proposals of plan.hpp for names and timing, the fence devices, and the comparison with an existing cluster.
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
 
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 #include "config/text/spelling.hpp"
 
 #include <fmt/format.h>
@@ -95,6 +96,10 @@ void compare_group(Spec const& spec, Answers const& answers, std::vector<std::st
     if (!answers.group.empty() && answers.group != group->name) differences.push_back("the group is called " + group->name);
     if (!answers.shares_data.empty() && group->shares_data != (answers.shares_data == "yes"))
         differences.push_back(fmt::format("group {} has shares-data=\"{}\"", group->name, group->shares_data ? "yes" : "no"));
+    // A group that has only its address is still waiting for the adoption.
+    if (!answers.database.empty() && group->resources.size() > 1 &&
+        std::ranges::count(group->resources, database_type_of(answers.database), &ResourceSpec::type) == 0)
+        differences.push_back(fmt::format("group {} does not replicate {}", group->name, answers.database));
     for (std::string const& unit : answers.units()) {
         auto const runs_unit = [&](ResourceSpec const& r) {
             return r.type == "service" && (r.attributes.at("unit") == unit || r.attributes.at("unit") == socket_of(unit));
@@ -125,7 +130,7 @@ std::string proposed_cluster_name(PairFacts const& facts) {
 }
 
 std::string proposed_group_name(Plan const& plan) {
-    std::string const unit = plan.units.empty() ? "" : plan.units.front();
+    std::string const unit = plan.units.empty() ? plan.database : plan.units.front();
     std::string const name = unit.substr(0, std::min<std::size_t>(unit.find_first_of("@."), 40));
     for (std::string const& candidate : {name, std::string("main"), std::string("main-group")})
         if (!check_name(candidate) && candidate != plan.nodes[0] && candidate != plan.nodes[1]) return candidate;

@@ -30,6 +30,7 @@ std::string group_description(Plan const& plan) {
     std::string text =
         fmt::format("{}: {}/{} on {}", plan.group, format_address(plan.address.address), plan.address.length, plan.interfaces[0]);
     if (plan.interfaces[0] != plan.interfaces[1]) text += fmt::format(" ({} on {})", plan.interfaces[1], plan.nodes[1]);
+    if (!plan.database.empty()) text += ", and " + plan.database + " with a replica";
     for (std::string const& unit : plan.units) {
         text += ", " + unit;
         if (unit == plan.units.front() && plan.port != 0) text += fmt::format(" (checked on port {})", plan.port);

@@ -113,6 +113,12 @@ void offer_ports_of_replacement(Session& session, RunningCluster const& cluster)
     offer_openings(session, openings);
 }
 
+void offer_replication_port(Session& session, int port) {
+    auto const& ends = session.plan.links.front().ends;
+    offer_openings(
+        session, {{session.nodes[0].get(), ends[1].address, port, false}, {session.nodes[1].get(), ends[0].address, port, false}});
+}
+
 std::string close_opened_ports(Session const& session) {
     if (!session.opened_ports) return "Nothing was changed.";
     std::string remains;

@@ -17,4 +17,7 @@ void offer_ports_of_replacement(Session& session, RunningCluster const& cluster)
 // Cleans up after a command that ends before its plan is carried out. Returns sentences about the state of the machines.
 std::string close_opened_ports(Session const& session);
 
+// A database replicates over the first link, in either direction.
+void offer_replication_port(Session& session, int port);
+
 }  // namespace clusterd::tool::setup

@@ -5,6 +5,7 @@
 #include "clusterd/platform/os/secret_file.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cutover/cutover.hpp"
+#include "clusterd/programs/clusterctl/setup/database.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
 #include "clusterd/programs/clusterctl/setup/replacement.hpp"
@@ -40,6 +41,7 @@ void print_plan(Session const& session) {
     int number = 0;
     for (std::string const& change : describe_changes(session.plan, session.answers, session.facts))
         dialog.say(change, fmt::format("  {}. ", ++number));
+    for (std::string const& change : session.plan.adoption) dialog.say(change, fmt::format("  {}. ", ++number));
     dialog.print("\n");
     print_warnings(dialog, session.plan.warnings);
     if (!session.plan.warnings.empty()) dialog.print("\n");
@@ -70,7 +72,7 @@ std::string result_json(Session const& session) {
                        !session.answers.dry_run, session.answers.dry_run, json_text(plan.cluster), json_text(plan.nodes[0]),
                        json_text(plan.nodes[1]), json_text(plan.group), third_vote_word(plan.vote), json_text(promise_of(plan)),
                        plan.timing.permit / std::chrono::milliseconds(1), test, warnings, first_copy_json(plan.copy),
-                       json_text(configuration_of(plan)));
+                       json_text(final_configuration(session)));
 }
 
 std::string test_summary(DrillOutput const& test, bool takeover) {
@@ -90,6 +92,10 @@ void print_result(Session const& session) {
                            format_address(plan.address.address)),
                "", Tone::good);
     if (session.test) dialog.say(test_summary(*session.test, tests_a_takeover(plan)));
+    if (!plan.database.empty())
+        dialog.say(
+            "Point the database's clients to that address. To spare them, setup has not moved the database; 'clusterctl drill " +
+            plan.group + "' tests that.");
     dialog.say(promise_of(plan));
     print_warnings(dialog, session.final_warnings);
     dialog.say("'clusterctl status' shows the cluster, and 'clusterctl edit' changes it.");
@@ -167,11 +173,21 @@ std::optional<std::string> make_plan(Session& session) {
     session.step.clear();
     read_fence_secrets(session.answers);
     ask_for_service(session);
+    recognise_database(session.answers);
+    if (auto const error = check_answers(session.answers)) throw Stop{exit_usage, error->message};
     ask_for_vote(session);
     survey(session);
     session.step.clear();
     print_plan(session);
     return std::nullopt;
+}
+
+int complete_existing_cluster(Options const& options, Session const& session, std::string const& cluster) {
+    bool const changed = adopt_into_pair(options, session);
+    session.dialog.say("The cluster " + cluster +
+                       (changed ? " now runs the database." : " is already set up. Nothing was changed."));
+    if (options.json) fmt::print("{{\"changed\":{},\"cluster\":{}}}\n", changed, json_text(cluster));
+    return exit_done;
 }
 
 int begin_cutover(Options const& options, Answers const& answers) {
@@ -243,15 +259,12 @@ int run_setup(Options const& options, Answers answers) {
     };
     run_phase(session, plan_and_confirm, [&] { return close_opened_ports(session); });
     if (session.replaces_node) return replace_peer(options, session);
-    if (existing) {
-        dialog.say("The cluster " + *existing + " is already set up. Nothing was changed.");
-        if (options.json) std::printf("{\"changed\":false,\"cluster\":%s}\n", json_text(*existing).c_str());
-        return exit_done;
-    }
+    if (existing) return complete_existing_cluster(options, session, *existing);
     if (session.answers.dry_run) {
-        dialog.print(configuration_of(session.plan) + "\nThis was a dry run. Nothing was changed.\n");
+        dialog.print(final_configuration(session) + "\nThis was a dry run. Nothing was changed.\n");
     } else {
         run_phase(session, [&] { install(session); }, [&] { return roll_back(session); });
+        adopt_into_pair(options, session);
         print_result(session);
     }
     if (options.json) std::puts(result_json(session).c_str());

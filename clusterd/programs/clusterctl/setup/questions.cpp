@@ -1,4 +1,5 @@
 // The questions that setup asks on a terminal before it tests anything. See session.hpp.
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
 #include "clusterd/programs/clusterctl/setup/session.hpp"
 
 #include <fmt/format.h>
@@ -84,9 +85,9 @@ void ask_for_service(Session& session) {
                 auto const placed = place_address(text, session.facts, trial);
                 return placed ? std::nullopt : std::optional(Error{"cannot be used: " + placed.error()});
             });
-    if (!answers.services.empty()) return;
+    if (!answers.services.empty() || !answers.database.empty()) return;
     auto const validate = [&](std::string const& text) -> std::optional<Error> {
-        if (text == "none") return std::nullopt;
+        if (text == "none" || !database_type_of(text).empty()) return std::nullopt;
         if (auto error = check_service(text)) return error;
         inspect_nodes(session, Answers{.services = {text}}.units());
         Warnings ignored;

@@ -4,6 +4,7 @@
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/setup/machine.hpp"
 #include "clusterd/programs/clusterctl/setup/plan.hpp"
+#include "config/edit/edits.hpp"
 
 namespace clusterd::tool::setup {
 
@@ -19,7 +20,8 @@ struct Session {
     PairFacts facts = {};
     Delays delays = {};
     Plan plan = {};
-    bool opened_ports = false;  // See port_offer.hpp.
+    editing::Addition database = {};  // See database.hpp.
+    bool opened_ports = false;        // See port_offer.hpp.
 
     std::string command = "setup";
     bool replaces_node = false;  // One machine runs a cluster, and the other is to replace its peer (replacement.hpp).

@@ -92,6 +92,13 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     verb.add_option("--service", answers->services,
                     "A systemd service that moves with the address. Repeat the option for more services")
         .type_name("UNIT");
+    verb.add_option("--database", answers->database, "Adopt this database server, and replicate it to the other machine")
+        .type_name("postgres|mariadb|redis");
+    verb.add_option("--primary", answers->primary, "If both machines' databases have data: the host name of the right one")
+        .type_name("TEXT");
+    verb.add_option("--root-password-file", answers->root_password_file,
+                    "MariaDB: a file with the password of root, if root needs one")
+        .type_name("FILE");
     auto const from = verb.add_option("--from", answers->from, "Take the running services over from this cluster manager");
     from.type_name("keepalived|pacemaker");
     verb.add_flag("--accept-differences", answers->accept_differences,

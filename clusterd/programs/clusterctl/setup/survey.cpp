@@ -1,5 +1,7 @@
 // Tests the two machines and the network between them, and completes the plan. See session.hpp.
 #include "clusterd/platform/os/clock.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+#include "clusterd/programs/clusterctl/setup/database.hpp"
 #include "clusterd/programs/clusterctl/setup/file_copies.hpp"
 #include "clusterd/programs/clusterctl/setup/plan_output.hpp"
 #include "clusterd/programs/clusterctl/setup/port_offer.hpp"
@@ -196,7 +198,8 @@ void survey(Session& session) {
     ClockSample const first_clocks = sample_clocks(*session.nodes[1]);
     session.step = "check the service";
 
-    plan.shares_data = answers.shares_data == "yes";
+    plan.database = database_type_of(answers.database);
+    plan.shares_data = answers.shares_data == "yes" || (!plan.database.empty() && answers.vote() == ThirdVote::gateway);
     inspect_nodes(session, answers.units());
     inspect_accounts(session);
     plan.units = resource_units(session.facts);
@@ -215,6 +218,7 @@ void survey(Session& session) {
     test_pair(session, first_clocks);
     session.step = "find the service's files";
     plan_file_copies(session);
+    survey_database(session);
     session.step = "check the configuration";
     check_configuration(plan);
 }

@@ -1,4 +1,5 @@
 // The list of duties. Each is made by a function in its own folder.
+#include "clusterd/programs/worker/adoption/adoption_duty.hpp"
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
 #include "clusterd/programs/worker/compare/compare_duty.hpp"
@@ -20,6 +21,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"loss", clients::make_loss_duty});
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"operations", ops::make_operations_duty});
+    all.push_back({"adoption", make_adoption_duty});
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
     all.push_back({"clues", make_clues_duty});

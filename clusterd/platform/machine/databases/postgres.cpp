@@ -1,0 +1,115 @@
+// The clusters of Debian's postgresql-common. See servers.hpp.
+#include "clusterd/platform/machine/databases/programs.hpp"
+#include "clusterd/platform/machine/databases/servers.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "clusterd/platform/os/unit_files.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::machine {
+namespace {
+
+ToolCall psql_call(PackagedDatabase const& server, std::string statements) {
+    return {{"psql", "--cluster", server.cluster, "-XqAtw", "-v", "ON_ERROR_STOP=1", "postgres"},
+            server.user,
+            std::move(statements),
+            {"PGPASSFILE=/nonexistent"}};
+}
+
+// Whatever a user creates has a number from 16384 on, which is also the name of its file or directory.
+bool has_numbered_objects(std::filesystem::path const& directory, int depth) {
+    return std::ranges::any_of(unit_files::entries_of_directory(directory), [depth](std::filesystem::path const& entry) {
+        auto const number = parse_integer(entry.filename().string());
+        return number && (*number >= 16384 || (depth > 0 && has_numbered_objects(entry, depth - 1)));
+    });
+}
+
+std::string postgres_obstacle(PackagedDatabase const& server, std::string const& state) {
+    if (auto const major = parse_integer(server.series); !major || *major < 15)
+        return "clusterd needs PostgreSQL 15 or later. Upgrade it with pg_upgradecluster";
+    if (state.find("patroni") != std::string::npos || state.find("pacemaker") != std::string::npos)
+        return "another cluster manager runs it. Stop that manager on both nodes first";
+    if (!server.running) return {};
+    if (state.find("recovery") != std::string::npos) return "it is a replica. Adopt its primary, or promote it first";
+    os::RunResult const login = try_database_tool(psql_call(server, ""));
+    if (login.success()) return {};
+    return fmt::format(
+        "the user {0} cannot log in without a password ({1}). Put the line 'local all {0} peer' first in {2}/pg_hba.conf, and "
+        "reload the server",
+        server.user, login.errors.substr(0, login.errors.find('\n')), server.config);
+}
+
+void set_postgres_start(PackagedDatabase const& server, std::string const& mode) {
+    run_database_tool({{"dd", "conv=fsync", "of=" + server.config + "/start.conf"}, server.user, mode + "\n"});
+}
+
+}  // namespace
+
+DatabaseReply find_postgres_servers() {
+    DatabaseReply found;
+    for (std::string const& program : paths_matching("/usr/lib/postgresql/*/bin/postgres"))
+        found.installed_series.push_back(words_between(program, "/").at(3));
+    if (found.installed_series.empty()) return found;
+    // The columns are the version, name, port, state, owner, data directory and log file.
+    for (std::string const& line : words_between(run_database_tool({{"pg_lsclusters", "--no-header"}}), "\n")) {
+        std::vector<std::string> const words = words_between(line, " ");
+        if (words.size() < 7) continue;
+        PackagedDatabase server{.type = "postgres",
+                                .unit = fmt::format("postgresql@{}-{}.service", words[0], words[1]),
+                                .series = words[0],
+                                .cluster = words[0] + "/" + words[1],
+                                .config = "/etc/postgresql/" + words[0] + "/" + words[1],
+                                .data = fmt::format("{}", fmt::join(words.begin() + 5, words.end() - 1, " ")),
+                                .port = words[2],
+                                .user = words[4],
+                                .running = words[3].starts_with("online")};
+        bool const has_data = has_numbered_objects(server.data + "/base", 1) || has_numbered_objects(server.data + "/pg_tblspc", 0);
+        server.content = has_data ? DatabaseContent::data : DatabaseContent::empty;
+        auto links = unit_files::entries_of_directory(server.data + "/pg_tblspc");
+        links.emplace_back(server.data + "/pg_wal");
+        for (auto const& link : links)
+            if (std::filesystem::is_symlink(link)) server.directories.push_back(std::filesystem::read_symlink(link));
+        server.obstacle = postgres_obstacle(server, words[3]);
+        found.servers.push_back(std::move(server));
+    }
+    return found;
+}
+
+// The cluster's owner may have started it without the unit.
+void stop_postgres(PackagedDatabase const& server) {
+    try_database_tool({{"pg_ctlcluster", "--skip-systemctl-redirect", server.cluster, "stop"}});
+}
+
+void retire_postgres(PackagedDatabase const& server) {
+    set_postgres_start(server, "manual");
+}
+
+void release_postgres(PackagedDatabase const& server) {
+    std::vector<std::string> removal{"rm", "-rf", "--", server.data + ".clusterd/pgpass"};
+    for (char const* const name : {"/standby.signal", "/clusterd.id", "/clusterd.seal", "/clusterd.promotions"})
+        removal.push_back(server.data + name);
+    // Without its replica, a slot would fill the disk.
+    for (auto const& slot : unit_files::entries_of_directory(server.data + "/pg_replslot"))
+        if (slot.filename().string().starts_with("clusterd_")) removal.push_back(slot);
+    run_database_tool({removal, server.user});
+    edit_database_file(
+        server.data + "/postgresql.auto.conf",
+        "/^(primary_conninfo|primary_slot_name|synchronous_standby_names) /d; /^synchronized_standby_slots.*clusterd_/d");
+    edit_database_file(server.config + "/pg_hba.conf", "/# managed by clusterd$/d");
+    set_postgres_start(server, "auto");
+    start_database_unit(server.unit);
+    run_database_tool({{"systemctl", "enable", "postgresql.service"}});
+    // postgresql.conf may still name a replica from before the adoption.
+    run_database_tool(psql_call(server, R"(SET synchronous_commit = local;
+        SELECT 'ALTER SYSTEM SET synchronous_standby_names = ''''', 'SELECT pg_reload_conf()'
+            WHERE current_setting('synchronous_standby_names') <> '' \gexec
+        SELECT 'ALTER ROLE clusterd_replication NOLOGIN PASSWORD NULL' WHERE to_regrole('clusterd_replication') IS NOT NULL \gexec
+        )"));
+}
+
+}  // namespace clusterd::machine

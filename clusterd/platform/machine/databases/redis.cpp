@@ -1,0 +1,128 @@
+// The instances of Debian's redis-server and valkey-server. See servers.hpp.
+#include "clusterd/platform/databases/redis_configuration.hpp"
+#include "clusterd/platform/machine/databases/programs.hpp"
+#include "clusterd/platform/machine/databases/servers.hpp"
+#include "clusterd/platform/machine/system.hpp"
+#include "clusterd/platform/machine/texts.hpp"
+#include "config/file_sets.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+
+namespace clusterd::machine {
+namespace {
+
+// In a snapshot, the keys of each database follow the opcodes 0xFE and 0xFB.
+bool redis_file_has_keys(std::string const& path) {
+    std::error_code error;
+    auto const size = std::filesystem::file_size(path, error);
+    if (error || size == 0) return false;
+    std::string const bytes = size < 1024 ? text_of_file(path) : "";
+    for (std::size_t place = 0; place + 2 < bytes.size(); ++place)
+        if (bytes[place] == '\xFE' && bytes[place + 2] == '\xFB') return true;
+    return !bytes.starts_with("REDIS") && !bytes.starts_with("VALKEY");
+}
+
+bool has_saved_redis_keys(RedisConfiguration const& own) {
+    auto files = paths_matching(own.value("dir") + "/" + own.value("appenddirname", "appendonlydir") + "/*.[ar][od][fb]");
+    files.push_back(own.value("dir") + "/" + own.value("dbfilename", "dump.rdb"));
+    return std::ranges::any_of(files, redis_file_has_keys);
+}
+
+std::string ask_packaged_redis(PackagedDatabase const& server, RedisConfiguration const& own, std::string command) {
+    std::string host = own.value("bind", "*");
+    if (host.starts_with('-')) host.erase(0, 1);
+    ToolCall call{.argv = {server.user + "-cli", "-h", host.ends_with('*') ? "localhost" : host, "-p", server.port},
+                  .input = std::move(command)};
+    if (!own.value("requirepass").empty()) call.environment = {"REDISCLI_AUTH=" + own.value("requirepass")};
+    return try_database_tool(call).output;
+}
+
+// The restart must not cost the data or a client's login.
+std::string unsaved_redis_setting(PackagedDatabase const& server, RedisConfiguration const& own) {
+    std::map<std::string, std::string> const usual{{"appendonly", "no"}, {"dbfilename", "dump.rdb"}};
+    for (auto const& [name, fallback] : usual) {
+        auto const lines = words_between(ask_packaged_redis(server, own, "CONFIG GET " + name), "\n");
+        if (lines.size() == 2 && lines[0] == name && lines[1] != own.value(name, fallback)) return "the setting " + name;
+    }
+    auto const saved = words_between(text_of_file(own.value("aclfile")), " \t\n");
+    for (std::string const& line : words_between(ask_packaged_redis(server, own, "ACL LIST"), "\n")) {
+        auto const words = words_between(line, " ");
+        if (words.size() < 2 || words[0] != "user" || words[1] == "default" || !own.value("user").empty()) continue;
+        if (std::ranges::count(saved, words[1]) == 0) return "the user " + words[1];
+    }
+    return {};
+}
+
+void examine_running_redis(PackagedDatabase& server, RedisConfiguration const& own, bool has_users) {
+    std::string const info = own.value("port") == "0" ? "" : ask_packaged_redis(server, own, "INFO");
+    std::string unsaved;
+    if (info.find("# Keyspace") == std::string::npos) {
+        server.content = std::max(server.content, DatabaseContent::unknown);
+        if (info.starts_with("NOAUTH") && !has_users) unsaved = "the password";
+    } else {
+        server.content = info.find(":keys=") == std::string::npos ? DatabaseContent::empty : DatabaseContent::data;
+        unsaved = unsaved_redis_setting(server, own);
+    }
+    if (!unsaved.empty())
+        server.obstacle = fmt::format("{} is not saved in its files, so a restart would lose it. Run CONFIG REWRITE{}", unsaved,
+                                      own.value("aclfile").empty() ? "" : " and ACL SAVE");
+    if (info.find("role:slave") != std::string::npos) server.obstacle = "it is a replica. Adopt its primary, or promote it first";
+}
+
+std::optional<PackagedDatabase> packaged_redis(RedisConfiguration const& own) {
+    std::string const name = std::filesystem::path(own.path).stem();
+    std::string const product = name.substr(0, name.find('-'));
+    std::string const program = product + "-server";
+    if ((product != "redis" && product != "valkey") || !own.value("dir").starts_with('/') || program_path(program).empty())
+        return std::nullopt;
+    PackagedDatabase server{.type = "redis",
+                            .unit = program + (name == product ? "" : "@" + name.substr(product.size() + 1)) + ".service",
+                            .series = series_of_program(program),
+                            .config = own.path,
+                            .data = plain_path(own.value("dir")),
+                            .port = own.value(own.value("port") == "0" ? "tls-port" : "port", "6379"),
+                            .user = product,
+                            .program = program,
+                            .content = has_saved_redis_keys(own) ? DatabaseContent::data : DatabaseContent::empty};
+    if (!try_database_tool({{"systemctl", "cat", "--", server.unit}}).success()) return std::nullopt;
+    server.directories.push_back(std::filesystem::path(own.value("logfile")).parent_path());
+    bool const has_users = !own.value("user").empty() || !own.value("aclfile").empty();
+    server.running = database_unit_runs(server.unit);
+    if (server.running) examine_running_redis(server, own, has_users);
+    if (own.is_on("cluster-enabled"))
+        server.obstacle = "it belongs to a Redis Cluster. See /usr/share/doc/clusterd/recipes/redis-cluster.md";
+    if (own.value("requirepass").empty() && (!has_users || ask_packaged_redis(server, own, "PING").starts_with("PONG")))
+        server.warnings.push_back(fmt::format(
+            "Redis has NO PASSWORD, so everybody who reaches port {} can read and change the data. Set requirepass in {}.",
+            server.port, own.path));
+    return server;
+}
+
+}  // namespace
+
+DatabaseReply find_redis_servers() {
+    DatabaseReply found;
+    for (RedisConfiguration const& own : installed_redis_configurations())
+        if (auto server = packaged_redis(own)) found.servers.push_back(std::move(*server));
+    for (PackagedDatabase& server : found.servers) {
+        found.installed_series.push_back(server.series);
+        for (PackagedDatabase const& other : found.servers)
+            if (other.running && other.unit != server.unit && other.data == server.data)
+                server.obstacle = fmt::format("it shares {} with {}. Give it a 'dir' of its own", server.data, other.unit);
+    }
+    return found;
+}
+
+void release_redis(PackagedDatabase const& server) {
+    auto const own = read_redis_configuration(server.config);
+    if (own) edit_database_file(own->value("aclfile", server.config), "/^user clusterd_replication /d");
+    // The line may be left from a replication before the adoption, and would replace the data.
+    edit_database_file(server.config, R"(s/^\s*(replicaof|slaveof)\s/# &/I)");
+    start_database_unit(server.unit);
+    run_database_tool({{"systemctl", "enable", "--", server.unit}});
+}
+
+}  // namespace clusterd::machine

@@ -1,0 +1,22 @@
+// `clusterctl add database` for a server of the distribution's package, which may be in production.
+#pragma once
+
+#include "clusterd/programs/clusterctl/commands/apply.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+#include "config/edit/edits.hpp"
+
+namespace clusterd::tool {
+
+struct AdoptionOrder {
+    editing::Addition addition;
+    AdoptionWish wish;
+    ApplyChoices choices = {};
+    bool with_files = true;
+    bool dry_run = false;
+    bool is_confirmed = false;  // Setup has shown the plan.
+};
+
+// Returns the exit code. If there is no packaged server to adopt, or the cluster already runs it, nothing is done or returned.
+std::optional<int> adopt_database(Options const& options, AdoptionOrder order);
+
+}  // namespace clusterd::tool

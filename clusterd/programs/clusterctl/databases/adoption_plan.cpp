@@ -1,0 +1,161 @@
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+
+#include "config/file_sets.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace clusterd::tool {
+namespace {
+
+struct AdoptionCandidate {
+    std::size_t node = 0;
+    PackagedDatabase const* server = nullptr;
+
+    std::pair<DatabaseContent, bool> rank() const { return {server->content, server->running}; }
+};
+
+std::string database_title(PackagedDatabase const& server) {
+    if (server.type == "postgres") return "PostgreSQL " + server.series;
+    if (server.type == "mariadb") return "MariaDB " + server.series;
+    return (server.user == "valkey" ? "Valkey " : "Redis ") + server.series;
+}
+
+std::string database_packages(PackagedDatabase const& server) {
+    if (server.type == "postgres") return "postgresql-" + server.series;
+    return server.type == "mariadb" ? "mariadb-server mariadb-backup" : server.program;
+}
+
+std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish, DatabaseReply const& on_replica) {
+    PackagedDatabase const& server = plan.server;
+    if (wish.primary.empty() && plan.displaced && plan.displaced->content == DatabaseContent::data)
+        return fmt::format(
+            "both nodes have data in {}. Choose the right one with '--primary {}' or '--primary {}'. The other node's data is kept",
+            server.data, plan.primary, plan.replica);
+    if (!server.obstacle.empty()) return fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle);
+    if (std::ranges::count(on_replica.installed_series, server.series) == 0)
+        return fmt::format("{} does not have {}. Install that version there: apt install {}", plan.replica, database_title(server),
+                           database_packages(server));
+    for (PackagedDatabase const& other : on_replica.servers)
+        if (other.running && other.port == server.port && other.unit != server.unit)
+            return fmt::format("{} uses port {} on {}. Stop and disable it, or give it another port", other.unit, other.port,
+                               plan.replica);
+    return {};
+}
+
+editing::Attributes unusual_attributes_of(PackagedDatabase const& server) {
+    editing::Attributes attributes;
+    auto const add = [&attributes](char const* name, std::string const& value, char const* usual = "") {
+        if (value != usual) attributes.emplace_back(name, value);
+    };
+    if (server.type == "postgres") {
+        add("cluster", server.cluster);
+        add("port", server.port, "5432");
+        add("user", server.user, "postgres");
+    } else if (server.type == "mariadb") {
+        add("data", server.data, "/var/lib/mysql");
+        add("port", server.port, "3306");
+        add("socket", server.socket, "/run/mysqld/mysqld.sock");
+        add("user", server.user, "mysql");
+    } else {
+        add("data", server.data);
+        add("config", server.config);
+        add("port", server.port, "6379");
+        add("program", server.program, "redis-server");
+        add("user", server.user, "redis");
+    }
+    return attributes;
+}
+
+}  // namespace
+
+std::string database_type_of(std::string_view name) {
+    if (name.ends_with(".service")) name.remove_suffix(8);
+    name = name.substr(0, name.find('@'));
+    if (name == "postgres" || name == "postgresql") return "postgres";
+    if (name == "mariadb" || name == "mysql" || name == "mysqld") return "mariadb";
+    return name == "redis" || name == "redis-server" || name == "valkey" || name == "valkey-server" ? "redis" : "";
+}
+
+// clusterd could not even find out whether a server is empty without logging in.
+bool AdoptionPlan::sets_data_aside() const {
+    return displaced && displaced->data == server.data &&
+           (displaced->content == DatabaseContent::data || displaced->root_is_denied);
+}
+
+bool is_wanted_server(PackagedDatabase const& server, AdoptionWish const& wish) {
+    if (!wish.unit.empty() && wish.unit != server.unit) return false;
+    // For PostgreSQL, `data` means a directory with its own configuration.
+    std::map<std::string, std::string> const own{{"cluster", server.cluster},
+                                                 {"port", server.port},
+                                                 {"config", server.config},
+                                                 {"data", server.cluster.empty() ? server.data : ""},
+                                                 {"cluster-slots", ""}};
+    return std::ranges::all_of(wish.attributes, [&own](auto const& given) {
+        return given.second.empty() || !own.contains(given.first) || own.at(given.first) == plain_path(given.second);
+    });
+}
+
+std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurvey const& survey) {
+    std::vector<AdoptionCandidate> candidates;
+    for (std::size_t node = 0; node < 2; ++node)
+        for (PackagedDatabase const& server : survey.found[node].servers)
+            if (is_wanted_server(server, wish) && wish.primary != survey.nodes[1 - node]) candidates.push_back({node, &server});
+    if (candidates.empty()) return std::nullopt;
+    AdoptionCandidate const best = *std::ranges::max_element(candidates, {}, &AdoptionCandidate::rank);
+    // Without any data, the files of this node are the ones that the user has prepared.
+    AdoptionCandidate const chosen = *std::ranges::find_if(candidates, [&best](AdoptionCandidate const& each) {
+        return each.server->unit == best.server->unit && each.server->content == best.server->content;
+    });
+    AdoptionPlan plan{survey.nodes[chosen.node], survey.nodes[1 - chosen.node], *chosen.server};
+    DatabaseReply const& on_replica = survey.found[1 - chosen.node];
+    for (PackagedDatabase const& server : on_replica.servers)
+        if (server.unit == plan.server.unit) plan.displaced = server;
+    plan.refusal = adoption_refusal(plan, wish, on_replica);
+    for (AdoptionCandidate const& rival : candidates)
+        if (rival.rank() == best.rank() && rival.server->unit != best.server->unit)
+            plan.refusal = fmt::format("there are several servers. Write {} or {} in place of '{}'", best.server->unit,
+                                       rival.server->unit, wish.type);
+    return plan;
+}
+
+editing::Addition completed_addition(editing::Addition addition, AdoptionPlan const& plan, machine::FirstCopy const& copy) {
+    std::map<std::string, std::string> const given(addition.attributes.begin(), addition.attributes.end());
+    editing::Attributes found = unusual_attributes_of(plan.server);
+    found.emplace_back("password-file", fmt::format("/etc/clusterd/secrets/{}-{}", plan.server.type, plan.server.port));
+    // Without this attribute, the new secret would replace the clients' password.
+    if (plan.server.type == "redis" && !given.contains("password-file")) found.emplace_back("password-for", "clusterd");
+    std::erase_if(found, [&given](auto const& attribute) { return given.contains(attribute.first); });
+    addition.attributes.insert(addition.attributes.begin(), found.begin(), found.end());
+    addition.kind = editing::Addition::Kind::database;
+    addition.subject = plan.server.type;
+    addition.files = copy.sets;
+    addition.preferred = plan.primary;
+    return addition;
+}
+
+machine::ProposalOrder files_order_for(PackagedDatabase const& server) {
+    return {server.type, server.type == "redis" ? server.config : server.cluster};
+}
+
+std::vector<std::string> describe_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy) {
+    PackagedDatabase const& server = plan.server;
+    std::vector<std::string> steps;
+    if (plan.displaced && plan.displaced->running)
+        steps.push_back(fmt::format("Stop {} on {}{}.", server.unit, plan.replica,
+                                    plan.displaced->content == DatabaseContent::empty ? ", which has no data" : ""));
+    if (plan.sets_data_aside()) steps.push_back(fmt::format("Set the contents of {} on {} aside.", server.data, plan.replica));
+    if (!copy.sets.empty())
+        steps.push_back(fmt::format("Keep the server's configuration equal on both nodes. {}",
+                                    fmt::join(describe_first_copy(copy, plan.primary, plan.replica), " ")));
+    steps.push_back(fmt::format(
+        "{} {} on {} as the primary, with the data in {}. It will listen on port {} of all addresses, and {} will be blocked.",
+        server.running ? "Restart" : "Start", database_title(server), plan.primary, server.data, server.port, server.unit));
+    steps.push_back(fmt::format("Create the account clusterd_replication, and build the replica on {} while the primary serves.",
+                                plan.replica));
+    return steps;
+}
+
+}  // namespace clusterd::tool

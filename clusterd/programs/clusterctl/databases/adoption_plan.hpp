@@ -1,0 +1,50 @@
+// Chooses the server that is adopted, and the node whose data is used. Pure.
+#pragma once
+
+#include "clusterd/platform/machine/first_copy.hpp"
+#include "clusterd/wire/database_step.hpp"
+#include "config/edit/edits.hpp"
+
+#include <array>
+#include <map>
+#include <optional>
+
+namespace clusterd::tool {
+
+// "postgres", "mariadb" or "redis" for the name of a server or of its packaged unit. Otherwise the text is empty.
+std::string database_type_of(std::string_view name);
+
+struct AdoptionWish {
+    std::string type = {};
+    std::string unit = {};  // It is empty unless the user has named one server's unit.
+    std::map<std::string, std::string> attributes = {};
+    std::string primary = {};
+    std::string root_password = {};
+};
+
+// In both arrays, the node on which the command runs comes first.
+struct DatabaseSurvey {
+    std::array<std::string, 2> nodes;
+    std::array<DatabaseReply, 2> found = {};
+};
+
+struct AdoptionPlan {
+    std::string primary, replica;
+    PackagedDatabase server;
+    std::optional<PackagedDatabase> displaced = {};  // The same instance on the replica's node.
+    std::string refusal = {};
+
+    bool sets_data_aside() const;
+};
+
+bool is_wanted_server(PackagedDatabase const& server, AdoptionWish const& wish);
+
+// There is no plan if neither node has a packaged server that matches the wish.
+std::optional<AdoptionPlan> plan_adoption(AdoptionWish const& wish, DatabaseSurvey const& survey);
+
+// Fills in what the user has left open.
+editing::Addition completed_addition(editing::Addition addition, AdoptionPlan const& plan, machine::FirstCopy const& copy);
+machine::ProposalOrder files_order_for(PackagedDatabase const& server);
+std::vector<std::string> describe_adoption(AdoptionPlan const& plan, machine::FirstCopy const& copy);
+
+}  // namespace clusterd::tool

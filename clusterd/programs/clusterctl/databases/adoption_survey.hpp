@@ -1,0 +1,21 @@
+// Examines both nodes' servers before an adoption, and asks for what is missing. It changes nothing, and throws Stop if it fails.
+#pragma once
+
+#include "clusterd/programs/clusterctl/databases/adoption_plan.hpp"
+#include "clusterd/programs/clusterctl/setup/dialog.hpp"
+
+namespace clusterd::tool {
+
+using AskAboutDatabase = std::function<DatabaseReply(std::string const& node, DatabaseRequest const& request)>;
+
+// `name` is the server or its unit.
+AdoptionWish adoption_wish(std::string const& name, std::string const& primary, std::string const& root_password_file);
+
+// This node comes first.
+std::optional<AdoptionPlan> survey_databases(AdoptionWish const& wish, std::array<std::string, 2> const& nodes,
+                                             AskAboutDatabase const& ask);
+
+// Stops if the plan is refused. If MariaDB's root has only a password, it is asked for, tested, and stored in the wish.
+void require_adoptable(AdoptionPlan const& plan, AdoptionWish& wish, AskAboutDatabase const& ask, setup::Dialog const& dialog);
+
+}  // namespace clusterd::tool

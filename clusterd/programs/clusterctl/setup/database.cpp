@@ -1,0 +1,79 @@
+#include "clusterd/programs/clusterctl/setup/database.hpp"
+
+#include "clusterd/programs/clusterctl/databases/adoption.hpp"
+#include "clusterd/programs/clusterctl/databases/adoption_survey.hpp"
+#include "clusterd/programs/clusterctl/databases/database_pair.hpp"
+#include "clusterd/programs/clusterctl/setup/file_copies.hpp"
+#include "clusterd/programs/clusterctl/setup/plan_output.hpp"
+#include "clusterd/programs/clusterctl/setup/port_offer.hpp"
+#include "clusterd/programs/clusterctl/setup/system_tools.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace clusterd::tool::setup {
+
+void survey_database(Session& session) {
+    Answers& answers = session.answers;
+    Plan& plan = session.plan;
+    if (answers.database.empty()) return;
+    session.step = "check the database";
+    auto const machine_called = [&](std::string const& node) -> Machine& { return *session.nodes[node == plan.nodes[0] ? 0 : 1]; };
+    auto const ask = [&](std::string const& node, DatabaseRequest const& request) {
+        return read_database_reply(
+            node, machine_called(node).call({.action = Action::find_databases, .content = database_json(request)}).text);
+    };
+    AdoptionWish wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
+    std::optional<AdoptionPlan> const adoption = survey_databases(wish, plan.nodes, ask);
+    if (!adoption)
+        throw Stop{exit_failed,
+                   fmt::format("no packaged server matches '{}'. Install it on both machines. For another layout, set up the "
+                               "pair without it, and then use 'clusterctl add database'",
+                               answers.database)};
+    require_adoptable(*adoption, wish, ask, session.dialog);
+    answers.root_password = wish.root_password;
+    answers.primary = adoption->primary;
+    machine::FirstCopy copy;
+    if (!answers.no_files)
+        copy = plan_copy_between(machine_called(adoption->primary), machine_called(adoption->replica),
+                                 files_order_for(adoption->server), {});
+    session.database = completed_addition({}, *adoption, copy);
+    session.database.address = answers.address;
+    plan.adoption = describe_adoption(*adoption, copy);
+    std::ranges::copy(adoption->server.warnings, std::back_inserter(plan.warnings));
+    std::ranges::copy(copy.notes, std::back_inserter(plan.warnings));
+    offer_replication_port(session, value_or_stop(parse_service_port(adoption->server.port)));
+}
+
+std::string final_configuration(Session const& session) {
+    std::string xml = configuration_of(session.plan);
+    if (session.plan.adoption.empty()) return xml;
+    return value_or_stop(editing::with_addition(xml, parsed_configuration(xml).spec, session.database)).xml;
+}
+
+bool adopt_into_pair(Options const& options, Session const& session) {
+    Answers const& answers = session.answers;
+    if (answers.database.empty() || answers.dry_run) return false;
+    AdoptionOrder order;
+    order.addition.address = answers.address;
+    order.wish = adoption_wish(answers.database, answers.primary, answers.root_password_file);
+    if (!answers.root_password.empty()) order.wish.root_password = answers.root_password;
+    order.is_confirmed = !session.plan.adoption.empty();
+    order.choices.yes = answers.yes;
+    order.with_files = !answers.no_files;
+    Options local = options;
+    local.socket = Options().socket;
+    local.silent = true;
+    try {
+        bool const adopted = adopt_database(local, order).has_value();
+        if (!adopted && order.is_confirmed) throw Stop{exit_failed, "the database was not adopted."};
+        return adopted;
+    } catch (Stop& stop) {
+        stop.message += "\nThe pair itself is set up. If you repeat the command, it continues with the database.";
+        stop.result = R"({"step":"adopt the database"})";
+        throw;
+    }
+}
+
+}  // namespace clusterd::tool::setup
