@@ -9,7 +9,7 @@ if(CLUSTERD_CORE_ONLY)
       agents/http_answer agents/plain_http_response agents/plugin clusterd/platform/databases/redis_answer agents/rpc agents/smb_answer agents/text
       agents/mariadb_packets agents/mariadb_password resources/replication/mariadb/gtid resources/replication/mariadb/answers
       resources/replication/postgres/formats
-      clusterd/adapters/connections/connection_list
+      clusterd/adapters/connections/connection_list clusterd/adapters/connections/syn_packet clusterd/adapters/connections/tickle
       clusterd/platform/machine/texts
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
       clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file

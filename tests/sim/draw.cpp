@@ -1,4 +1,5 @@
 // What a seed means: the configuration, the rates of trouble ("swarm": each seed has its own), and the faults of the safety phase.
+#include "tests/sim/finishing.hpp"
 #include "tests/sim/live_changes.hpp"
 #include "tests/sim/ordinary_days.hpp"
 #include "tests/hand_built_types.hpp"
@@ -456,6 +457,7 @@ Scenario draw_scenario(std::uint64_t seed, double minutes, bool with_ordinary_da
     draw_firewall(s);
     draw_mute(s);
     if (with_ordinary_days) add_ordinary_days(s);
+    add_finishing(s);
     return s;
 }
 

@@ -109,6 +109,13 @@ void ConnectionKeeper::nothing_online() {
     for (auto const& [resource, address] : addresses_) address_left(address);
 }
 
+void ConnectionKeeper::spare(IpAddress const& address, bool spared) {
+    if (spared)
+        spared_.insert(address);
+    else
+        spared_.erase(address);
+}
+
 void ConnectionKeeper::address_came(IpAddress const& address) {
     if (!served_.try_emplace(address).second) return;
     with_lists([address](Lists& lists) -> Completion {
@@ -202,12 +209,22 @@ void ConnectionKeeper::take(std::string_view update) {
         return [this, address = decoded->address, kind = decoded->kind] {
             if (served_.contains(address)) {
                 schedule_tickles(address, 0);  // The previous owner's last connections have arrived after the address.
-            } else if (kind == ListUpdate::Kind::replace && is_configured(address)) {
+            } else if (kind == ListUpdate::Kind::replace && is_configured(address) && !spared_.contains(address)) {
                 with_lists([address](Lists&) -> Completion {
                     connections::abort_connections(address);
                     return {};
                 });
             }
+        };
+    });
+}
+
+void ConnectionKeeper::reset(std::string update) {
+    with_lists([this, text = std::move(update)](Lists&) -> Completion {
+        auto const decoded = connections::decode_list_update(text);
+        if (!decoded) return {};
+        return [this, text, address = decoded->address] {
+            if (served_.contains(address)) take(text);
         };
     });
 }

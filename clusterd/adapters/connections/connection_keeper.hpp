@@ -33,11 +33,15 @@ public:
     void configure(std::map<std::string, IpAddress> addresses_by_resource);
     void online(std::string const& resource, bool here);
     void nothing_online();
+    // While an address is spared, this node's sockets on it stay open although the peer has the address.
+    void spare(IpAddress const& address, bool spared);
 
     // Lists are sent only between these two calls, because an older peer does not know them.
     void peer_wants_lists();
     void peer_lost();
     void take(std::string_view update);
+    // Resets the connections of an update from the peer, if their address is online here.
+    void reset(std::string update);
 
 private:
     class WaitingJobs {
@@ -76,6 +80,7 @@ private:
     Callbacks const callbacks_;
     std::map<std::string, IpAddress> addresses_;
     std::map<IpAddress, Loop::HandlePtr> served_;  // The addresses that are online here, each with the timer of its next tickles.
+    std::set<IpAddress> spared_;
     bool peer_wants_lists_ = false;
     bool looking_ = false;  // A look is scheduled or running.
     bool reported_ = false;

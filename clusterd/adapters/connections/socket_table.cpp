@@ -63,7 +63,7 @@ int visit_diag_message(nlmsghdr const* message, void* visitor) {
     return MNL_CB_OK;
 }
 
-Result<Done> for_each_socket(SocketVisitor visitor) {
+Result<Done> for_each_socket(SocketVisitor visitor, std::uint32_t states = waiting_states) {
     auto const failure = [] { return Error{std::string("the kernel does not list its TCP sockets: ") + std::strerror(errno)}; };
     DiagSocket const socket = open_diag_socket();
     if (!socket) return failure();
@@ -74,7 +74,7 @@ Result<Done> for_each_socket(SocketVisitor visitor) {
         inet_diag_req body;
     } request{};
     request.header = {.nlmsg_len = sizeof request, .nlmsg_type = TCPDIAG_GETSOCK, .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP};
-    request.body.idiag_states = waiting_states;
+    request.body.idiag_states = states;
     if (mnl_socket_sendto(socket.get(), &request, sizeof request) < 0) return failure();
     for (int status = MNL_CB_OK; status != MNL_CB_STOP;) {
         ssize_t const size = mnl_socket_recvfrom(socket.get(), buffer.data(), buffer.size());
@@ -101,6 +101,20 @@ Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& address
         if (addresses.contains(local) && !addresses.contains(client))
             found[local].insert({client, ntohs(socket.id.idiag_dport), ntohs(socket.id.idiag_sport)});
     });
+    if (!listed) return listed.failure();
+    return found;
+}
+
+Result<OpenSockets> list_open_sockets(std::set<IpAddress> const& addresses, std::set<IpAddress> const& ignored_clients) {
+    OpenSockets found;
+    auto const take = [&](inet_diag_msg const& socket) {
+        IpAddress const local = address_of_socket(socket.idiag_family, socket.id.idiag_src);
+        IpAddress const client = address_of_socket(socket.idiag_family, socket.id.idiag_dst);
+        if (!addresses.contains(local) || ignored_clients.contains(client)) return;
+        found.lists[local].insert({client, ntohs(socket.id.idiag_dport), ntohs(socket.id.idiag_sport)});
+        if (socket.idiag_state != TCP_FIN_WAIT2 || socket.idiag_inode != 0) ++found.in_use;
+    };
+    auto const listed = for_each_socket(take, waiting_states | 1U << TCP_SYN_SENT | 1U << TCP_SYN_RECV | 1U << TCP_FIN_WAIT2);
     if (!listed) return listed.failure();
     return found;
 }

@@ -14,6 +14,12 @@ namespace clusterd::connections {
 // The connections of other machines whose local end is one of the addresses, including those that this side has begun to close.
 Result<ConnectionsByAddress> list_connections(std::set<IpAddress> const& addresses);
 
+struct OpenSockets {
+    ConnectionsByAddress lists;  // Every connection that still expects a packet, from its first SYN to its last ACK.
+    std::size_t in_use = 0;      // It omits those whose client has acknowledged that the server has closed them.
+};
+Result<OpenSockets> list_open_sockets(std::set<IpAddress> const& addresses, std::set<IpAddress> const& ignored_clients);
+
 // Aborts this machine's sockets on an address that has moved away, so that their servers release what the clients held.
 // It does nothing on a kernel without CONFIG_INET_DIAG_DESTROY.
 void abort_connections(IpAddress const& address);

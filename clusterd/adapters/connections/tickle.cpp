@@ -24,10 +24,10 @@ constexpr int tickle_send_buffer = 8 << 20;  // Packets stay in it while their c
 std::uint32_t sum_of_words(std::span<std::uint8_t const> bytes) {
     std::uint32_t sum = 0;
     for (std::size_t i = 0; i + 1 < bytes.size(); i += 2) sum += static_cast<std::uint32_t>(bytes[i] << 8 | bytes[i + 1]);
+    if (bytes.size() % 2 != 0) sum += static_cast<std::uint32_t>(bytes.back() << 8);
     return sum;
 }
 
-// The unused bytes of an IPv4 address are zero, so the pseudo-headers of both families have the same sum.
 tcphdr tickle_segment(IpAddress const& address, Connection const& connection) {
     tcphdr segment{};
     segment.th_sport = htons(connection.server_port);
@@ -35,10 +35,8 @@ tcphdr tickle_segment(IpAddress const& address, Connection const& connection) {
     segment.th_off = sizeof segment / 4;
     segment.th_flags = TH_ACK;
     segment.th_win = htons(1024);
-    std::uint32_t sum = sum_of_words(address.bytes) + sum_of_words(connection.client.bytes) + IPPROTO_TCP + segment.th_off * 4U +
-                        sum_of_words({reinterpret_cast<std::uint8_t const*>(&segment), sizeof segment});
-    while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
-    segment.th_sum = htons(static_cast<std::uint16_t>(~sum));
+    segment.th_sum =
+        htons(tcp_checksum(address, connection.client, {reinterpret_cast<std::uint8_t const*>(&segment), sizeof segment}));
     return segment;
 }
 
@@ -70,6 +68,14 @@ struct RawEndpoint {
 };
 
 }  // namespace
+
+// The unused bytes of an IPv4 address are zero, so the pseudo-headers of both families have the same sum.
+std::uint16_t tcp_checksum(IpAddress const& source, IpAddress const& destination, std::span<std::uint8_t const> segment) {
+    std::size_t sum =
+        segment.size() + IPPROTO_TCP + sum_of_words(source.bytes) + sum_of_words(destination.bytes) + sum_of_words(segment);
+    while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
+    return static_cast<std::uint16_t>(~sum);
+}
 
 std::vector<std::uint8_t> tickle_packet(IpAddress const& address, Connection const& connection) {
     tcphdr const segment = tickle_segment(address, connection);

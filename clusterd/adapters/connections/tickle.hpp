@@ -6,7 +6,12 @@
 #include "clusterd/adapters/connections/connection_list.hpp"
 #include "clusterd/core/model/result.hpp"
 
+#include <span>
+
 namespace clusterd::connections {
+
+// In host byte order. The segment's own checksum must be zero.
+std::uint16_t tcp_checksum(IpAddress const& source, IpAddress const& destination, std::span<std::uint8_t const> segment);
 
 // The complete IP packet.
 std::vector<std::uint8_t> tickle_packet(IpAddress const& address, Connection const& connection);

@@ -88,7 +88,7 @@ struct Gate::Impl {
     std::uint64_t restored = 0, batches = 0;
     bool egress = false;
 
-    std::set<Address> cluster, allowed;
+    std::set<Address> cluster, allowed, finishing;
     std::set<std::pair<std::string, std::string>> link_local;  // address and interface
     std::map<Address, std::set<std::string>> allowed_zones;    // an address stays open while it is served on any interface
     std::set<std::string> with_mac, served_with_mac;           // as given to set_addresses(); `cluster` and `allowed` have their MACs, too
@@ -144,6 +144,33 @@ struct Gate::Impl {
         if (egress) changes.push_back({NFPROTO_NETDEV, name, address, present, timeout_ms});
     }
 
+    static bool concerns_arp(ElementChange const& change) { return change.family != NFPROTO_INET && !change.address.v6; }
+
+    std::vector<ElementChange> open_elements(bool present, std::uint64_t timeout_ms) const {
+        std::vector<ElementChange> changes;
+        for (auto const& address : finishing)
+            if (!allowed.contains(address)) add_change(changes, "allowed", address, present, timeout_ms);
+        std::erase_if(changes, concerns_arp);
+        for (auto const& address : allowed) add_change(changes, "allowed", address, present, timeout_ms);
+        return changes;
+    }
+
+    // Removes those of the elements that should not be open.
+    void close_unwanted(std::vector<ElementChange> elements) {
+        std::erase_if(elements, [this](ElementChange const& element) {
+            bool const exists = cluster.contains(element.address) && (egress || element.family != NFPROTO_NETDEV);
+            return !exists || allowed.contains(element.address) || (finishing.contains(element.address) && !concerns_arp(element));
+        });
+        for (ElementChange& element : elements) element.present = false;
+        if (!elements.empty()) send(elements);
+    }
+
+    void close_unwanted(Address const& address) {
+        std::vector<ElementChange> elements;
+        add_change(elements, "allowed", address, false, 0);
+        if (usable()) close_unwanted(std::move(elements));
+    }
+
     void send(std::vector<ElementChange> const& changes) {
         int error = control.change(options.table, changes);
         if (error != 0 && egress && state == State::restoring) {  // the part for egress isn't there yet, or never: the others must not wait for it
@@ -171,8 +198,7 @@ struct Gate::Impl {
         if (!usable()) return;
         pushed_at = boot_now();
         pushed_end = tell_in_time([this] { return end; }, options.margin, [this](bool open, std::uint64_t timeout_ms) {
-            std::vector<ElementChange> changes;
-            for (auto const& address : allowed) add_change(changes, "allowed", address, open, timeout_ms);
+            auto const changes = open_elements(open, timeout_ms);
             if (!changes.empty()) send(changes);
             return true;
         });
@@ -182,26 +208,22 @@ struct Gate::Impl {
     void renew() {
         if (renewing) return;  // it reads the newest end
         if (state != State::active) return push();
-        std::vector<ElementChange> changes;
-        for (auto const& address : allowed) add_change(changes, "allowed", address, true, 0);
+        auto changes = open_elements(true, 0);
         if (changes.empty()) return;
         renewing = true;
         pushed_at = boot_now();
-        thread.run([this, to = renewer, back = thread.back(), changes, those = allowed]() mutable {
+        thread.run([this, to = renewer, back = thread.back(), changes]() mutable {
             int error = 0;
             Instant const told = to->tell(changes, error);
-            back->post([this, told, error, those] { renewed(told, error, those); });
+            back->post([this, told, error, those = std::move(changes)]() mutable { renewed(told, error, std::move(those)); });
         });
     }
 
-    void renewed(Instant told, int error, std::set<Address> const& those) {
+    void renewed(Instant told, int error, std::vector<ElementChange> those) {
         renewing = false;
         ++batches;
         if (error != 0) return after(error);
-        std::vector<ElementChange> closed;  // meanwhile
-        for (auto const& address : those)
-            if (!allowed.contains(address) && cluster.contains(address)) add_change(closed, "allowed", address, false, 0);
-        if (!closed.empty()) send(closed);
+        close_unwanted(std::move(those));  // They may have been closed meanwhile.
         bool const earlier = end < told;
         pushed_end = told == long_ago ? told : std::max(pushed_end, told);
         bool const later = told == long_ago && end - options.margin > boot_now();  // renewed just then
@@ -211,7 +233,7 @@ struct Gate::Impl {
     void permit(Instant new_end) {
         end = new_end;
         renewer->end = end.ns;
-        if (!usable() || allowed.empty()) return;  // what is allowed next is told with it
+        if (!usable() || (allowed.empty() && finishing.empty())) return;  // what is allowed next is told with it
         Instant const now = boot_now();
         if (end - options.margin <= now) {
             if (pushed_end != long_ago) push();
@@ -260,6 +282,7 @@ struct Gate::Impl {
     void restore() {
         if (state != State::active) return;
         ++restored;
+        finishing.clear();
         Instant const now = boot_now();
         in_a_row = now - restored_at < quiet_moment ? in_a_row + 1 : 1;
         restored_at = now;
@@ -470,7 +493,7 @@ struct Gate::Impl {
             if (wanted.contains(address)) continue;
             add_change(changes, "cluster", address, false, 0);
             allowed_zones.erase(address);
-            if (allowed.erase(address)) add_change(changes, "allowed", address, false, 0);
+            if (allowed.erase(address) + finishing.erase(address) != 0) add_change(changes, "allowed", address, false, 0);
         }
         cluster = std::move(wanted);
         outdated = outdated || run.running();  // its late commit would put the ones before in their place
@@ -523,15 +546,18 @@ struct Gate::Impl {
         }
         // A zone that is no longer configured does not keep the address open.
         std::erase_if(allowed_zones[*address], [&](std::string const& zone) { return zone == zone_of(text) || !link_local.contains({to_text(*address), zone}); });
-        if (allowed_zones[*address].empty() && allowed.erase(*address) && usable()) {
-            std::vector<ElementChange> changes;
-            add_change(changes, "allowed", *address, false, 0);
-            send(changes);
-        }
+        if (allowed_zones[*address].empty() && allowed.erase(*address)) close_unwanted(*address);
         return Done{};
     }
 
+    void set_finishing(std::string const& text, bool wanted) {
+        auto const address = gate::parse_address(text);
+        if (address && wanted && allowed.contains(*address)) finishing.insert(*address);
+        if (address && !wanted && finishing.erase(*address) != 0) close_unwanted(*address);
+    }
+
     void disallow_all() {
+        allowed.merge(std::exchange(finishing, {}));
         std::vector<ElementChange> changes;
         for (auto const& address : usable() && std::exchange(may_have_inherited, false) ? cluster : allowed) add_change(changes, "allowed", address, false, 0);
         allowed.clear();
@@ -553,6 +579,7 @@ Result<Done> Gate::set_addresses(std::vector<std::string> const& addresses) { re
 Result<Done> Gate::allow(std::string const& address) { return impl_->change_allowed(address, true); }
 Result<Done> Gate::disallow(std::string const& address) { return impl_->change_allowed(address, false); }
 void Gate::disallow_all() { impl_->disallow_all(); }
+void Gate::set_finishing(std::string const& address, bool finishing) { impl_->set_finishing(address, finishing); }
 void Gate::permit(Instant end) { impl_->permit(end); }
 void Gate::set_renewal_interval(Duration interval) { impl_->options.renew_every = interval; }
 void Gate::set_margin(Duration margin) { impl_->renewer->margin = impl_->options.margin = margin; }

@@ -67,6 +67,9 @@ public:
     Result<Done> allow(std::string const& address);
     Result<Done> disallow(std::string const& address);
     void disallow_all();  // also what a worker before this one allowed
+    // While connections finish, disallow() blocks only ARP for the address. This can begin only while the address is allowed. It also
+    // ends with disallow_all(), and if the tables are removed, because the rules that keep new connections out are then gone too.
+    void set_finishing(std::string const& address, bool finishing);
 
     // This node's permit ends at `end`. Cheap: the kernel is told every renew_every, at once where `end` is earlier than what it knows.
     // An end that has passed silences every address before this returns.

@@ -168,6 +168,31 @@ int Netlink::change(std::string const& table, std::vector<ElementChange> const& 
     return exchange(room.data(), static_cast<std::size_t>(at - room.data()), nullptr);
 }
 
+int Netlink::add_keys(std::uint8_t family, std::string const& table, std::string const& set, std::vector<std::vector<std::uint8_t>> const& keys) {
+    constexpr std::size_t keys_per_batch = 500;  // A key has at most 64 bytes, and an attribute at most 64 KiB.
+    for (std::size_t first = 0; first < keys.size(); first += keys_per_batch) {
+        std::vector<char> room(buffer_size);
+        char* at = room.data();
+        at += NLMSG_ALIGN(put_header(at, NFNL_MSG_BATCH_BEGIN, 0, sequence_++, AF_UNSPEC, NFNL_SUBSYS_NFTABLES)->nlmsg_len);
+        nlmsghdr* header = put_header(at, nft_type(NFT_MSG_NEWSETELEM), NLM_F_CREATE, sequence_++, family, 0);
+        mnl_attr_put_strz(header, NFTA_SET_ELEM_LIST_TABLE, table.c_str());
+        mnl_attr_put_strz(header, NFTA_SET_ELEM_LIST_SET, set.c_str());
+        nlattr* list = mnl_attr_nest_start(header, NFTA_SET_ELEM_LIST_ELEMENTS);
+        for (std::size_t index = first; index < std::min(first + keys_per_batch, keys.size()); ++index) {
+            nlattr* element = mnl_attr_nest_start(header, NFTA_LIST_ELEM);
+            nlattr* key = mnl_attr_nest_start(header, NFTA_SET_ELEM_KEY);
+            mnl_attr_put(header, NFTA_DATA_VALUE, keys[index].size(), keys[index].data());
+            mnl_attr_nest_end(header, key);
+            mnl_attr_nest_end(header, element);
+        }
+        mnl_attr_nest_end(header, list);
+        at += NLMSG_ALIGN(header->nlmsg_len);
+        at += NLMSG_ALIGN(put_header(at, NFNL_MSG_BATCH_END, 0, sequence_++, AF_UNSPEC, NFNL_SUBSYS_NFTABLES)->nlmsg_len);
+        if (int const error = exchange(room.data(), static_cast<std::size_t>(at - room.data()), nullptr)) return error;
+    }
+    return 0;
+}
+
 int Netlink::flush(std::uint8_t family, std::string const& table, std::string const& set) {
     alignas(nlmsghdr) char room[1024] = {};
     char* at = room;

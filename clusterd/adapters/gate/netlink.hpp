@@ -48,6 +48,8 @@ public:
     // All or nothing, and no packet sees anything between: each element is added, deleted and, if present, added with its timeout,
     // since adding it again alone doesn't renew it and deleting alone fails where it has timed out.
     int change(std::string const& table, std::vector<ElementChange> const& changes);
+    // Adds elements with any kind of key. Many elements take several transactions, so that no renewal has to wait long.
+    int add_keys(std::uint8_t family, std::string const& table, std::string const& set, std::vector<std::vector<std::uint8_t>> const& keys);
     // Removes every element of the set.
     int flush(std::uint8_t family, std::string const& table, std::string const& set);
     // How many rules the table has; -1 if there is no such table.

@@ -106,6 +106,7 @@ Result<NetlinkMessage> request_about(int type, int flags, Route const& route) {
     r->rtm_type = static_cast<unsigned char>(route.kind);
     bool const is_on_link = route.kind == RouteKind::unicast && !route.gateway && route.hops.empty() && !route.to.address.v6;
     r->rtm_scope = adding ? (is_on_link ? RT_SCOPE_LINK : RT_SCOPE_UNIVERSE) : RT_SCOPE_NOWHERE;
+    if (route.kind == RouteKind::local) r->rtm_scope = RT_SCOPE_HOST;
     auto const put = [&](int what, IpAddress const& address) { return nla_put(message->get(), what, static_cast<int>(size_of(address)), address.bytes.data()); };
     int e = put(RTA_DST, route.to.address);
     if (e == 0 && route.gateway) e = put(RTA_GATEWAY, *route.gateway);

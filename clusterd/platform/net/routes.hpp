@@ -15,7 +15,7 @@ namespace clusterd::net {
 
 inline constexpr unsigned char route_protocol = 79;  // `ip route show proto 79`; not one of <linux/rtnetlink.h> or of iproute2's rt_protos
 
-enum class RouteKind : std::uint8_t { unicast = 1, blackhole = 6, unreachable = 7, prohibit = 8 };  // the kernel's numbers
+enum class RouteKind : std::uint8_t { unicast = 1, local = 2, blackhole = 6, unreachable = 7, prohibit = 8 };  // the kernel's numbers
 inline constexpr std::pair<std::string_view, RouteKind> route_kinds[] = {
     {"unicast", RouteKind::unicast}, {"blackhole", RouteKind::blackhole}, {"unreachable", RouteKind::unreachable}, {"prohibit", RouteKind::prohibit}};
 

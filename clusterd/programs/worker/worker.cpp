@@ -4,6 +4,8 @@
 #include "clusterd/core/model/catalogue.hpp"
 #include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
+#include "clusterd/programs/worker/finishing/finishing_duty.hpp"
+#include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/permit/memory.hpp"
 
 #include <cstdlib>
@@ -358,7 +360,8 @@ void Worker::create_standby() {
                            .node = [this] { return report_->takeover_problems(); },
                            .tell = [this](std::string const& line) { peer_.send_line(line); },
                            .peer_reported = [this](Readiness const& peer) { managed_mounts_->identify(peer); },
-                           .test_vote = [this](std::function<void()> done) { quorum_->test_write(std::move(done)); }},
+                           .test_vote = [this](std::function<void()> done) { quorum_->test_write(std::move(done)); },
+                           .still_serves = [this](GroupSpec const& group) { return finishing::has_warm_servers_here(node_, group); }},
         std::vector{options_.state_dir, options_.run_dir});
 }
 
@@ -370,6 +373,7 @@ void Worker::create_duties() {
     DutyContext const context{self_, loop_, node_, options_, recorder_, *hosts_, *guard_, *standby_, *key_change_, jobs_, [this] { return report_->status(); },
                               [this] { return duties_.with_findings(standby_->both()); }, order};
     for (DutyEntry const& entry : all_duties()) duties_.add(std::string(entry.name), [&](DutyPost& post) { return entry.make(context, post); });
+    duties_.add("finish", [&](DutyPost& post) { return finishing::make_finishing_duty(context, post, {queue_, *enforcement_, connections_.keeper()}); });
 }
 
 Result<Done> Worker::open(StartWarnings const& warnings) {

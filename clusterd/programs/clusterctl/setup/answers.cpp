@@ -41,6 +41,13 @@ std::optional<Error> check_fence_timeout(std::string const& text) {
     return Error{"is not a duration from 1s to 1h"};
 }
 
+std::optional<Error> check_finishing_time(std::string const& text, Answers const& answers) {
+    auto const time = parse_duration(standard_duration(text).value_or(text));
+    if (!time || *time > std::chrono::hours(24)) return Error{"is not a duration from 0s to 24h"};
+    if (*time == Duration{0} || answers.shares_data != "yes") return std::nullopt;
+    return Error{"would run the service on both nodes at once, which '--shares-data yes' forbids"};
+}
+
 std::optional<Error> check_values(Answers const& answers) {
     std::optional<Error> first;
     auto const check = [&](std::string_view option, std::string const& value, auto const& validate) {
@@ -58,6 +65,8 @@ std::optional<Error> check_values(Answers const& answers) {
     check("--etcd", answers.etcd, check_etcd);
     check("--fence-agent", answers.fence_agent, check_fence_agent);
     check("--fence-timeout", answers.fence_timeout, check_fence_timeout);
+    check("--finish-connections", answers.finish_connections,
+          [&](auto const& text) { return check_finishing_time(text, answers); });
     check("--gateway", answers.gateway, check_gateway);
     check("--shares-data", answers.shares_data, [](auto const& text) { return error_in(parse_yes_no(text)); });
     for (std::string const& service : answers.services) check("--service", service, check_service);

@@ -25,6 +25,7 @@ struct Answers {
     std::vector<std::string> fence_secrets;       // Each is [NODE:]NAME=SECRET, as typed or as read from one of those files.
     std::string fence_timeout;
     std::string shares_data;
+    std::string finish_connections = {};
     std::string overwrite;
     bool open_ports = false;
 

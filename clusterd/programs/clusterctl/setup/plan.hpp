@@ -41,6 +41,7 @@ struct Plan {
     machine::FirstCopy copy;  // The units' configuration files.
     int port = 0;             // The first unit is checked on this port. It is 0 if there is no health check.
     bool shares_data = false;
+    Duration finish_connections{0};  // Unless it is 0, the units are warm.
     Timing timing;
 
     ThirdVote vote = ThirdVote::none;
@@ -83,6 +84,8 @@ int proposed_port(PairFacts const& facts, Plan const& plan);
 // The units that become resources. A service that gets its clients from a socket unit on both machines is represented by that
 // socket, which starts and stops the service.
 std::vector<std::string> resource_units(PairFacts const& facts);
+
+Duration time_to_finish_connections(Answers const& answers, PairFacts const& facts);
 
 std::string proposed_cluster_name(PairFacts const& facts);
 std::string proposed_group_name(Plan const& plan);

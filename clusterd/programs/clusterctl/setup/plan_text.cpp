@@ -67,6 +67,11 @@ std::vector<PlanRow> describe_plan(Plan const& plan) {
         {"Timing", plan.timing.profile.empty() ? permit : fmt::format("profile {}, with {}", plan.timing.profile, permit)});
     rows.push_back({"Third vote", vote_description(plan)});
     rows.push_back({"Promise", promise_of(plan)});
+    if (plan.finish_connections != Duration{0})
+        rows.push_back(
+            {"Moves", fmt::format("Open connections get {} to finish after a planned move. Meanwhile, the service does run on "
+                                  "both nodes. To forbid that, add '--finish-connections 0s'.",
+                                  format_duration(plan.finish_connections))});
     return rows;
 }
 

@@ -98,9 +98,11 @@ std::string health_xml(Plan const& plan) {
 }
 
 std::string group_xml(Plan const& plan) {
+    bool const finishes = plan.finish_connections != Duration{0};
     std::string const stem = plan.group.substr(0, longest_name - 12);
     std::string xml = "  <!-- The resources of a group run on one node, and move together. -->\n  <group" +
                       xml_attribute("name", plan.group) + xml_attribute("preferred", plan.nodes[0]) +
+                      xml_attribute("finish-connections", finishes ? format_duration(plan.finish_connections) : "") +
                       xml_attribute("shares-data", plan.shares_data ? "yes" : "") + ">\n";
     xml += "    <ip-address" + xml_attribute("name", stem + "-ip") +
            xml_attribute("address", fmt::format("{}/{}", format_address(plan.address.address), plan.address.length)) +
@@ -112,7 +114,7 @@ std::string group_xml(Plan const& plan) {
         xml += "    <service" + xml_attribute("name", service_name(plan, index)) + xml_attribute("unit", unit) +
                xml_attribute("stop-signal", unit == "nginx.service" ? "TERM" : "") +
                xml_attribute("trial", server != nullptr && server->safe_for_trial ? "yes" : "") +
-               xml_attribute("depends", stem + "-ip");
+               xml_attribute("warm", finishes ? "yes" : "") + xml_attribute("depends", stem + "-ip");
         xml += index == 0 && plan.port != 0 ? ">\n" + health_xml(plan) + "    </service>\n" : "/>\n";
     }
     if (!plan.copy.sets.empty()) xml += "    <!-- A change to these files on the group's owner is copied to the other node. -->\n";

@@ -108,6 +108,10 @@ void add_setup(Syntax const& app, Options const& options, Chosen& chosen) {
     add_vote_options(verb, *answers);
     verb.add_option("--port", answers->port, "The TCP port for the first service's health check, or 'none' (default: detected)")
         .type_name("PORT");
+    verb.add_option("--finish-connections", answers->finish_connections,
+                    "How long open connections may finish after a move (default: 60s for web servers and proxies, or else 0s)")
+        .type_name("DURATION")
+        .excludes(from);
     verb.add_option("--name", answers->name, "The cluster's name (default: both host names)").type_name("TEXT");
     verb.add_option("--group", answers->group, "The group's name (default: the first service's name)").type_name("TEXT");
     verb.add_option("--link", answers->links,

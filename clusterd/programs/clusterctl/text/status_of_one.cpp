@@ -22,6 +22,10 @@ struct StatusSelection {
 std::string place_of_group(Status const& status, GroupStatus const& group) {
     std::string text = group.owner ? " on " + status.nodes[at(*group.owner)].name : "";
     if (group.draining_to) text += ", moving to " + status.nodes[at(*group.draining_to)].name;
+    if (auto const& finishing = group.finishing)
+        text += fmt::format(". {} {} finishing on {}, for at most {} s", finishing->connections,
+                            finishing->connections == 1 ? "connection is" : "connections are",
+                            status.nodes[at(finishing->node)].name, (finishing->remaining_ms + 999) / 1000);
     if (!group.wanted_online) text += fmt::format(". 'clusterctl start {}' starts the group", group.name);
     if (group.maintenance_until != 0) text += ". The group is in maintenance";
     return text + ".";

@@ -136,6 +136,7 @@ private:
 
     void performed(Result<Survey> survey) {
         if (!survey) return round_failed(survey.error());
+        if (survey->step == Step::look) omit_finishing_groups(*survey);
         bool const has_addresses = std::ranges::any_of(survey->ports, [](Port const& port) { return !port.address.empty(); });
         if (survey->step == Step::look && has_addresses && post_.has_peer()) return perform(Step::visit, std::move(*survey));
         if (survey->step == Step::visit) return perform(Step::knock, std::move(*survey));
@@ -148,6 +149,16 @@ private:
         if (is_starting || suspicions_.any_since(now() - problem_is_new_for)) return end_round(short_pause);
         Duration const pause = now() - std::max(changed_at_, troubled_at_) < calm_after ? usual_pause : calm_pause;
         end_round(has_addresses ? pause : pause + short_pause);  // The peer's visit then comes first.
+    }
+
+    // While connections finish on the peer, its own packets to the group's addresses do not leave it.
+    void omit_finishing_groups(Survey& survey) {
+        omitted_ports_ = 0;
+        auto const may_finish = [](GroupSpec const& group) { return group.finish_connections != Duration{0}; };
+        if (std::ranges::none_of(config_->spec.groups, may_finish)) return;
+        for (GroupStatus const& group : context_.status().groups)
+            if (group.finishing)
+                omitted_ports_ += std::erase_if(survey.ports, [&group](Port const& port) { return port.group == group.name; });
     }
 
     void round_failed(std::string const& why) {
@@ -173,7 +184,8 @@ private:
         Status const status = context_.node.status(context_.loop.now());
         NodeStatus const& peer = status.nodes[at(other(context_.self))];
         bool const complete = std::erase_if(survey.ports, [&](Port const& port) { return !is_healthy_here(status, port); }) == 0 &&
-                              std::ranges::count(status.groups, GroupState::online_pending, &GroupStatus::state) == 0;
+                              std::ranges::count(status.groups, GroupState::online_pending, &GroupStatus::state) == 0 &&
+                              omitted_ports_ == 0;
         if (survey.with_certificates) {
             certified_ = survey.ports;
             if (complete) certificates_due_ = now() + certificate_pause;
@@ -269,6 +281,7 @@ private:
     Duration pause_ = usual_pause;
     bool in_round_ = false, with_control_ = false;
     std::size_t rounds_ = 0, failures_ = 0;
+    std::size_t omitted_ports_ = 0;  // In this round.
 
     Suspicions suspicions_;
     FlapCounter flaps_;

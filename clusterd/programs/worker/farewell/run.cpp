@@ -10,6 +10,7 @@
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
 #include "clusterd/programs/worker/farewell/remains.hpp"
+#include "clusterd/programs/worker/finishing/finishing_duty.hpp"
 #include "clusterd/programs/worker/history/log.hpp"
 #include "config/node_name.hpp"
 
@@ -48,6 +49,7 @@ private:
     Farewell::Start verify(StateStore::Loaded const& loaded) {
         if (!loaded.decision) give_up("this node has no stored state");
         Spec const& spec = loaded.decision->config->spec;
+        finishing::remove_leftover_routes(spec);
         auto const self = node_for_host_name(spec, options_.node);
         if (!self) give_up("the configuration has no node " + options_.node);
         if (!spec.quorum_disk) give_up("the cluster has no quorum disk or witness");

@@ -53,6 +53,7 @@ public:
     // Opens the gate before the driver adds the address. A failure is recorded later, by set_address_open().
     void open_for_start(std::string const& address);
     void set_address_open(std::string const& address, bool open);
+    void set_address_finishing(std::string const& address, bool finishing) { gate_.set_finishing(address, finishing); }
     // Why no floating address may start on this node, or empty.
     std::string const& address_refusal() const { return address_refusal_; }
     Gate const& gate() const { return gate_; }

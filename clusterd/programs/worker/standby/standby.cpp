@@ -1,5 +1,6 @@
 #include "clusterd/programs/worker/standby/standby.hpp"
 
+#include "clusterd/core/model/warm.hpp"
 #include "clusterd/programs/worker/peer/peer_messages.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
@@ -94,6 +95,7 @@ void Standby::look_at_group(GroupSpec const& group, bool owned) {
         if (!r.possible[at(self_)] || (owned && !has_settings(r))) continue;
         if (owned) owned_.insert(r.name);
         else next_.looked_at.push_back(r.name);
+        if (!owned && is_warm(r) && callbacks_.still_serves(group)) continue;
         awaited_.insert(r.name);
         hosts_.look(r.name, requests.of(r, owned));
     }

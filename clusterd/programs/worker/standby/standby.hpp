@@ -27,6 +27,7 @@ public:
         std::function<void(std::string)> tell;     // a line for the peer; lost where it can't be reached
         std::function<void(Readiness const&)> peer_reported;
         std::function<void(std::function<void()> done)> test_vote;  // Makes a test write to the third vote.
+        std::function<bool(GroupSpec const&)> still_serves;         // Its warm servers run here, which proves that they can.
     };
     // The loop, the hosts and all that the callbacks use outlive it.
     // A takeover has to write to `directories`.

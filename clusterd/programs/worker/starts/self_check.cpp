@@ -3,6 +3,7 @@
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/warm.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/programs/worker/finishing/servers.hpp"
 #include "clusterd/programs/worker/peer/key_change.hpp"
 #include "clusterd/programs/worker/standby/standby.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
@@ -46,8 +47,9 @@ void add_secret_needs(GroupSpec const& group, NodeIndex self, SelfCheckRequest& 
         }
 }
 
-void add_watched_server(ResourceSpec const& resource, bool owned, SelfCheckRequest& request) {
-    bool const on_both = resource.traits.replicated || is_warm(resource);
+void add_watched_server(GroupSpec const& group, ResourceSpec const& resource, bool owned, SelfCheckRequest& request) {
+    bool const on_both =
+        resource.traits.replicated || (group.finish_connections == Duration{0} ? is_warm(resource) : is_clone(resource));
     if (!(owned || on_both) || request.servers.size() >= most_watched_servers) return;
     TypeInfo const& type = descriptor_of(resource);
     if (resource.type == "vm")
@@ -114,7 +116,11 @@ private:
         for (GroupSpec const& group : spec.groups) {
             bool const owned = runs_on(group, context_.self);
             if (owned) add_secret_needs(group, context_.self, request);
-            for (ResourceSpec const& resource : group.resources) add_watched_server(resource, owned, request);
+            for (ResourceSpec const& resource : group.resources) add_watched_server(group, resource, owned, request);
+            if (!finishing::has_warm_servers_here(context_.node, group)) continue;
+            std::erase_if(request.peer_ports, [&group](ServerPort const& port) {
+                return std::ranges::count(group.resources, port.resource, &ResourceSpec::name) != 0;
+            });
         }
         job_ = context_.jobs.run("self-check", start_check_json(request), self_check_patience,
                                  [this](Result<std::string> const& line) {
