@@ -1,36 +1,12 @@
 // An administrator's day with the console. The tests run in order on one pair, and each one continues where the last one ended.
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import path from "node:path";
-import { test } from "node:test";
-import { browser, finish, lab, statusOf, until } from "./lab.mjs";
-import { complaints, follow, inspect, open, openConsole, press, region, see } from "./pages.mjs";
+import { finish, lab, statusOf, until } from "./lab.mjs";
+import { follow, inspect, open, openConsole, press, region, see, step } from "./pages.mjs";
 
 const MARKUP = `<img src=x onerror="document.title='broken'"><b>bold</b> & more`;
 const ZONE = "Asia/Kathmandu";
 let page;
-let failed = false;
-
-/** A test that is skipped after a failure, because the pair is then in an unknown state. */
-function step(name, body) {
-  return test(name, async (context) => {
-    if (failed) {
-      return context.skip("an earlier test failed");
-    }
-    try {
-      await body();
-      assert.deepEqual(complaints, []);
-    } catch (error) {
-      failed = true;
-      const last = browser.contexts().at(-1)?.pages()[0];
-      console.log(await last?.locator("body").ariaSnapshot(), complaints);
-      if (process.env.LAB_LOGS) {
-        await last?.screenshot({ path: path.join(process.env.LAB_LOGS, "failure.png"), fullPage: true });
-      }
-      throw error;
-    }
-  });
-}
 
 async function groupOf(name, node = "alpha") {
   return (await statusOf(node)).groups.find((group) => group.name === name);
@@ -92,6 +68,7 @@ await step("a token logs in once, and leaves the address bar", async () => {
 
   const second = await open(url);
   await see(second, "Each link works once");
+  await see(second, "Cluster lab");
   assert.equal(await second.getByText("alpha").count(), 0);
   await inspect(second, "login");
   await second.context().close();
@@ -194,7 +171,7 @@ await step("a read-only user sees a forecast, but the page and the server refuse
   await see(reader, "Your login is read-only");
   assert.equal(await reader.getByRole("button", { name: "Move", exact: true }).isDisabled(), true);
   const answer = await reader.evaluate(async () => {
-    const headers = { Authorization: `Bearer ${sessionStorage.getItem("clusterd-session")}`, "Content-Type": "application/json" };
+    const headers = { Authorization: `Bearer ${localStorage.getItem("clusterd-session")}`, "Content-Type": "application/json" };
     return (await fetch("console/operations", { method: "POST", headers, body: '{"action":"move","target":"web"}' })).status;
   });
   assert.equal(answer, 403);
@@ -390,7 +367,7 @@ await step("a power cut of the other node is shown with its next step and its ti
     .filter({ has: page.locator("[data-phase=detect]") })
     .first()
     .click();
-  await page.getByRole("rowheader", { name: "detect" }).waitFor();
+  await page.getByRole("rowheader", { name: "Notice the failure" }).waitFor();
   await inspect(page, "history");
   await lab("power_on", "beta");
   await lab("settle");

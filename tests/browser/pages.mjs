@@ -1,6 +1,7 @@
 // Opens the console, and checks the rules that hold for every screen.
 import assert from "node:assert/strict";
 import path from "node:path";
+import { test } from "node:test";
 import { browser, lab, load, WAIT_MS } from "./lab.mjs";
 
 const DESKTOP = { width: 1280, height: 800 };
@@ -8,7 +9,29 @@ const PHONE = { width: 375, height: 740 };
 const pictures = process.argv[2];
 
 /** Errors in the page's scripts, violations of the content security policy, and requests to other hosts. */
-export const complaints = [];
+const complaints = [];
+let failed = false;
+
+/** A test that is skipped after a failure, because the pair is then in an unknown state. */
+export function step(name, body) {
+  return test(name, async (context) => {
+    if (failed) {
+      return context.skip("an earlier test failed");
+    }
+    try {
+      await body();
+      assert.deepEqual(complaints, []);
+    } catch (error) {
+      failed = true;
+      const last = browser.contexts().at(-1)?.pages()[0];
+      console.log(await last?.locator("body").ariaSnapshot(), complaints);
+      if (process.env.LAB_LOGS) {
+        await last?.screenshot({ path: path.join(process.env.LAB_LOGS, "failure.png"), fullPage: true });
+      }
+      throw error;
+    }
+  });
+}
 
 export async function open(url, options = {}) {
   const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: "reduce", ...options });
@@ -17,7 +40,7 @@ export async function open(url, options = {}) {
   page.on("pageerror", (error) => complaints.push(error.stack));
   page.on("console", (message) => /Content Security Policy|Trusted/.test(message.text()) && complaints.push(message.text()));
   page.on("request", (request) => {
-    if (!/^(blob:|data:|http:\/\/127\.0\.0\.1:|https:\/\/10\.77\.0\.[12]:)/.test(request.url())) {
+    if (!/^(blob:|data:|http:\/\/127\.0\.0\.1:|https:\/\/10\.(77\.0\.|0\.0\.1)[12]:)/.test(request.url())) {
       complaints.push(`The page requested ${request.url()}.`);
     }
   });

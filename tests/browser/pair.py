@@ -134,15 +134,16 @@ class Pair:
         wait_for(f"clusterd-remote on {name}", lambda: node.run(listeners).stdout, limit=60, every=0.1)
         return self.remote_url(name)
 
-    def serve(self, channel):
-        """Answers the script's calls until the script closes the socket."""
-        for line in channel.makefile():
-            method, *arguments = json.loads(line)
-            try:
-                answer = {"value": getattr(self, method)(*arguments)}
-            except LabError as error:
-                answer = {"error": str(error)}
-            channel.sendall(json.dumps(answer).encode() + b"\n")
+
+def serve(pair, channel):
+    """Answers the script's calls until the script closes the socket."""
+    for line in channel.makefile():
+        method, *arguments = json.loads(line)
+        try:
+            answer = {"value": getattr(pair, method)(*arguments)}
+        except LabError as error:
+            answer = {"error": str(error)}
+        channel.sendall(json.dumps(answer).encode() + b"\n")
 
 
 def as_ordinary_process():
@@ -171,7 +172,7 @@ def drive(script, bin_dir, *, xml=None, logs=None, arguments=()):
         lab.reap_later(process)
         theirs.close()
         with contextlib.suppress(ConnectionError):
-            pair.serve(ours)
+            serve(pair, ours)
         status = process.wait()
     finally:
         lab.down(keep_logs_in=logs if status else None)

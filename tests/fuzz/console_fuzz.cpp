@@ -5,6 +5,8 @@
 #include "clusterd/programs/console/api/check_metrics.hpp"
 #include "clusterd/programs/console/cluster/call_encoding.hpp"
 #include "clusterd/programs/console/cluster/fleet_file.hpp"
+#include "clusterd/programs/console/cluster/offered.hpp"
+#include "clusterd/wire/console_messages.hpp"
 
 #include <cstdlib>
 
@@ -38,6 +40,9 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
         require(
             static_cast<bool>(decode_call(encode_call({"", {Call::Kind::restart, action->target, action->xml, action->reason}}))));
     }
+    if (offered_command(text) != nullptr) require(text.find('\0') == std::string::npos);
+    if (role_for_request(text)) require(is_plain_word(text) && text.find('?') == std::string::npos);
+    if (auto const request = clusterd::parse_console_request(text)) require(console_json(*request).find('\n') == std::string::npos);
     if (auto const call = decode_call(text)) require(encode_call(*call) == text);
     if (auto const answer = decode_answer(text)) require(encode_answer(*answer) == text);
     if (auto const request = parse_password_request(text)) require(encode_password_request(*request) == text);

@@ -6,19 +6,21 @@ import type { Session } from "./api/console-types";
 import { followCluster } from "./api/stream";
 import { ConfirmBanner, StaleBanner } from "./Banners";
 import { Header } from "./Header";
-import { ActionDialog, requestedAction } from "./screens/actions/ActionDialog";
 import { ActionsScreen } from "./screens/actions/ActionsScreen";
+import { FilesScreen } from "./screens/files/FilesScreen";
 import { FleetScreen } from "./screens/FleetScreen";
 import { GroupScreen } from "./screens/group/GroupScreen";
 import { HistoryScreen } from "./screens/history/HistoryScreen";
 import { LoginScreen } from "./screens/LoginScreen";
+import { NodeScreen } from "./screens/NodeScreen";
 import { OverviewScreen } from "./screens/overview/OverviewScreen";
 import { connection, forgetCluster, status } from "./state/cluster";
 import { useLoaded } from "./state/loading";
 import { route } from "./state/route";
 import { useStore } from "./state/store";
+import { closeDialog, openDialog } from "./ui/Dialog";
 import { WhenLoaded } from "./ui/parts";
-import { withLocalTimes } from "./ui/format";
+import { forPeople } from "./ui/format";
 
 /** The editor is larger than the rest of the page, so it is loaded on demand. */
 function LazyConfiguration(props: { status: Status; path: string[] }) {
@@ -40,6 +42,10 @@ function Screen({ current, path: [screen, ...path] }: { current: Status | null; 
   switch (screen) {
     case "group":
       return <GroupScreen key={path[0]} status={current} name={path[0] ?? ""} />;
+    case "node":
+      return <NodeScreen key={path[0]} status={current} name={path[0] ?? ""} />;
+    case "files":
+      return <FilesScreen status={current} name={path[0] ?? ""} />;
     case "actions":
       return <ActionsScreen status={current} />;
     case "history":
@@ -55,7 +61,7 @@ function Console({ session }: { session: Session }) {
   const current = useStore(status);
   const link = useStore(connection);
   const path = useStore(route);
-  const action = useStore(requestedAction);
+  const dialog = useStore(openDialog);
   const main = useRef<HTMLElement>(null);
   const stale = "since" in link;
   useEffect(() => {
@@ -63,17 +69,21 @@ function Console({ session }: { session: Session }) {
     return () => {
       stop();
       forgetCluster();
-      requestedAction.set(null);
+      closeDialog();
     };
   }, [session]);
-  const screen = path[0] === "group" ? path.join("/") : path[0];
+  const screen = ["group", "node"].includes(path[0] ?? "") ? path.join("/") : path[0];
   useEffect(() => {
     if (screen !== undefined) {
       scrollTo(0, 0);
       main.current?.focus({ preventScroll: true });
     }
   }, [screen]);
-  const summary = stale ? "stale data" : current?.diagnosis && withLocalTimes(current.diagnosis.headline);
+  const summary = stale
+    ? "stale data"
+    : link.state === "connecting"
+      ? "console"
+      : current?.diagnosis && forPeople(current.diagnosis.headline);
   const title = current ? `${current.cluster}: ${summary ?? "clusterd"}` : "clusterd";
   useEffect(() => {
     document.title = title;
@@ -89,7 +99,7 @@ function Console({ session }: { session: Session }) {
         <div class={stale ? "screen stale" : "screen"}>
           <Screen current={current} path={path} />
         </div>
-        {action && <ActionDialog key={action} initial={action} />}
+        {dialog}
       </main>
       <footer>
         clusterd {session.version} · <a href="NOTICES.txt">Licences</a>

@@ -1,8 +1,9 @@
 // The bar at the top of every screen.
 import { logOut } from "./api/client";
 import type { Status } from "./api/cluster-types";
-import type { Session } from "./api/console-types";
+import type { Offer, Session } from "./api/console-types";
 import { connection } from "./state/cluster";
+import { useJson } from "./state/loading";
 import { linkTo } from "./state/route";
 import { useStore } from "./state/store";
 import { Icon } from "./ui/Icon";
@@ -22,6 +23,7 @@ function Liveness({ node }: { node: string | undefined }) {
 
 export function Header({ session, status, screen }: { session: Session; status: Status | null; screen: string }) {
   const tabs = SCREENS.map((name) => ({ name, href: linkTo(name.toLowerCase()), current: screen === name.toLowerCase() }));
+  const hasManual = useJson<Offer>("login").data?.manual;
   return (
     <header class="top">
       <span class="brand">
@@ -34,6 +36,11 @@ export function Header({ session, status, screen }: { session: Session; status: 
         <span class="muted user">
           {session.user} ({session.role === "look" ? "read-only" : session.may_apply ? "administrator" : "operator"})
         </span>
+        {hasManual && (
+          <a class="button quiet" href="manual/index.html" target="_blank">
+            Manual
+          </a>
+        )}
         <button type="button" class="quiet square" aria-label="Switch light and dark" title="Light or dark" onClick={switchTheme}>
           <Icon name="theme" />
         </button>

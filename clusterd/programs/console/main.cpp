@@ -1,5 +1,7 @@
 // clusterd-console: the web console for one user. `clusterctl console` checks the command line and then becomes this program,
 // so that clusterctl itself links neither a web server nor OpenSSL. The arguments have the form NAME=VALUE.
+// For the same reason, cluster-agent runs `clusterd-console --provide-certificate DIRECTORY NAME...`.
+#include "clusterd/programs/console/access/node_certificate.hpp"
 #include "clusterd/programs/console/local/privileged_process.hpp"
 #include "clusterd/wire/api.hpp"
 
@@ -25,6 +27,7 @@ LocalSettings settings_from(std::vector<std::string> const& arguments) {
     }
     if (values["user"].empty()) throw std::runtime_error("do not run clusterd-console directly. Run 'clusterctl console'");
     settings.user = values["user"];
+    settings.cluster_name = values["cluster"];
     settings.address = values["address"];
     if (!values["port"].empty()) settings.port = static_cast<std::uint16_t>(std::stoul(values["port"]));
     settings.assets = values["assets"];
@@ -44,10 +47,22 @@ LocalSettings settings_from(std::vector<std::string> const& arguments) {
     return settings;
 }
 
+int print_fingerprint(std::string const& directory, std::vector<std::string> const& names) {
+    try {
+        std::puts(provide_node_certificate(directory, names).c_str());
+        return 0;
+    } catch (std::exception const& error) {
+        std::fprintf(stderr, "%s\n", error.what());
+        return 1;
+    }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
     std::vector<std::string> const arguments(argv + 1, argv + argc);
+    if (arguments.size() > 2 && arguments[0] == "--provide-certificate")
+        return print_fingerprint(arguments[1], {arguments.begin() + 2, arguments.end()});
     try {
         run_privileged_process(settings_from(arguments));
         std::_Exit(0);

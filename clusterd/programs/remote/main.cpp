@@ -31,8 +31,8 @@ struct Settings {
 };
 
 void add_api_options(CLI::App& app, Settings& settings) {
-    app.add_option("--address", settings.address, "Address to listen on")->capture_default_str();
-    app.add_option("--port", settings.port, "TCP port")->capture_default_str();
+    app.add_option("--address", settings.address, "Address to listen on")->envname("CLUSTERD_REMOTE_ADDRESS")->capture_default_str();
+    app.add_option("--port", settings.port, "TCP port")->envname("CLUSTERD_REMOTE_PORT")->capture_default_str();
     app.add_option("--certificate", settings.tls.certificate, "This node's certificate, followed by any intermediate CA certificates (PEM)")->required()->type_name("FILE");
     app.add_option("--key-file", settings.tls.key, "The certificate's private key (PEM)")->required()->type_name("FILE");
     app.add_option("--clients-ca", settings.tls.clients_ca, "The CA whose client certificates get read-only access (PEM). With --pam, the file may be empty")->required()->type_name("FILE");
@@ -42,7 +42,7 @@ void add_api_options(CLI::App& app, Settings& settings) {
 }
 
 void add_console_options(CLI::App& app, Settings& settings) {
-    app.add_flag("--pam", settings.pam, "Let the members of the groups clusterd and clusterd-admin log in to the console with a password");
+    app.add_flag("--pam", settings.pam, "Let the members of the groups clusterd and clusterd-admin log in to the console with a password")->envname("CLUSTERD_REMOTE_PAM");
     app.add_option("--login-socket", settings.login_socket, "For --pam: the socket of clusterd-login")->capture_default_str()->type_name("PATH");
     app.add_option("--session-seconds", settings.session_seconds, "How long a console session lasts at most")
         ->capture_default_str()
@@ -86,7 +86,8 @@ void complete(Settings& settings) {
     HttpServer server(settings.address, settings.port, settings.tls);
     std::printf("clusterd-remote: listening on %s port %u\n", settings.address.c_str(), static_cast<unsigned>(server.port()));
     std::fflush(stdout);
-    sd_notify(0, "READY=1");
+    // `clusterctl console --enable` reads the status.
+    sd_notifyf(0, "READY=1\nSTATUS=%s port %u", settings.address.c_str(), static_cast<unsigned>(server.port()));
     server.run(service);
 }
 

@@ -104,7 +104,7 @@ def console_certificates(run):
             run.expect(False, f"the page is served without a certificate: {visitor(run, server).ask('/').status}")
         ann, bob = (visitor(run, server, name).log_in(certificate=True) for name in ("ann", "bob"))
         expect_roles(run, ann, bob)
-        run.expect(ann.value("/console/login") == {"methods": ["certificate"]}, "passwords are offered")
+        run.expect(ann.value("/console/login")["methods"] == ["certificate"], "passwords are offered")
         expect_status(run, ann.ask("/console/login", {"user": "lab-reader", "password": PASSWORD}), 401, "a password")
         expect_status(run, ann.ask("/console/login", {"token": ""}), 401, "a token")
         named = ann.ask("/console/session", headers={"Host": "alpha.example:7781"}).value
@@ -132,7 +132,7 @@ def console_passwords(run):
         expect_status(run, visitor(run, server).ask("/console/login", good), 503, "a login without the verifier")
         with Server(run.alpha, ["systemd-socket-activate", "--inetd", "--accept", "-l", listen, "/run/programs/clusterd-login"]):
             wait_for("the verifier", lambda: run.alpha.run(["sh", "-ec", f"chgrp clusterd-login {listen}; chmod 660 {listen}"]))
-            run.expect(visitor(run, server).value("/console/login") == {"methods": ["password"]}, "the methods")
+            run.expect(visitor(run, server).value("/console/login")["methods"] == ["password"], "the methods")
             expect_status(run, visitor(run, server).ask("/console/login", {"certificate": True}), 401, "no certificate")
             reader = visitor(run, server).log_in(**good)
             expect_roles(run, reader, visitor(run, server).log_in(user="lab-operator", password=PASSWORD))

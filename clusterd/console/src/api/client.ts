@@ -13,7 +13,7 @@ export function errorText(error: unknown): string {
 }
 
 export function endSession(message: string): void {
-  sessionStorage.removeItem(SECRET_KEY);
+  localStorage.removeItem(SECRET_KEY);
   login.set({ state: "out", message });
 }
 
@@ -24,7 +24,7 @@ async function refusalText(response: Response): Promise<string> {
 
 /** Sends a GET request, or a POST request if there is a body. Throws an error with a message for the user. */
 export async function request(path: string, body?: object, signal = AbortSignal.timeout(TIMEOUT_MS)): Promise<Response> {
-  const secret = sessionStorage.getItem(SECRET_KEY);
+  const secret = localStorage.getItem(SECRET_KEY);
   const response = await fetch(`console/${path}`, {
     method: body ? "POST" : "GET",
     headers: { ...(secret && { Authorization: `Bearer ${secret}` }), ...(body && { "Content-Type": "application/json" }) },
@@ -34,7 +34,7 @@ export async function request(path: string, body?: object, signal = AbortSignal.
   }).catch(() => {
     throw new Error("The console's server does not respond.");
   });
-  if (response.status === 401 && path !== "login" && secret === sessionStorage.getItem(SECRET_KEY)) {
+  if (response.status === 401 && path !== "login" && secret === localStorage.getItem(SECRET_KEY)) {
     endSession("Your session has ended.");
   }
   if (!response.ok) {
@@ -47,13 +47,23 @@ export async function json<T>(path: string, body?: object): Promise<T> {
   return (await (await request(path, body)).json()) as T;
 }
 
+/** For requests that make the nodes work, which takes longer. */
+export async function slowJson<T>(path: string, body: object): Promise<T> {
+  return (await (await request(path, body, AbortSignal.timeout(10 * TIMEOUT_MS))).json()) as T;
+}
+
+/** Sends a request such as "files/log" to a node, by default the console's own. */
+export function askNode<T>(what: string, body: object = {}, node = ""): Promise<T> {
+  return slowJson<T>(`requests/${what}/${encodeURIComponent(node)}`, body);
+}
+
 export async function plainText(path: string): Promise<string> {
   return (await request(path)).text();
 }
 
 export async function logIn(credentials: object): Promise<void> {
   const { session: secret, ...session } = await json<Session & { session: string }>("login", credentials);
-  sessionStorage.setItem(SECRET_KEY, secret);
+  localStorage.setItem(SECRET_KEY, secret);
   login.set({ state: "in", session });
 }
 
@@ -63,7 +73,7 @@ export async function logOut(): Promise<void> {
   endSession("You have logged out.");
 }
 
-/** Logs in with the token in the URL, or else continues this tab's session. */
+/** Logs in with the token in the URL, or else continues the session that all tabs share. */
 export async function resumeSession(): Promise<void> {
   const token = /^#token=(\w+)/.exec(location.hash)?.[1];
   let message = "";
@@ -77,9 +87,16 @@ export async function resumeSession(): Promise<void> {
     }
   }
   try {
-    const known = sessionStorage.getItem(SECRET_KEY) !== null;
+    const known = localStorage.getItem(SECRET_KEY) !== null;
     login.set(known ? { state: "in", session: await json<Session>("session") } : { state: "out", message });
   } catch (error) {
     login.set({ state: "out", message: message || errorText(error) });
   }
 }
+
+// A login or a logout in another tab applies to this tab too.
+addEventListener("storage", ({ key }) => {
+  if (key === SECRET_KEY) {
+    void resumeSession();
+  }
+});

@@ -25,6 +25,8 @@ export interface Copy {
   node: string;
   role: string;
   current: boolean;
+  kept?: boolean;
+  undecided?: boolean;
   outdated_since: string | null;
   lag_bytes: number | null;
   progress: string;
@@ -49,7 +51,16 @@ export interface Resource {
   retry: string | null;
   waiting?: boolean;
   stale_ms: number;
+  address?: string;
   replication?: Replication;
+}
+
+export interface Trial {
+  resource: string;
+  outcome: string;
+  message: string | null;
+  node: string;
+  at: string;
 }
 
 export interface Group {
@@ -64,6 +75,7 @@ export interface Group {
   failover_limit: number;
   maintenance: boolean;
   maintenance_until: string | null;
+  trials?: Trial[];
   resources: Resource[];
 }
 
@@ -85,6 +97,7 @@ export interface Status {
     gateway_responds?: boolean;
   };
   groups: Group[];
+  fences?: { name: string; node: string; state: string; message: string | null }[];
   diagnosis?: { code: string; severity: Severity; headline: string; findings: Finding[] };
   facts?: { peer_reads_disk?: boolean; peer_writes_slot?: boolean };
 }
@@ -124,9 +137,17 @@ export interface Plan {
   unmeasured: string[];
 }
 
+export interface Lack {
+  resource: string | null;
+  what: string;
+  todo: string | null;
+}
+
 export interface Readiness {
   node: string;
-  lacks: { resource: string | null; what: string; todo: string | null }[];
+  version?: string;
+  lacks: Lack[];
+  remarks?: Lack[];
 }
 
 export interface Revision {

@@ -12,6 +12,30 @@ export interface Session {
   version: string;
 }
 
+export type Role = "look" | "operate" | "apply";
+
+/** What the server tells a visitor before the login. */
+export interface Offer {
+  methods: string[];
+  cluster: string;
+  manual: boolean;
+}
+
+/** See programs/console/cluster/offered.hpp. */
+export interface OfferedCommand {
+  pattern: string;
+  role: Role;
+  preview: "none" | "itself" | "prompt" | "dry-run" | "plan";
+  label: string;
+  effect: string;
+}
+
+export interface CommandAction {
+  action: "command";
+  target: string;
+  typed: string;
+}
+
 export type Verb = "move" | "online" | "offline" | "restart" | "reset" | "pause" | "resume" | "maintenance" | "drill";
 
 export interface Action {
@@ -50,6 +74,8 @@ export interface Operation {
   state: "running" | "done" | "failed" | "refused";
   progress: string[];
   message: string;
+  /** What a command has printed. */
+  output?: string;
   failovers: Failover[];
   gaps: { group: string; from: string | null; to: string | null; client_ms: number | null; total_ms: number | null }[];
   problems: Problem[];

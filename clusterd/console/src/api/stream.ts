@@ -1,9 +1,9 @@
 // Reads the server's event stream into the stores, notices when the stream falls silent, and reconnects.
 import { createParser } from "eventsource-parser";
-import { addEvents, connection, patchStatus, recordOperation, setServerTime, status } from "../state/cluster";
+import { addEvents, connection, offeredCommands, patchStatus, recordOperation, setServerTime, status } from "../state/cluster";
 import { endSession, json, login, request } from "./client";
 import type { ClusterEvent, Status } from "./cluster-types";
-import type { Operation } from "./console-types";
+import type { OfferedCommand, Operation } from "./console-types";
 
 // The server sends something at least every 500 ms. A node that loses power closes no connection, so silence is the only sign.
 const STALE_AFTER_MS = 1500;
@@ -12,6 +12,7 @@ const RETRY_MS = 1000;
 const WATCH_EVERY_MS = 100;
 
 async function loadHistory(): Promise<void> {
+  offeredCommands.set(await json<OfferedCommand[]>("commands"));
   addEvents((await json<{ events: ClusterEvent[] }>("v1/events?limit=1000")).events);
   (await json<{ operations: Operation[] }>("operations")).operations.forEach(recordOperation);
 }
@@ -117,8 +118,8 @@ class Stream {
   }
 }
 
-/** Follows the cluster until the returned function is called. */
-export function followCluster(): () => void {
+/** Reconnects until the returned function is called. */
+function keepConnected(): () => void {
   let stream: Stream | null = null;
   let retry = 0;
   const connect = () => {
@@ -135,5 +136,37 @@ export function followCluster(): () => void {
     clearTimeout(retry);
     stream?.close();
     stream = null;
+  };
+}
+
+/**
+ * Follows the cluster until the returned function is called. A browser opens only six connections to a server, so a hidden tab
+ * gives up its stream when another tab connects.
+ */
+export function followCluster(): () => void {
+  const tabs = new BroadcastChannel("clusterd-stream");
+  let stop: (() => void) | null = null;
+  const connect = () => {
+    tabs.postMessage("connecting");
+    stop ??= keepConnected();
+  };
+  const connectIfShown = () => {
+    if (!document.hidden) {
+      connect();
+    }
+  };
+  tabs.onmessage = () => {
+    if (document.hidden) {
+      stop?.();
+      stop = null;
+      connection.set({ state: "connecting" });
+    }
+  };
+  document.addEventListener("visibilitychange", connectIfShown);
+  connect();
+  return () => {
+    document.removeEventListener("visibilitychange", connectIfShown);
+    tabs.close();
+    stop?.();
   };
 }

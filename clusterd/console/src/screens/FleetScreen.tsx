@@ -4,7 +4,7 @@ import type { Pair } from "../api/console-types";
 import { useSession } from "../state/cluster";
 import { useJson } from "../state/loading";
 import { linkTo, webAddress } from "../state/route";
-import { Findings } from "../ui/Findings";
+import { Findings } from "./Findings";
 import { count } from "../ui/format";
 import { Notice, Prose, Search, Time, useFirst, WhenLoaded } from "../ui/parts";
 import { type Look, lookOf, State } from "../ui/State";
@@ -39,7 +39,7 @@ function PairRow({ pair }: { pair: Pair }) {
       </span>
       <span class="muted">{pair.reachable && `${pair.groups_online} of ${count(pair.groups, "group")} online`}</span>
       {(pair.error ?? problems.length > 0) && (
-        <div class="pair-problems">{pair.error ? <Prose text={pair.error} /> : <Findings findings={problems} />}</div>
+        <div class="pair-problems">{pair.error ? <Prose text={pair.error} /> : <Findings findings={problems} foreign />}</div>
       )}
     </li>
   );

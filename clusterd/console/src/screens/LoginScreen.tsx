@@ -1,6 +1,7 @@
 // Offers the ways to log in that this server accepts.
-import { useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { logIn } from "../api/client";
+import type { Offer } from "../api/console-types";
 import { useJson, useSubmission } from "../state/loading";
 import { capitalised } from "../ui/format";
 import { Icon } from "../ui/Icon";
@@ -40,13 +41,17 @@ function PasswordForm({ busy, onSubmit }: { busy: boolean; onSubmit: (credential
 }
 
 export function LoginScreen({ message }: { message: string }) {
-  const offer = useJson<{ methods: string[] }>("login");
+  const offer = useJson<Offer>("login");
+  const cluster = offer.data?.cluster;
+  useEffect(() => {
+    document.title = `${cluster || "clusterd"}: log in`;
+  }, [cluster]);
   const { busy, error, submit } = useSubmission();
   const send = (credentials: object) => submit(() => logIn(credentials));
   return (
     <main class="login card stack">
       <h1 class="brand">
-        <Icon name="pair" /> clusterd console
+        <Icon name="pair" /> {cluster ? `Cluster ${cluster}` : "clusterd console"}
       </h1>
       {message && !error && (
         <Notice tone="info" role="status">
@@ -74,6 +79,11 @@ export function LoginScreen({ message }: { message: string }) {
           </>
         )}
       </WhenLoaded>
+      {offer.data?.manual && (
+        <a class="small" href="manual/console.html" target="_blank">
+          Help with the console
+        </a>
+      )}
     </main>
   );
 }

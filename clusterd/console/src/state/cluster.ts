@@ -1,7 +1,7 @@
 // What the page knows about the cluster. api/stream.ts keeps these stores current.
 import { json, login } from "../api/client";
 import type { ClusterEvent, Status } from "../api/cluster-types";
-import type { Action, ConfigurationAction, Operation, Session } from "../api/console-types";
+import type { Action, CommandAction, ConfigurationAction, OfferedCommand, Operation, Role, Session } from "../api/console-types";
 import { Store, useStore } from "./store";
 
 const MAX_EVENTS = 5000;
@@ -16,6 +16,7 @@ export const status = new Store<Status | null>(null);
 export const events = new Store<ClusterEvent[]>([]);
 /** The newest operation comes first. */
 export const operations = new Store<Operation[]>([]);
+export const offeredCommands = new Store<OfferedCommand[]>([]);
 
 let clockOffsetMs = 0;
 
@@ -54,7 +55,7 @@ export function recordOperation(operation: Operation): void {
 }
 
 /** Returns the ID of the operation. */
-export async function startOperation(action: Action | ConfigurationAction, reason: string): Promise<string> {
+export async function startOperation(action: Action | CommandAction | ConfigurationAction, reason: string): Promise<string> {
   const operation = await json<Operation>("operations", { ...action, reason });
   recordOperation(operation);
   return operation.id;
@@ -74,6 +75,12 @@ export function useIsLive(): boolean {
 export function useSession(): Session | null {
   const current = useStore(login);
   return current.state === "in" ? current.session : null;
+}
+
+/** It only decides what the page offers. The server enforces the roles. */
+export function useHasRole(role: Role): boolean {
+  const session = useSession();
+  return role === "look" || (role === "operate" ? session?.role === "operate" : session?.may_apply === true);
 }
 
 /** Returns a value that changes with every new event. The history that the server derives from events is then outdated. */

@@ -1,8 +1,13 @@
 // A modal dialog. The browser keeps the focus inside it, closes it with Escape, and returns the focus afterwards.
-import type { ComponentChildren } from "preact";
+import type { ComponentChildren, VNode } from "preact";
 import { useId, useLayoutEffect, useRef } from "preact/hooks";
+import { Store } from "../state/store";
 import { Icon } from "./Icon";
 import { ErrorNotice } from "./parts";
+
+/** The dialog above the current screen. It stays open when the problem whose button opened it is gone. */
+export const openDialog = new Store<VNode | null>(null);
+export const closeDialog = () => openDialog.set(null);
 
 interface Props {
   title: string;

@@ -2,6 +2,7 @@
 import type { ComponentChildren } from "preact";
 import type { Group, Resource, Severity } from "../api/cluster-types";
 import { Icon, type Tone } from "./Icon";
+import { stateName } from "./words";
 
 export interface Look {
   tone: Tone;
@@ -12,6 +13,10 @@ const TONES: Record<string, Tone> = {
   online: "good",
   up: "good",
   ok: "good",
+  ready: "good",
+  stopped: "warning",
+  timed_out: "bad",
+  aborted: "off",
   done: "good",
   "online-pending": "busy",
   "offline-pending": "busy",
@@ -28,18 +33,11 @@ const TONES: Record<string, Tone> = {
   none: "off",
   paused: "paused",
 };
-const LABELS: Record<string, string> = {
-  "online-pending": "starting",
-  "offline-pending": "stopping",
-  "partial-online": "partly online",
-  seeking: "no quorum",
-  uninitialised: "not initialised",
-};
 export const SEVERITY_TONES: Record<Severity, Tone> = { info: "info", warning: "warning", error: "bad", critical: "bad" };
 
 /** A state that a later release adds is shown by its name. */
 export function lookOf(state: string): Look {
-  return { tone: TONES[state] ?? "unknown", label: LABELS[state] ?? state };
+  return { tone: TONES[state] ?? "unknown", label: stateName(state) };
 }
 
 export function lookOfResource(resource: Resource): Look {

@@ -1,4 +1,5 @@
 // Numbers and times as people read them.
+import { inPlainWords } from "./words";
 
 export function duration(ms: number): string {
   if (ms < 999.5) {
@@ -27,9 +28,9 @@ export function clock(time: string | number): string {
 
 export const TIMESTAMP = /(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z)/;
 
-/** Converts the daemon's UTC times in a plain text. */
-export function withLocalTimes(text: string): string {
-  return text.replace(new RegExp(TIMESTAMP, "g"), (time) => clock(time));
+/** Converts the daemon's UTC times and names of states in a plain text. */
+export function forPeople(text: string): string {
+  return inPlainWords(text).replace(new RegExp(TIMESTAMP, "g"), (time) => clock(time));
 }
 
 export function count(number: number, noun: string): string {

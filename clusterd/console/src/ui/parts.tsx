@@ -1,9 +1,10 @@
 // Small parts that several screens use.
 import type { ComponentChildren } from "preact";
-import { useId, useState } from "preact/hooks";
+import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Loaded } from "../state/loading";
 import { clock, TIMESTAMP } from "./format";
 import { Icon, type Tone } from "./Icon";
+import { inPlainWords } from "./words";
 
 interface Parent {
   children?: ComponentChildren;
@@ -48,7 +49,7 @@ export function WhenLoaded<T>({ loaded, children }: { loaded: Loaded<T>; childre
 }
 
 const QUOTED_COMMAND = /'((?:sudo |clusterctl|systemctl|journalctl)[^']*)'/;
-const FINAL_COMMAND = /(?<=: )((?:clusterctl|systemctl) (?:[^.]|\.\S){1,200})$/;
+const FINAL_COMMAND = /(?<=: )((?:clusterctl|systemctl) (?:[^.]|\.\S){1,200})(?=\.?$|\. )/;
 const BACKQUOTED = /`([^`]+)`/;
 const SPECIAL = new RegExp([QUOTED_COMMAND, FINAL_COMMAND, BACKQUOTED, TIMESTAMP].map((each) => each.source).join("|"));
 const PIECES_PER_MATCH = 5;
@@ -64,7 +65,22 @@ export function Prose({ text }: { text: string }) {
     const isTime = pattern === PIECES_PER_MATCH - 1 && !Number.isNaN(Date.parse(piece));
     return isTime ? <Time key={index} value={piece} /> : <code key={index}>{piece}</code>;
   };
-  return <>{text.split(SPECIAL).map(show)}</>;
+  return <>{inPlainWords(text).split(SPECIAL).map(show)}</>;
+}
+
+/** The lines that a program has written. A log is scrolled to its end. */
+export function Output({ label, text, toEnd }: { label: string; text: string; toEnd?: boolean }) {
+  const box = useRef<HTMLPreElement>(null);
+  useLayoutEffect(() => {
+    if (toEnd) {
+      box.current?.scrollTo(0, box.current.scrollHeight);
+    }
+  }, [text, toEnd]);
+  return (
+    <pre ref={box} class="output scrolls" tabIndex={0} role="group" aria-label={label}>
+      {text.trimEnd()}
+    </pre>
+  );
 }
 
 export function Time({ value }: { value: string | number }) {

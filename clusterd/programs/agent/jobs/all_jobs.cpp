@@ -1,5 +1,6 @@
 // The list of jobs. Each is a function in its own file or folder.
 #include "clusterd/programs/agent/clients/clients_job.hpp"
+#include "clusterd/programs/agent/console/console_job.hpp"
 #include "clusterd/programs/agent/files/files_job.hpp"
 #include "clusterd/programs/agent/jobs/adoption_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
@@ -15,6 +16,7 @@ std::vector<JobEntry> all_jobs() {
     std::vector<JobEntry> all;
     all.push_back({"files", run_files_job});
     all.push_back({"clients", clients::run_clients_job});
+    all.push_back({"console", console_job::run});
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});

@@ -13,6 +13,7 @@
 
 #include <unistd.h>
 #include <algorithm>
+#include <cstdlib>
 #include <set>
 
 namespace clusterd::tool {
@@ -187,7 +188,7 @@ int change_acknowledgements(Options const& options, CompareRequest const& reques
 }  // namespace
 
 bool is_root_on_a_node(Options const& options) {
-    return ::geteuid() == 0 && !options.socket.starts_with("https://");
+    return ::geteuid() == 0 && std::getenv("CLUSTERD_AS") == nullptr && !options.socket.starts_with("https://");
 }
 
 void add_compare(Syntax const& app, Options const& options, Chosen& chosen) {

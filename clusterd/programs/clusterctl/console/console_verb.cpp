@@ -1,6 +1,7 @@
 #include "clusterd/programs/clusterctl/console/console_verb.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 
 #include <arpa/inet.h>
@@ -18,6 +19,9 @@ struct ConsoleOptions {
     std::string fleet;
     std::string peer_url;
     std::string assets;
+    std::vector<std::string> admins;
+    bool enable = false;
+    bool disable = false;
     bool read_only = false;
     bool check_input = false;
 };
@@ -29,13 +33,14 @@ void check_console_options(Options const& options, ConsoleOptions const& console
     if (inet_pton(AF_INET, console.address.c_str(), &parsed) != 1 && inet_pton(AF_INET6, console.address.c_str(), &parsed) != 1)
         throw Stop{exit_usage, "--address " + console.address + ": an IPv4 or IPv6 address is expected"};
     if (console.port.value_or(0) > 65535) throw Stop{exit_usage, "--port must be a number from 0 to 65535"};
+    if (console.enable && console.port && *console.port < 1024)
+        throw Stop{exit_usage, "with --enable, --port must be at least 1024, because the permanent console is unprivileged"};
     if (!console.fleet.empty() && options.files.certificate.empty())
         throw Stop{exit_usage, "--fleet needs --certificate, because the other pairs accept only clients with a certificate"};
 }
 
 [[noreturn]] void become_console(Options const& options, ConsoleOptions const& console) {
-    check_console_options(options, console);
-    Daemon(options.socket).get("/v1/timing");  // A missing daemon or permission gets the usual message and exit code.
+    auto const status = parse_status(Daemon(options.socket).get("/v1/status"));
     auto const self = std::filesystem::read_symlink("/proc/self/exe");
     auto program = self.parent_path() / "clusterd-console";
     if (access(program.c_str(), X_OK) != 0) program = self.parent_path().parent_path() / "libexec/clusterd/clusterd-console";
@@ -45,6 +50,7 @@ void check_console_options(Options const& options, ConsoleOptions const& console
                                        "certificate=" + options.files.certificate,
                                        "ca=" + options.files.authority,
                                        "user=" + user_name(),
+                                       "cluster=" + (status ? status->cluster : ""),
                                        "address=" + console.address,
                                        "port=" + (console.port ? std::to_string(*console.port) : ""),
                                        "fleet=" + console.fleet,
@@ -65,25 +71,40 @@ void check_console_options(Options const& options, ConsoleOptions const& console
 void add_console(Syntax const& app, Options const& options, Chosen& chosen) {
     auto const console = std::make_shared<ConsoleOptions>();
     auto const verb = app.add_subcommand("console", "Start the web console with your rights, and print a link that logs you in");
+    auto const enable =
+        verb.add_flag("--enable", console->enable, "Run the console permanently on both nodes, with TLS and Linux passwords");
+    verb.add_option("--admin", console->admins, "Add this user to the group clusterd-admin on both nodes")
+        .type_name("USER")
+        .needs(enable);
+    verb.add_flag("--disable", console->disable, "Turn the permanent console off on both nodes").excludes(enable);
     verb.add_option("--address", console->address,
                     "The address to listen on. The configuration can be changed only if this is a loopback address")
         .capture_default_str()
-        .type_name("ADDRESS");
-    verb.add_option("--port", console->port, "The TCP port (default: 7782, or a free port if 7782 is in use)").type_name("PORT");
+        .type_name("ADDRESS")
+        .excludes(enable);
+    verb.add_option("--port", console->port, "The TCP port (default: 7782, or a free port if 7782 is in use; with --enable, 7781)")
+        .type_name("PORT");
     verb.add_option("--host", console->host_names, "Another host name that browsers use to reach the console").type_name("NAME");
     verb.add_flag("--read-only", console->read_only, "Allow no actions, even if you have the right to run them");
     verb.add_option("--fleet", console->fleet, "A file that lists other pairs to show. It needs --certificate and usually --ca")
-        .type_name("FILE");
+        .type_name("FILE")
+        .excludes(enable);
     verb.add_option("--peer-url", console->peer_url, "The peer's console, which the page offers if this node fails")
-        .type_name("URL");
+        .type_name("URL")
+        .excludes(enable);
     verb.add_option("--assets", console->assets, "Serve the page from this directory instead of the installed one")
-        .type_name("PATH");
+        .type_name("PATH")
+        .excludes(enable);
     verb.add_flag("--check-input", console->check_input,
                   "For the console's own use: check the configuration on standard input without running any agent, and print JSON");
     verb.callback([&options, &chosen, console] {
         chosen = [&options, console] {
             if (console->check_input) return check_console_input(options);
-            become_console(options, *console);
+            check_console_options(options, *console);
+            if (!console->enable && !console->disable) become_console(options, *console);
+            ConsoleSetup wanted{.names = console->host_names, .admins = console->admins, .read_only = console->read_only};
+            if (console->port) wanted.port = static_cast<std::uint16_t>(*console->port);
+            return switch_permanent_console(options, console->enable, wanted);
         };
     });
 }

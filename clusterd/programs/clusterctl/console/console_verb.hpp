@@ -2,10 +2,14 @@
 #pragma once
 
 #include "clusterd/programs/clusterctl/cli/tool.hpp"
+#include "clusterd/wire/console_messages.hpp"
 
 namespace clusterd::tool {
 
 void add_console(Syntax const& app, Options const& options, Chosen& chosen);
+
+// Sets up the permanent console on both nodes, or turns it off. A failure on one node does not hold up the other.
+int switch_permanent_console(Options const& options, bool on, ConsoleSetup const& wanted);
 
 // Prints the problems and the plan of the configuration on standard input, as JSON. Unlike `check` and `plan apply`, it runs no
 // agent and looks at no file, because the text may come from a user who must not run programs on this node.

@@ -12,10 +12,14 @@ namespace {
 
 constexpr std::size_t most_asset_bytes = 32U << 20U;
 constexpr std::string_view nonce_mark = "__CSP_NONCE__";
+// The manual shares the console's origin, so it may run no inline script either.
+constexpr char const* manual_policy =
+    "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
 std::string content_type_of(std::string_view path) {
     constexpr std::pair<std::string_view, char const*> types[] = {
         {".js", "text/javascript; charset=utf-8"},
+        {".html", "text/html; charset=utf-8"},
         {".css", "text/css; charset=utf-8"},
         {".txt", "text/plain; charset=utf-8"},
         {".json", "application/json"},
@@ -59,7 +63,25 @@ Result<Assets> Assets::load(std::string const& directory) {
     } catch (fs::filesystem_error const& error) {
         return Error{"cannot read the console's files in " + directory + ": " + error.code().message()};
     }
+    for (char const* const place : {"/../../doc/clusterd/html", "/../html"})
+        if (!assets.serves("/manual/index.html") && fs::path(directory).filename() == "console")
+            assets.load_manual(directory + place);
     return assets;
+}
+
+// The console works without the manual, so a file that cannot be read is left out.
+void Assets::load_manual(std::string const& directory) {
+    std::size_t left = most_asset_bytes;
+    std::error_code error;
+    for (std::filesystem::recursive_directory_iterator entry(directory, error), end; !error && entry != end;
+         entry.increment(error)) {
+        std::string const path = "/manual" + entry->path().string().substr(directory.size());
+        if (entry->is_symlink(error)) continue;
+        auto content = os::read_file(entry->path(), left);
+        if (!content) continue;
+        left -= content->size();
+        files_[path] = std::move(*content);
+    }
 }
 
 HttpResponse Assets::page() const {
@@ -79,6 +101,7 @@ HttpResponse Assets::response(std::string_view path, std::string_view accept_enc
     bool const has_hash = path.starts_with("/assets/");
     HttpResponse response{.content_type = content_type_of(path)};
     response.headers = {{"Vary", "Accept-Encoding"}, {"Cache-Control", has_hash ? "max-age=31536000, immutable" : "no-cache"}};
+    if (path.starts_with("/manual/")) response.headers.emplace_back("Content-Security-Policy", manual_policy);
     for (auto const& [encoding, suffix] : {std::pair("br", ".br"), std::pair("gzip", ".gz")}) {
         auto const compressed = files_.find(std::string(path) + suffix);
         if (compressed == files_.end() || !accepts_encoding(accept_encoding, encoding)) continue;

@@ -19,7 +19,8 @@ class Assets {
 public:
     // Without a page, `/` is answered with console_missing_message.
     Assets() = default;
-    // The result has no page if the directory does not exist. The files may have 32 MiB together.
+    // The result has no page if the directory does not exist. The files may have 32 MiB together. If the manual is
+    // installed or built beside the page, it is served below /manual/.
     static Result<Assets> load(std::string const& directory);
 
     bool has_page() const { return files_.contains("/index.html"); }
@@ -29,6 +30,7 @@ public:
 
 private:
     HttpResponse page() const;
+    void load_manual(std::string const& directory);
 
     std::map<std::string, std::string, std::less<>> files_;
 };

@@ -1,6 +1,7 @@
 #include "clusterd/programs/console/api/action.hpp"
 
 #include "clusterd/programs/console/api/json.hpp"
+#include "clusterd/programs/console/cluster/offered.hpp"
 #include "clusterd/wire/bytes.hpp"
 
 #include <algorithm>
@@ -10,8 +11,9 @@
 namespace clusterd::console {
 namespace {
 
-constexpr std::array<std::string_view, 12> action_names{"move",   "online",      "offline", "restart", "reset",   "pause",
-                                                        "resume", "maintenance", "drill",   "apply",   "confirm", "rollback"};
+constexpr std::array<std::string_view, 13> action_names{"move",    "online",   "offline",     "restart", "reset",
+                                                        "pause",   "resume",   "maintenance", "drill",   "apply",
+                                                        "confirm", "rollback", "command"};
 
 // The three read_member functions return what is wrong with the value, or nothing.
 std::string read_member(json::value const& value, std::string& text, std::size_t limit) {
@@ -43,6 +45,7 @@ std::string read_action_member(Action& action, std::string_view name, json::valu
     if (name == "target") return read_line_member(value, action.target);
     if (name == "to") return read_line_member(value, action.to);
     if (name == "reason") return read_line_member(value, action.reason);
+    if (name == "typed") return read_line_member(value, action.typed);
     if (name == "xml") return read_member(value, action.xml, wire::max_xml);
     if (name == "drain") return read_member(value, action.drain);
     if (name == "failback") return read_member(value, action.failback);
@@ -55,6 +58,12 @@ std::string read_action_member(Action& action, std::string_view name, json::valu
 
 }  // namespace
 
+Role Action::role() const {
+    if (name != "command") return changes_configuration() ? Role::apply : Role::operate;
+    OfferedCommand const* const command = offered_command(target);
+    return command != nullptr ? std::max(command->role, Role::operate) : Role::apply;
+}
+
 Result<Action> parse_action(std::string_view body) {
     json::value const document = parse_json(body);
     if (!document.is_object()) return Error{"the request's body must be a JSON object"};
@@ -65,8 +74,10 @@ Result<Action> parse_action(std::string_view body) {
     }
     if (std::find(action_names.begin(), action_names.end(), action.name) == action_names.end())
         return Error{
-            "'action' must be one of move, online, offline, restart, reset, pause, resume, maintenance, drill, apply, confirm "
-            "and rollback"};
+            "'action' must be one of move, online, offline, restart, reset, pause, resume, maintenance, drill, apply, confirm, "
+            "rollback and command"};
+    if (action.name == "command" && offered_command(action.target) == nullptr)
+        return Error{"the console does not offer this command"};
     if (action.target.empty() && action.name != "maintenance" && !action.changes_configuration())
         return Error{"'target' must name a group, a resource or a node"};
     if (action.name != "apply") return action;

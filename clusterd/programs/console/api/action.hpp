@@ -2,6 +2,7 @@
 #pragma once
 
 #include "clusterd/core/model/result.hpp"
+#include "clusterd/programs/console/access/identity.hpp"
 
 #include <cstdint>
 #include <string>
@@ -15,6 +16,7 @@ struct Action {
     std::string to = {};
     std::string reason = {};
     std::string xml = {};
+    std::string typed = {};  // The confirmation that a command asks for.
     bool drain = false;
     bool failback = false;
     bool on = false;
@@ -23,6 +25,7 @@ struct Action {
     std::int64_t confirm_ms = 60'000;
 
     bool changes_configuration() const { return name == "apply" || name == "confirm" || name == "rollback"; }
+    Role role() const;
 };
 
 // Names and the reason may have 256 bytes, and the XML 4 MiB.

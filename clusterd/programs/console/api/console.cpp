@@ -36,7 +36,9 @@ bool has_few_values(std::string_view body) {
 }  // namespace
 
 Console::Console(Cluster& cluster, Assets assets, ConsoleSettings settings)
-    : assets_(std::move(assets)),
+    : cluster_(cluster),
+      cluster_name_(std::move(settings.cluster_name)),
+      assets_(std::move(assets)),
       host_names_(std::move(settings.host_names)),
       logins_(cluster, std::move(settings.login)),
       routes_(std::make_unique<SessionRoutes>(cluster, logins_, std::move(settings.peer_url), std::move(settings.fleet))) {
@@ -68,6 +70,14 @@ HttpResponse Console::respond(HttpRequest const& request) {
     return response;
 }
 
+// Visitors without a session cause at most one request to the daemon at a time, and none once the name is known.
+std::string Console::cluster_name() {
+    std::unique_lock const lock(name_mutex_, std::try_to_lock);
+    if (!lock) return {};
+    if (cluster_name_.empty()) cluster_name_ = text_member(parse_json(cluster_.get({}, "/v1/status").body), "cluster");
+    return cluster_name_;
+}
+
 HttpResponse Console::checked_response(HttpRequest const& request) {
     if (!is_own_host(request, host_names_))
         return error_response(
@@ -86,7 +96,9 @@ HttpResponse Console::checked_response(HttpRequest const& request) {
 
     if (path == "/console/login" && request.method == "GET") {
         auto const methods = logins_.methods_for(request);
-        return {.body = json::serialize(json::object{{"methods", json::array(methods.begin(), methods.end())}})};
+        return {.body = json::serialize(json::object{{"methods", json::array(methods.begin(), methods.end())},
+                                                     {"cluster", cluster_name()},
+                                                     {"manual", assets_.serves("/manual/index.html")}})};
     }
     if (path == "/console/login") {
         auto login = logins_.log_in(request);

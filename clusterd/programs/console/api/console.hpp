@@ -6,6 +6,7 @@
 #include "clusterd/programs/console/cluster/fleet_file.hpp"
 
 #include <memory>
+#include <mutex>
 
 namespace clusterd::console {
 
@@ -16,6 +17,7 @@ struct ConsoleSettings {
     std::vector<std::string> host_names = {};  // They are accepted besides addresses, localhost and the certificate's names.
     std::string peer_url = {};                 // Over TLS, the default is the peer's name with this server's port.
     FleetPairs fleet = {};
+    std::string cluster_name = {};  // For the login page. If it is empty, the daemon is asked.
 };
 
 class Console final : public HttpService {
@@ -29,7 +31,11 @@ public:
 
 private:
     HttpResponse checked_response(HttpRequest const& request);
+    std::string cluster_name();
 
+    Cluster& cluster_;
+    std::mutex name_mutex_;
+    std::string cluster_name_;
     Assets const assets_;
     std::vector<std::string> host_names_;
     Logins logins_;

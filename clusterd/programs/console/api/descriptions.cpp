@@ -2,6 +2,7 @@
 
 #include "clusterd/diagnosis/glossary.hpp"
 #include "clusterd/programs/console/api/json.hpp"
+#include "clusterd/programs/console/cluster/offered.hpp"
 #include "config/types.hpp"
 
 namespace clusterd::console {
@@ -96,6 +97,20 @@ std::string glossary_document() {
             json::object{{"title", entry.title}, {"cause", entry.explanation}, {"next", entry.next_step}};
     }
     return json::serialize(document);
+}
+
+std::string commands_document() {
+    constexpr std::array roles{"look", "operate", "apply"};
+    constexpr std::array previews{"none", "itself", "prompt", "dry-run", "plan"};
+    json::array commands;
+    for (OfferedCommand const& command : offered_commands()) {
+        commands.push_back(json::object{{"pattern", command.pattern},
+                                        {"role", roles.at(static_cast<std::size_t>(command.role))},
+                                        {"preview", previews.at(static_cast<std::size_t>(command.preview))},
+                                        {"label", command.label},
+                                        {"effect", command.effect}});
+    }
+    return json::serialize(commands);
 }
 
 std::string group_document(GroupSpec const& group, CheckMetrics const& metrics, RecentChecks& recent) {

@@ -10,6 +10,7 @@ namespace clusterd::console {
 
 std::string types_document();
 std::string glossary_document();
+std::string commands_document();
 // `metrics` is empty if the group runs on the peer.
 std::string group_document(GroupSpec const& group, CheckMetrics const& metrics, RecentChecks& recent);
 

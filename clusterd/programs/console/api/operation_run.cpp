@@ -45,6 +45,8 @@ void OperationRun::run(Listener changed) {
         run_tool({Call::Kind::drill, action_.target});
     else if (action_.name == "confirm")
         run_tool({Call::Kind::confirm});
+    else if (action_.name == "command")
+        run_offered();
     else if (action_.name == "rollback")
         roll_back();
     else if (action_.name == "apply")
@@ -106,6 +108,14 @@ void OperationRun::run_tool(Call call) {
     for (json::value const& leg : array_member(result, "legs")) add_gap(leg, member(leg, "failover"));
     bool const is_drill = call.kind == Call::Kind::drill;
     set_result("done", is_drill ? action_.target + " moved to the other node and back" : text_member(result, "message"));
+}
+
+void OperationRun::run_offered() {
+    Answer const answer = cluster_.call(identity_, {Call::Kind::command, action_.target, action_.typed, action_.reason});
+    if (!answer.ok()) return set_failure(answer);
+    json::value const result = parse_json(answer.body);
+    document_["output"] = text_member(result, "output");
+    set_result(flag_member(result, "ok") ? "done" : "failed", "");
 }
 
 void OperationRun::roll_back() {

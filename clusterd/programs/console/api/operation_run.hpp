@@ -25,6 +25,7 @@ private:
     void run_command();
     bool follow_command(std::string const& id);
     void run_tool(Call call);
+    void run_offered();
     void roll_back();
     std::set<std::string> known_failovers();
     void collect_failovers(std::set<std::string> const& known);

@@ -4,8 +4,10 @@
 #include "clusterd/programs/console/api/action_forecast.hpp"
 #include "clusterd/programs/console/api/descriptions.hpp"
 #include "clusterd/programs/console/http/counted.hpp"
+#include "config/edit/edits.hpp"
 #include "config/parse.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace clusterd::console {
@@ -24,13 +26,36 @@ HttpResponse bad_request(std::string const& message) {
     return error_response(400, "bad-request", message);
 }
 
-// https://alpha.example.com:7781 becomes https://beta.example.com:7781. With any other host, the peer's name stands alone.
-std::string default_peer_url(std::string const& host, std::string const& node, std::string const& peer) {
+// The other end of the link that has this address, as the host of a URL.
+std::string opposite_address(Spec const& spec, std::string const& address) {
+    auto const& first = spec.nodes[0].links;
+    auto const& second = spec.nodes[1].links;
+    std::string found;
+    for (std::size_t link = 0; link < std::min(first.size(), second.size()); ++link) {
+        if (first[link].address == address) found = second[link].address;
+        if (second[link].address == address) found = first[link].address;
+    }
+    return found.find(':') == std::string::npos ? found : "[" + found + "]";
+}
+
+// https://alpha.example.com:7781 becomes https://beta.example.com:7781. The address of a link becomes the peer's address
+// on that link. With any other host, the peer's name stands alone.
+std::string default_peer_url(std::string const& host, std::string const& node, std::string const& peer, Spec const* spec) {
     std::string const name = host_name_of(host);
     std::string const domain = name.starts_with(host_name_of(node) + ".") ? name.substr(node.size()) : "";
     std::size_t const colon = host.rfind(':');
     std::string const port = colon == std::string::npos || host.ends_with(']') ? "" : host.substr(colon);
-    return "https://" + peer + domain + port + "/";
+    std::string const address = spec != nullptr ? opposite_address(*spec, name) : "";
+    return "https://" + (address.empty() ? peer + domain : address) + port + "/";
+}
+
+// It changes only the text of a draft.
+HttpResponse text_without(std::string const& xml, std::string const& name, bool with_dependents) {
+    if (!parse_config(xml, "", Standing::counts).spec) return bad_request("Correct the errors in the editor first.");
+    auto const edit = editing::with_removal(xml, name, with_dependents ? editing::Dependents::remove : editing::Dependents::keep);
+    if (!edit) return bad_request(edit.error());
+    return {.body =
+                json::serialize(json::object{{"xml", edit->xml}, {"notes", json::array(edit->notes.begin(), edit->notes.end())}})};
 }
 
 }  // namespace
@@ -61,12 +86,13 @@ HttpResponse SessionRoutes::get(HttpRequest const& request, Session const& sessi
     if (*path == "/console/stream") return stream(request, identity);
     if (*path == "/console/types") return {.body = types_document()};
     if (*path == "/console/glossary") return {.body = glossary_document()};
+    if (*path == "/console/commands") return {.body = commands_document()};
     if (*path == "/console/fleet") return {.body = fleet_.document(identity)};
     if (*path == "/console/groups/" + last) return group(last, identity);
     if (*path == "/console/why") {
         auto const name = query_parameter(request.target, "name");
         if (!name) return bad_request("the name has a malformed escape or a control character");
-        return run_limited(identity, {Call::Kind::why, *name});
+        return run_limited([&] { return response_of(cluster_.call(identity, {Call::Kind::why, *name})); });
     }
     // An operation's messages can quote secrets, so read-only users see only the events that the operation causes.
     bool const operates = identity.role != Role::look;
@@ -79,7 +105,10 @@ HttpResponse SessionRoutes::get(HttpRequest const& request, Session const& sessi
 HttpResponse SessionRoutes::post(HttpRequest const& request, Identity const& identity) {
     std::string_view const path = path_of(request.target);
     if (path == "/console/operations") return start_operation(request, identity);
-    if (path == "/console/config/check" || path == "/console/config/plan") return check_configuration(request, identity);
+    if (path == "/console/config/check" || path == "/console/config/plan" || path == "/console/config/remove")
+        return check_configuration(request, identity);
+    if (std::string_view const start = "/console/requests/"; path.starts_with(start))
+        return response_of(cluster_.call(identity, {Call::Kind::duty, std::string(path.substr(start.size())), request.body}));
     if (path == "/console/logout") {
         logins_.log_out(request);
         return {.body = "{}"};
@@ -88,6 +117,7 @@ HttpResponse SessionRoutes::post(HttpRequest const& request, Identity const& ide
     auto const action = parse_action(request.body);
     if (!action) return bad_request(action.error());
     if (action->changes_configuration()) return bad_request("use /console/config/check for the plan of a configuration");
+    if (action->name == "command") return preview(action->target, identity);
     return response_of(forecast_action(cluster_, identity, *action));
 }
 
@@ -112,7 +142,8 @@ json::object SessionRoutes::session_document(HttpRequest const& request, Session
             {"method", methods.at(static_cast<std::size_t>(identity.method))},
             {"node", text_or_null(node)},
             {"peer", text_or_null(peer)},
-            {"peer_url", text_or_null(derives_url ? default_peer_url(request.host, node, peer) : peer_url_)},
+            {"peer_url",
+             text_or_null(derives_url ? default_peer_url(request.host, node, peer, config_.spec(identity).get()) : peer_url_)},
             {"fleet", fleet_.has_other_pairs()},
             {"expires_in_ms", std::chrono::duration_cast<std::chrono::milliseconds>(session.expires - Clock::now()).count()},
             {"version", CLUSTERD_VERSION}};
@@ -157,11 +188,11 @@ HttpResponse SessionRoutes::start_operation(HttpRequest const& request, Identity
     auto action = parse_action(request.body);
     if (!action) return bad_request(action.error());
     std::string const description = action->name + (action->target.empty() ? "" : " " + action->target);
-    bool const needs_root = action->changes_configuration();
-    if (identity.role < (needs_root ? Role::apply : Role::operate)) {
+    bool const needs_root = action->role() == Role::apply;
+    if (identity.role < action->role()) {
         log_line(identity.user + " was refused: " + description);
         return error_response(403, "forbidden",
-                              needs_root ? "changing the configuration requires root on a node. Run 'sudo clusterctl console' there"
+                              needs_root ? "this action requires root on a node. Run 'sudo clusterctl console' there"
                                          : "you have read-only access, so you cannot run this action");
     }
     auto const document = operations_.start(identity, std::move(*action));
@@ -175,15 +206,25 @@ HttpResponse SessionRoutes::check_configuration(HttpRequest const& request, Iden
     auto const* const xml = member(body, "xml").if_string();
     if (xml == nullptr) return bad_request("the request's body must be a JSON object with the text 'xml'");
     if (xml->size() > config_max_bytes) return error_response(413, "too-large", "the configuration is larger than 4 MiB");
+    if (path_of(request.target) == "/console/config/remove")
+        return run_limited(
+            [&] { return text_without(std::string(*xml), text_member(body, "name"), flag_member(body, "with_dependents")); });
     bool const asks_nodes = path_of(request.target) == "/console/config/plan";
-    return run_limited(identity, {.kind = asks_nodes ? Call::Kind::preflight : Call::Kind::check, .body = std::string(*xml)});
+    Call const call{.kind = asks_nodes ? Call::Kind::preflight : Call::Kind::check, .body = std::string(*xml)};
+    return run_limited([&] { return response_of(cluster_.call(identity, call)); });
 }
 
-HttpResponse SessionRoutes::run_limited(Identity const& identity, Call const& call) {
+HttpResponse SessionRoutes::preview(std::string const& command, Identity const& identity) {
+    Counted const in_progress(read_only_previews_, identity.role == Role::look);
+    if (in_progress.exceeds(2)) return error_response(503, "busy", "the server is busy. Try again in a moment");
+    return response_of(cluster_.call(identity, {Call::Kind::preview, command}));
+}
+
+HttpResponse SessionRoutes::run_limited(std::function<HttpResponse()> const& work) {
     if (!free_processes_.try_acquire_for(std::chrono::seconds(10)))
         return error_response(503, "busy", "the server is busy. Try again in a moment");
     std::shared_ptr<void> const release(nullptr, [this](void*) { free_processes_.release(); });
-    return response_of(cluster_.call(identity, call));
+    return work();
 }
 
 }  // namespace clusterd::console

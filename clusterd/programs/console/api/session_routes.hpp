@@ -30,7 +30,8 @@ private:
     HttpResponse group(std::string const& name, Identity const& identity);
     HttpResponse start_operation(HttpRequest const& request, Identity const& identity);
     HttpResponse check_configuration(HttpRequest const& request, Identity const& identity);
-    HttpResponse run_limited(Identity const& identity, Call const& call);
+    HttpResponse preview(std::string const& command, Identity const& identity);
+    HttpResponse run_limited(std::function<HttpResponse()> const& work);
 
     Cluster& cluster_;
     Logins& logins_;
@@ -41,7 +42,8 @@ private:
     LiveFeed read_only_feed_;  // The daemon removes secrets from the data for this role.
     LiveFeed operator_feed_;
     Operations operations_;
-    std::atomic<int> read_only_requests_ = 0;      // Read-only users must not occupy all threads.
+    std::atomic<int> read_only_requests_ = 0;  // Read-only users must not occupy all threads.
+    std::atomic<int> read_only_previews_ = 0;
     std::counting_semaphore<> free_processes_{2};  // It limits the clusterctl processes that read-only users can cause.
 };
 

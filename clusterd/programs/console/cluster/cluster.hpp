@@ -20,6 +20,9 @@ struct Call {
         apply,  // `body` is a configuration.
         confirm,
         preflight,  // `body` is a configuration.
+        command,    // `target` is a command of offered.hpp, and `body` is the confirmation that the user typed.
+        preview,    // The same, but nothing is changed.
+        duty,       // `target` is a request of offered.hpp, with a `body`.
         login,      // `target` is a one-time token. Only the privileged process implements this kind and the next.
         logout,
     };

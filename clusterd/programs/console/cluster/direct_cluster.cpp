@@ -2,7 +2,13 @@
 
 #include "clusterd/platform/os/run_child.hpp"
 #include "clusterd/programs/console/access/request_checks.hpp"
+#include "clusterd/programs/console/api/json.hpp"
+#include "clusterd/programs/console/cluster/offered.hpp"
 #include "clusterd/programs/console/http/server.hpp"
+#include "clusterd/wire/api.hpp"
+#include "config/text/values.hpp"
+
+#include <fmt/format.h>
 
 #include <grp.h>
 #include <sys/stat.h>
@@ -17,6 +23,15 @@ using namespace std::chrono_literals;
 
 Answer failed_call(unsigned status, std::string_view code, std::string const& message) {
     return {status, error_response(status, code, message).body};
+}
+
+Answer forbidden_call() {
+    return failed_call(403, "forbidden", "your role does not permit this action");
+}
+
+Answer daemon_failure(std::string const& cause) {
+    return failed_call(502, "no-daemon",
+                       "clusterd on this node does not respond (" + cause + "). Check it with 'systemctl status clusterd'");
 }
 
 Role role_needed_for(Call::Kind kind) {
@@ -57,7 +72,7 @@ DirectCluster::DirectCluster(ClusterSettings settings) : settings_(std::move(set
 }
 
 Answer DirectCluster::call(Identity const& identity, Call const& call) {
-    if (identity.role < role_needed_for(call.kind)) return failed_call(403, "forbidden", "your role does not permit this action");
+    if (identity.role < role_needed_for(call.kind)) return forbidden_call();
     switch (call.kind) {
         case Call::Kind::get:
             return request(identity, "GET", call);
@@ -80,6 +95,11 @@ Answer DirectCluster::call(Identity const& identity, Call const& call) {
             return run_clusterctl(identity, call, {"confirm"}, 1h);
         case Call::Kind::preflight:
             return run_clusterctl(identity, call, {"plan", "apply", "-"}, 60s);
+        case Call::Kind::command:
+        case Call::Kind::preview:
+            return run_offered(identity, call);
+        case Call::Kind::duty:
+            return ask_duty(identity, call);
         case Call::Kind::login:
         case Call::Kind::logout:
             break;
@@ -93,9 +113,7 @@ Answer DirectCluster::request(Identity const& identity, char const* method, Call
     auto response =
         ask_daemon(settings_.socket, {method, call.target, reduced_rights(identity), call.body, is_live_data ? 4s : 80s});
     if (response) return {response->status, std::move(response->body)};
-    return failed_call(
-        502, "no-daemon",
-        "clusterd on this node does not respond (" + response.error() + "). Check it with 'systemctl status clusterd'");
+    return daemon_failure(response.error());
 }
 
 Answer DirectCluster::fleet_status(Identity const& identity, std::string const& url) const {
@@ -116,16 +134,60 @@ Answer DirectCluster::apply(Identity const& identity, Call const& call) const {
     return run_clusterctl(identity, call, words, 1h);
 }
 
-// The child has its own process group and outlives this process, so that stopping the console does not interrupt a restart.
-Answer DirectCluster::run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> const& words,
-                                     std::chrono::seconds timeout) const {
-    std::vector<std::string> argv{settings_.clusterctl, "--json"};
-    if (!call.reason.empty()) argv.push_back("--reason=" + call.reason);
-    argv.insert(argv.end(), words.begin(), words.end());
+Answer DirectCluster::ask_duty(Identity const& identity, Call const& call) const {
+    auto const role = role_for_request(call.target);
+    if (!role || identity.role < *role) return forbidden_call();
+    // An update's own command would run as root without a trace in the configuration.
+    if (!member(parse_json(call.body), "command").is_null()) return forbidden_call();
+    std::optional<std::string> as;
+    if (*role != Role::apply) as = reduced_rights(identity);
+    auto response = ask_daemon(settings_.socket, {"POST", "/v1/requests/" + call.target, as, call.body});
+    // The daemon ends every request after ten minutes.
+    while (response && response->status == 202) {
+        auto const id = parse_accepted(response->body);
+        if (!id) return failed_call(500, "internal", id.error());
+        response = ask_daemon(settings_.socket, {"GET", "/v1/answers/" + *id + "?wait_ms=5000", as});
+    }
+    return response ? Answer{response->status, std::move(response->body)} : daemon_failure(response.error());
+}
+
+// The answer has the command's `output`, and `ok`. For a preview, `ok` means that the command can be confirmed.
+Answer DirectCluster::run_offered(Identity const& identity, Call const& call) const {
+    OfferedCommand const* const command = offered_command(call.target);
+    if (command == nullptr || identity.role < command->role) return forbidden_call();
+    bool const previews = call.kind == Call::Kind::preview;
+    if (previews && command->preview == Preview::none) return {200, R"({"ok":true,"output":""})"};
+    auto words = split_blanks(call.target);
+    if (previews && command->preview == Preview::plan) words.insert(words.begin(), "plan");
+    words.insert(words.begin(), "--timeout=59min");
+    if (previews && command->preview == Preview::dry_run) words.emplace_back("--dry-run");
+    if (!previews && !command->option.empty()) words.emplace_back(command->option);
+    std::string const typed = previews ? "" : call.body + "\n";
+    auto run = os::run_child(clusterctl(identity, call, words, identity.role == Role::apply),
+                             {.timeout = previews ? 2min : 60min, .max_output = 256U << 10U, .input = typed});
+    if (!run) return failed_call(500, "internal", settings_.clusterctl + " cannot be run: " + run.error());
+    if (run->end == os::RunEnd::timed_out) return failed_call(504, "timed-out", "clusterctl did not finish in time");
+    // A prompt ends with a colon and a space. Without input, a line end and the refusal follow.
+    std::size_t const prompt = previews && command->preview == Preview::prompt ? run->output.rfind(": \n") : std::string::npos;
+    return {200, fmt::format(R"({{"ok":{},"output":{}}})", run->success() || prompt != std::string::npos,
+                             json_text(run->output.substr(0, prompt)))};
+}
+
+// The child has its own process group and outlives this process, so that stopping the console does not interrupt a command.
+os::ChildOptions DirectCluster::clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words,
+                                           bool as_root) const {
+    if (!call.reason.empty()) words.insert(words.begin(), "--reason=" + call.reason);
+    words.insert(words.begin(), settings_.clusterctl);
     std::vector<std::string> environment{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
                                          "CLUSTERD_SOCKET=" + settings_.socket, "SUDO_USER=" + identity.user};
-    if (role_needed_for(call.kind) != Role::apply) environment.push_back("CLUSTERD_AS=" + reduced_rights(identity));
-    auto run = os::run_child({.argv = std::move(argv), .environment = std::move(environment), .own_process_group = true},
+    if (!as_root) environment.push_back("CLUSTERD_AS=" + reduced_rights(identity));
+    return {.argv = std::move(words), .environment = std::move(environment), .own_process_group = true};
+}
+
+Answer DirectCluster::run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words,
+                                     std::chrono::seconds timeout) const {
+    words.insert(words.begin(), "--json");
+    auto run = os::run_child(clusterctl(identity, call, std::move(words), role_needed_for(call.kind) == Role::apply),
                              {.timeout = timeout,
                               .max_output = 17U << 20U,
                               .input = call.body,

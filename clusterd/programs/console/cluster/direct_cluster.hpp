@@ -2,6 +2,7 @@
 // clusterctl where clusterctl has the logic.
 #pragma once
 
+#include "clusterd/platform/os/child_process.hpp"
 #include "clusterd/programs/console/cluster/cluster.hpp"
 #include "clusterd/programs/console/cluster/fleet_file.hpp"
 
@@ -31,7 +32,10 @@ private:
     Answer request(Identity const& identity, char const* method, Call const& call) const;
     Answer fleet_status(Identity const& identity, std::string const& url) const;
     Answer apply(Identity const& identity, Call const& call) const;
-    Answer run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> const& words,
+    Answer ask_duty(Identity const& identity, Call const& call) const;
+    Answer run_offered(Identity const& identity, Call const& call) const;
+    os::ChildOptions clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words, bool as_root) const;
+    Answer run_clusterctl(Identity const& identity, Call const& call, std::vector<std::string> words,
                           std::chrono::seconds timeout) const;
 
     ClusterSettings settings_;

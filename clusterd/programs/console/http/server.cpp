@@ -412,7 +412,8 @@ void HttpServer::run(HttpService& service) {
 }
 
 Result<HttpResponse> ask_daemon(std::string const& socket, DaemonRequest const& request) {
-    if (!is_plain_word(request.method) || !is_plain_word(request.target) || printable_ascii(request.as) != request.as)
+    if (!is_plain_word(request.method) || !is_plain_word(request.target) ||
+        (request.as && printable_ascii(*request.as) != *request.as))
         return error_response(400, "bad-request", "the request's target contains a space or a character that is not ASCII");
     try {
         SocketResponse response =

@@ -48,7 +48,7 @@ private:
 struct DaemonRequest {
     std::string method;
     std::string target;
-    std::string as;  // The header Clusterd-As, which reduces this process's rights for the request.
+    std::optional<std::string> as;  // The header Clusterd-As, which reduces this process's rights for the request.
     std::string body = {};
     std::chrono::milliseconds timeout = std::chrono::seconds(80);  // The daemon lets a request wait for 60 s.
 };

@@ -17,6 +17,7 @@ struct LocalSettings {
     std::vector<std::string> host_names;
     std::string peer_url;
     std::string user;
+    std::string cluster_name;
     bool read_only = false;
     bool json = false;
     ClusterSettings cluster;

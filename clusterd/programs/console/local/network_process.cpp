@@ -59,7 +59,7 @@ void run_network_process(LocalSettings const& settings, int control, pid_t paren
         if (getppid() != parent) std::_Exit(1);
         ChannelCluster cluster(control);
         Console console(cluster, std::move(*assets),
-                        {{.tokens = true}, settings.host_names, settings.peer_url, settings.cluster.fleet});
+                        {{.tokens = true}, settings.host_names, settings.peer_url, settings.cluster.fleet, settings.cluster_name});
         std::uint16_t const port = server->port();
         if (send(control, &port, sizeof port, MSG_NOSIGNAL) > 0) server->run(console);
     } catch (std::exception const& error) {

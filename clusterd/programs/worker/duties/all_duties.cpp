@@ -3,6 +3,7 @@
 #include "clusterd/programs/worker/clients/clients_duty.hpp"
 #include "clusterd/programs/worker/clients/loss_duty.hpp"
 #include "clusterd/programs/worker/compare/compare_duty.hpp"
+#include "clusterd/programs/worker/console/console_duty.hpp"
 #include "clusterd/programs/worker/duties/alerts_duty.hpp"
 #include "clusterd/programs/worker/duties/duty.hpp"
 #include "clusterd/programs/worker/files/files_duty.hpp"
@@ -19,6 +20,7 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"files", make_files_duty});
     all.push_back({"clients", clients::make_clients_duty});
     all.push_back({"loss", clients::make_loss_duty});
+    all.push_back({"console", make_console_duty});
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"operations", ops::make_operations_duty});
     all.push_back({"adoption", make_adoption_duty});

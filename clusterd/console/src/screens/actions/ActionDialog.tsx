@@ -4,17 +4,12 @@ import { json } from "../../api/client";
 import type { Action, Forecast } from "../../api/console-types";
 import { startOperation, useEventMark, useIsLive, useSession } from "../../state/cluster";
 import { useLoaded, useSubmission } from "../../state/loading";
-import { Store } from "../../state/store";
-import { Dialog, DialogButtons } from "../../ui/Dialog";
+import { closeDialog, Dialog, DialogButtons } from "../../ui/Dialog";
 import { Checkbox, Choice, Form, Notice, ReasonField, WhenLoaded } from "../../ui/parts";
 import { ForecastView } from "./ForecastView";
 import { OperationView } from "./OperationView";
 import { wordingOf } from "./wording";
 
-/** The action whose dialog is open. */
-export const requestedAction = new Store<Action | null>(null);
-
-const close = () => requestedAction.set(null);
 const MAINTENANCE_TIMES = [
   ["900000", "After 15 minutes"],
   ["3600000", "After 1 hour"],
@@ -69,7 +64,7 @@ function ActionForm({ initial, onStarted }: { initial: Action; onStarted: (id: s
         label={button}
         danger={action.action === "offline"}
         disabled={busy || !mayOperate || !live || !forecastAllows}
-        onCancel={close}
+        onCancel={closeDialog}
       />
     </Form>
   );
@@ -78,8 +73,8 @@ function ActionForm({ initial, onStarted }: { initial: Action; onStarted: (id: s
 export function ActionDialog({ initial }: { initial: Action }) {
   const [id, setId] = useState("");
   return (
-    <Dialog title={wordingOf(initial).title} onClose={close}>
-      {id ? <OperationView id={id} onClose={close} /> : <ActionForm initial={initial} onStarted={setId} />}
+    <Dialog title={wordingOf(initial).title} onClose={closeDialog}>
+      {id ? <OperationView id={id} onClose={closeDialog} /> : <ActionForm initial={initial} onStarted={setId} />}
     </Dialog>
   );
 }

@@ -7,7 +7,9 @@ import { useStore } from "../../state/store";
 import { Dialog } from "../../ui/Dialog";
 import { Card, Search, Time, useFirst } from "../../ui/parts";
 import { lookOf, lookOfGroup, State } from "../../ui/State";
+import { UpdateButton } from "../operations/UpdateDialog";
 import { matchingGroups } from "../overview/GroupLists";
+import { CommandButton } from "../steps/CommandDialog";
 import { GroupButtons, MaintenanceButton, NodeButton } from "./buttons";
 import { gapText, OperationView } from "./OperationView";
 
@@ -48,7 +50,10 @@ function Nodes({ status }: { status: Status }) {
         {status.nodes.map((node) => (
           <li key={node.name} class="spread">
             <p>
-              <strong>{node.name}</strong> <State {...lookOf(node.state)} />
+              <a class="strong" href={linkTo("node", node.name)}>
+                {node.name}
+              </a>{" "}
+              <State {...lookOf(node.state)} />
             </p>
             <NodeButton node={node} />
           </li>
@@ -56,6 +61,12 @@ function Nodes({ status }: { status: Status }) {
         <li class="spread">
           <strong>All groups on both nodes</strong>
           <MaintenanceButton target="" active={status.groups.length > 0 && status.groups.every((group) => group.maintenance)} />
+        </li>
+        <li class="buttons">
+          <UpdateButton verb="update" />
+          {["check-standby", "check-standby --trial", "alert test"].map((command) => (
+            <CommandButton key={command} command={command} />
+          ))}
         </li>
       </ul>
     </Card>
@@ -76,7 +87,7 @@ function Recent() {
             <div>
               <p>
                 <strong>
-                  {operation.action} {operation.target}
+                  {operation.action !== "command" && operation.action} {operation.target}
                 </strong>{" "}
                 <State {...lookOf(operation.state)} />{" "}
                 {operation.gaps[0] && <span class="tag">{gapText(operation, operation.gaps[0])}</span>}

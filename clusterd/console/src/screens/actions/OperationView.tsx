@@ -4,8 +4,9 @@ import type { Operation } from "../../api/console-types";
 import { events, operations, useIsLive } from "../../state/cluster";
 import { useStore } from "../../state/store";
 import { capitalised, duration } from "../../ui/format";
-import { Notice, Prose, useFirst } from "../../ui/parts";
+import { Notice, Output, Prose, useFirst } from "../../ui/parts";
 import { lookOf } from "../../ui/State";
+import { inPlainWords } from "../../ui/words";
 import { Waterfall } from "../history/timelines";
 
 const MAX_LINES = 12;
@@ -89,13 +90,15 @@ function Progress({ operation }: { operation: Operation }) {
   );
 }
 
-export function OperationView({ id, onClose }: { id: string; onClose: () => void }) {
+/** `omit` is a part of a command's output that the user has already read. */
+export function OperationView({ id, onClose, omit = "" }: { id: string; onClose: () => void; omit?: string }) {
   const operation = useStore(operations).find((each) => each.id === id);
   const button = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => button.current?.focus(), []);
   return (
     <div class="stack">
       {operation && <Progress operation={operation} />}
+      {operation?.output && <Output label="Output" text={inPlainWords(operation.output.replace(omit, "").trim())} />}
       <div class="buttons end dialog-end">
         <button ref={button} type="button" onClick={onClose}>
           {operation?.state === "running" ? "Continue in the background" : "Close"}

@@ -3,12 +3,18 @@ import type { ComponentChildren } from "preact";
 import type { ClusterNode, Group, Resource, Status } from "../../api/cluster-types";
 import type { Action } from "../../api/console-types";
 import { useIsLive } from "../../state/cluster";
+import { openDialog } from "../../ui/Dialog";
 import { Icon } from "../../ui/Icon";
-import { requestedAction } from "./ActionDialog";
+import { ActionDialog } from "./ActionDialog";
 
 export function ActionButton({ action, primary, children }: { action: Action; primary?: boolean; children: ComponentChildren }) {
   return (
-    <button type="button" class={primary ? "primary" : ""} disabled={!useIsLive()} onClick={() => requestedAction.set(action)}>
+    <button
+      type="button"
+      class={primary ? "primary" : ""}
+      disabled={!useIsLive()}
+      onClick={() => openDialog.set(<ActionDialog initial={action} />)}
+    >
       {children}
       <span class="unseen">{action.target && ` (${action.target})`}</span>
     </button>
@@ -62,7 +68,7 @@ export function GroupButtons({ status, group, primary }: { status: Status; group
 
 export function ResourceButtons({ resource: { name: target, state } }: { resource: Resource }) {
   return (
-    <div class="buttons">
+    <>
       {state === "online" && <ActionButton action={{ action: "restart", target }}>Restart</ActionButton>}
       {state === "failed" && <ActionButton action={{ action: "reset", target }}>Reset</ActionButton>}
       {state === "offline" ? (
@@ -70,6 +76,6 @@ export function ResourceButtons({ resource: { name: target, state } }: { resourc
       ) : (
         <ActionButton action={{ action: "offline", target }}>Take offline</ActionButton>
       )}
-    </div>
+    </>
   );
 }

@@ -1,19 +1,16 @@
 // The form that adds a resource to the text in the editor.
 import { useMemo, useState } from "preact/hooks";
-import { json } from "../../api/client";
-import type { CheckResult, Descriptors } from "../../api/console-types";
-import { loadOnce, useLoaded, useSubmission } from "../../state/loading";
+import type { Descriptors } from "../../api/console-types";
+import { useLoaded, useSubmission } from "../../state/loading";
 import { Dialog, DialogButtons } from "../../ui/Dialog";
 import { capitalised } from "../../ui/format";
 import { Checkbox, Choice, Form, WhenLoaded } from "../../ui/parts";
-import { setText } from "./draft";
-import { Field, Fields } from "./Fields";
-import { attributesOf, type Kind, KINDS, linesOf, type NewResource, recipesOf } from "./recipes";
+import { refuseNewErrors, setText } from "./draft";
+import { Field, Fields, HealthCheckFields } from "./Fields";
+import { attributesOf, type Kind, KINDS, linesOf, loadDescriptors, type NewResource, recipesOf } from "./recipes";
 import { groupsIn, withResource } from "./xml";
 
-const loadDescriptors = loadOnce<Descriptors>("types");
 const MAX_DEPENDENCY_BOXES = 12;
-const MAX_ERRORS = 3;
 
 interface PartProps {
   descriptors: Descriptors;
@@ -72,43 +69,6 @@ function Dependencies({ siblings, resource, onChange }: Omit<PartProps, "descrip
   ) : null;
 }
 
-function HealthCheckFields({ descriptors, resource, onChange }: PartProps) {
-  return (
-    <>
-      <Choice
-        label="Health check"
-        value={resource.check}
-        options={[["", "None"], ...descriptors.checks.map(({ name }) => [name, name] as const)]}
-        onChange={(check) => onChange({ ...resource, check, checkValues: {} })}
-      />
-      {resource.check && (
-        <Fields
-          attributes={attributesOf(descriptors, "health", resource.check)}
-          prominent={["address", "port", "user"]}
-          moreLabel="More settings of the health check"
-          values={resource.checkValues}
-          onChange={(checkValues) => onChange({ ...resource, checkValues })}
-        />
-      )}
-    </>
-  );
-}
-
-/** Throws the errors that the new text has and the old text does not have, so that the user can correct them in the form. */
-async function refuseNewErrors(oldText: string, newText: string): Promise<void> {
-  const errorsOf = async (xml: string) =>
-    (await json<CheckResult>("config/check", { xml })).problems.filter(({ severity }) => severity === "error");
-  const errors = await errorsOf(newText);
-  if (errors.length && (await errorsOf(oldText)).length === 0) {
-    throw new Error(
-      errors
-        .slice(0, MAX_ERRORS)
-        .map(({ message }) => message)
-        .join("\n"),
-    );
-  }
-}
-
 function AddForm({ descriptors, text, onClose }: { descriptors: Descriptors; text: string; onClose: () => void }) {
   const groups = useMemo(() => groupsIn(text), [text]);
   const [resource, setResource] = useState<NewResource>({ type: "service", values: {}, check: "", checkValues: {} });
@@ -147,7 +107,12 @@ function AddForm({ descriptors, text, onClose }: { descriptors: Descriptors; tex
         values={resource.values}
         onChange={(values) => setResource({ ...resource, values })}
       />
-      <HealthCheckFields {...part} />
+      <HealthCheckFields
+        descriptors={descriptors}
+        label="Health check"
+        values={{ type: resource.check, ...resource.checkValues }}
+        onChange={({ type: check = "", ...checkValues }) => setResource({ ...resource, check, checkValues })}
+      />
       <DialogButtons error={error} label="Add to the editor" disabled={busy} onCancel={onClose} />
     </Form>
   );

@@ -1,9 +1,9 @@
 // Edits, checks and applies the configuration. This module and the editor are loaded on demand.
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import type { Status } from "../../api/cluster-types";
 import type { CheckResult, Problem } from "../../api/console-types";
 import { type Loaded, useSubmission } from "../../state/loading";
-import { linkTo } from "../../state/route";
+import { linkTo, route } from "../../state/route";
 import { useStore } from "../../state/store";
 import { count } from "../../ui/format";
 import { Icon } from "../../ui/Icon";
@@ -21,6 +21,7 @@ import {
   useActiveConfiguration,
   useCheck,
 } from "./draft";
+import { EditDialog, RemoveDialog } from "./EditDialog";
 import { Editor } from "./Editor";
 import { type Change, ReviewDialog } from "./ReviewDialog";
 import { Revisions } from "./Revisions";
@@ -108,6 +109,29 @@ function Overtaken({ edit, active }: { edit: Draft; active: Configuration }) {
   );
 }
 
+/** The form that the route names. `onReview` is called when the form's text has passed the check. */
+function ResourceForm({ text, reviewable, onReview }: { text: string; reviewable: boolean; onReview: () => void }) {
+  const [, verb, name = ""] = useStore(route);
+  const [awaited, setAwaited] = useState<string | null>(null);
+  useEffect(() => {
+    if (reviewable && awaited === text) {
+      setAwaited(null);
+      onReview();
+    }
+  }, [awaited, text, reviewable, onReview]);
+  const onClose = () => {
+    history.replaceState(null, "", linkTo("configuration"));
+    route.set(["configuration"]);
+  };
+  const onChanged = (changed: string) => {
+    onClose();
+    setText(changed);
+    setAwaited(changed);
+  };
+  const props = { text, name, onChanged, onClose };
+  return verb === "edit" ? <EditDialog {...props} /> : verb === "remove" ? <RemoveDialog {...props} /> : null;
+}
+
 function Workbench({ edit, active }: { edit: Draft; active: Configuration }) {
   const check = useCheck(edit.text, active.revision);
   const [adding, setAdding] = useState(false);
@@ -116,7 +140,8 @@ function Workbench({ edit, active }: { edit: Draft; active: Configuration }) {
   const opening = useSubmission();
   const edited = isEdited(edit);
   const overtaken = edited && edit.base.revision !== active.revision;
-  const reviewable = edited && !overtaken && check.data?.valid;
+  const reviewable = edited && !overtaken && check.data?.valid === true;
+  const review = () => setChange({ edit, plan: check.data?.plan ?? null });
   return (
     <div class="card">
       <div class="spread">
@@ -136,12 +161,7 @@ function Workbench({ edit, active }: { edit: Draft; active: Configuration }) {
           <span role="status">
             <CheckState check={check} edited={edited} />
           </span>
-          <button
-            type="button"
-            class="primary"
-            disabled={!reviewable}
-            onClick={() => setChange({ edit, plan: check.data?.plan ?? null })}
-          >
+          <button type="button" class="primary" disabled={!reviewable} onClick={review}>
             Review changes
           </button>
         </div>
@@ -154,6 +174,7 @@ function Workbench({ edit, active }: { edit: Draft; active: Configuration }) {
       )}
       {check.data && check.data.problems.length > 0 && <Problems problems={check.data.problems} onShow={setShown} />}
       {adding && <AddDialog text={edit.text} onClose={() => setAdding(false)} />}
+      <ResourceForm text={edit.text} reviewable={reviewable} onReview={review} />
       {change && <ReviewDialog change={change} onClose={() => setChange(null)} />}
     </div>
   );

@@ -1,7 +1,10 @@
 // Form fields that are generated from the descriptors of the attributes.
 import { useId } from "preact/hooks";
-import type { Attribute } from "../../api/console-types";
+import type { Attribute, Descriptors } from "../../api/console-types";
 import { capitalised } from "../../ui/format";
+import { Choice } from "../../ui/parts";
+import { attributesOf } from "./recipes";
+import { Units } from "./Units";
 import type { Values } from "./xml";
 
 interface FieldProps {
@@ -24,7 +27,7 @@ export function Field({ attribute, value, onChange }: FieldProps) {
           <option value="">
             {attribute.default ? `default (${attribute.default})` : attribute.required ? "Choose…" : "not set"}
           </option>
-          {choices.map((choice) => (
+          {[...new Set([...choices, value])].filter(Boolean).map((choice) => (
             <option key={choice}>{choice}</option>
           ))}
         </select>
@@ -34,11 +37,13 @@ export function Field({ attribute, value, onChange }: FieldProps) {
           type="text"
           autocapitalize="none"
           autocomplete="off"
+          list={attribute.name === "unit" ? `${id}-units` : undefined}
           spellcheck={false}
           placeholder={attribute.default ?? ""}
           onInput={(event) => onChange(event.currentTarget.value)}
         />
       )}
+      {attribute.name === "unit" && <Units id={`${id}-units`} value={value} />}
       <span id={`${id}-help`} class="muted small">
         {capitalised(attribute.description)}.
         {choices.length === 0 && attribute.allowed !== "text" && ` Allowed: ${attribute.allowed}.`}
@@ -77,6 +82,31 @@ export function Fields({ attributes, prominent, moreLabel, values, onChange }: F
         <summary>{moreLabel}</summary>
         {grid(attributes.filter((attribute) => !isProminent(attribute)))}
       </details>
+    </>
+  );
+}
+
+type CheckProps = Pick<FieldsProps, "values" | "onChange"> & { descriptors: Descriptors; label: string };
+
+/** The values include the check's `type`, which is empty for no check. */
+export function HealthCheckFields({ descriptors, label, values, onChange }: CheckProps) {
+  return (
+    <>
+      <Choice
+        label={label}
+        value={values.type ?? ""}
+        options={[["", "None"], ...descriptors.checks.map(({ name }) => [name, name] as const)]}
+        onChange={(type) => onChange({ type })}
+      />
+      {values.type && (
+        <Fields
+          attributes={attributesOf(descriptors, "health", values.type)}
+          prominent={["address", "port", "user"]}
+          moreLabel="More settings of the health check"
+          values={values}
+          onChange={onChange}
+        />
+      )}
     </>
   );
 }

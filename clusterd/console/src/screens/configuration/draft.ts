@@ -7,6 +7,7 @@ import { type Loaded, useLoaded } from "../../state/loading";
 import { Store } from "../../state/store";
 
 const CHECK_AFTER_MS = 400;
+const MAX_ERRORS = 3;
 
 export interface Configuration {
   revision: number;
@@ -102,6 +103,21 @@ export function useCheck(text: string, revision: number): Loaded<CheckResult> {
     };
   }, [text, revision]);
   return checked.text === text && checked.revision === revision ? checked : {};
+}
+
+/** Throws the errors that the new text has and the old text does not have, so that the user can correct them in the form. */
+export async function refuseNewErrors(oldText: string, newText: string): Promise<void> {
+  const errorsOf = async (xml: string) =>
+    (await json<CheckResult>("config/check", { xml })).problems.filter(({ severity }) => severity === "error");
+  const errors = await errorsOf(newText);
+  if (errors.length && (await errorsOf(oldText)).length === 0) {
+    throw new Error(
+      errors
+        .slice(0, MAX_ERRORS)
+        .map(({ message }) => message)
+        .join("\n"),
+    );
+  }
 }
 
 export function download(name: string, text: string): void {

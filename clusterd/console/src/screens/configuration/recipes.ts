@@ -1,6 +1,9 @@
 // The things that the form can add. A recipe only chooses types and first values; the fields come from the descriptors.
 import type { Attribute, Descriptors } from "../../api/console-types";
+import { loadOnce } from "../../state/loading";
 import { element, type Values } from "./xml";
+
+export const loadDescriptors = loadOnce<Descriptors>("types");
 
 export interface NewResource {
   type: string;

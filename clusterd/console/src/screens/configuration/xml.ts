@@ -1,4 +1,4 @@
-// Writes new elements into the configuration's text. The user's comments and layout stay as they are.
+// Adds and changes elements in the configuration's text. The user's comments and layout stay as they are.
 import { xmlLanguage } from "@codemirror/lang-xml";
 
 type SyntaxNode = ReturnType<typeof xmlLanguage.parser.parse>["topNode"];
@@ -24,7 +24,7 @@ function source(text: string, node: SyntaxNode | null | undefined): string {
 }
 
 function childrenNamed(text: string, parent: SyntaxNode | undefined, tag: string): SyntaxNode[] {
-  return parent?.getChildren("Element").filter((child) => source(text, child.firstChild?.getChild("TagName")) === tag) ?? [];
+  return parent?.getChildren("Element").filter((child) => tagOf(text, child) === tag) ?? [];
 }
 
 function nameOf(text: string, node: SyntaxNode): string {
@@ -36,9 +36,19 @@ function clusterOf(text: string): SyntaxNode | undefined {
   return childrenNamed(text, xmlLanguage.parser.parse(text).topNode, "cluster")[0];
 }
 
+function tagOf(text: string, node: SyntaxNode): string {
+  return source(text, node.firstChild?.getChild("TagName"));
+}
+
+function resourceNodes(text: string, group: SyntaxNode): SyntaxNode[] {
+  return group
+    .getChildren("Element")
+    .filter((child) => !["health", "hook", "files"].includes(tagOf(text, child)) && nameOf(text, child));
+}
+
 /** Returns the names of the resources in each group of the text. */
 export function groupsIn(text: string): Map<string, string[]> {
-  const resourcesOf = (group: SyntaxNode) => group.getChildren("Element").map((resource) => nameOf(text, resource));
+  const resourcesOf = (group: SyntaxNode) => resourceNodes(text, group).map((resource) => nameOf(text, resource));
   return new Map(childrenNamed(text, clusterOf(text), "group").map((group) => [nameOf(text, group), resourcesOf(group)]));
 }
 
@@ -64,4 +74,79 @@ export function withResource(text: string, groupName: string, lines: string[]): 
   }
   const group = childrenNamed(text, cluster, "group").find((each) => nameOf(text, each) === groupName);
   return group ? appendTo(text, group, lines) : appendTo(text, cluster, element("group", { name: groupName }, lines));
+}
+
+const ENTITIES: Values = { amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" };
+
+function valuesOf(text: string, node: SyntaxNode): Values {
+  const character = (whole: string, name: string) => {
+    const code = Number(name.replace("#", "0"));
+    return code <= 0x10ffff ? String.fromCodePoint(code) : (ENTITIES[name] ?? whole);
+  };
+  const entry = (attribute: SyntaxNode): [string, string] => [
+    source(text, attribute.getChild("AttributeName")),
+    source(text, attribute.getChild("AttributeValue"))
+      .slice(1, -1)
+      .replace(/\s*\n\s*/g, " ")
+      .replace(/&(#?\w+);/g, character),
+  ];
+  return Object.fromEntries(node.firstChild?.getChildren("Attribute").map(entry) ?? []);
+}
+
+function resourceNode(text: string, name: string): SyntaxNode | undefined {
+  return childrenNamed(text, clusterOf(text), "group")
+    .flatMap((group) => resourceNodes(text, group))
+    .find((each) => nameOf(text, each) === name);
+}
+
+export interface WrittenResource {
+  type: string;
+  values: Values;
+  /** The attributes of each health check. A check without a `type` is removed. */
+  checks: Values[];
+}
+
+export function resourceIn(text: string, name: string): WrittenResource | undefined {
+  const node = resourceNode(text, name);
+  return (
+    node && {
+      type: tagOf(text, node),
+      values: valuesOf(text, node),
+      checks: childrenNamed(text, node, "health").map((check) => valuesOf(text, check)),
+    }
+  );
+}
+
+/** Rewrites only the attributes that differ. The text before the element stays as it is. */
+function withValues(text: string, node: SyntaxNode, values: Values): string {
+  const old = valuesOf(text, node);
+  const attributes = node.firstChild?.getChildren("Attribute") ?? [];
+  const written = (name: string) => (values[name]?.trim() ? `${name}="${escaped(values[name].trim())}"` : "");
+  const added = Object.keys(values).filter((name) => !(name in old) && written(name));
+  const end = (attributes.at(-1) ?? node.firstChild?.getChild("TagName") ?? node).to;
+  let result = text.slice(0, end) + added.map((name) => ` ${written(name)}`).join("") + text.slice(end);
+  for (const attribute of attributes.toReversed()) {
+    const name = source(text, attribute.getChild("AttributeName"));
+    if (values[name] !== old[name]) {
+      const before = result.slice(0, attribute.from);
+      result = (written(name) ? before + written(name) : before.trimEnd()) + result.slice(attribute.to);
+    }
+  }
+  return result;
+}
+
+/** The changes are made from the end to the start, so that the positions of the remaining ones stay valid. */
+export function withChangedResource(text: string, name: string, { values, checks }: WrittenResource): string {
+  const node = resourceNode(text, name);
+  if (!node) {
+    throw new Error(`The text has no resource named ${name}.`);
+  }
+  const existing = childrenNamed(text, node, "health");
+  const added = checks.slice(existing.length).flatMap((check) => (check.type ? element("health", check) : []));
+  let result = added.length ? appendTo(text, node, added) : text;
+  for (const [index, check] of [...existing.entries()].reverse()) {
+    const wanted = checks[index];
+    result = wanted?.type ? withValues(result, check, wanted) : result.slice(0, check.from).trimEnd() + result.slice(check.to);
+  }
+  return withValues(result, node, values);
 }

@@ -3,14 +3,17 @@ import type { Group, Status } from "../../api/cluster-types";
 import type { ConfiguredResource } from "../../api/console-types";
 import { useJson } from "../../state/loading";
 import { linkTo } from "../../state/route";
-import { Findings } from "../../ui/Findings";
 import { count } from "../../ui/format";
 import { Card, Notice, Prose, Time, WhenLoaded } from "../../ui/parts";
 import { lookOfGroup, State } from "../../ui/State";
 import { GroupButtons } from "../actions/buttons";
+import { FilesCard } from "../files/FilesScreen";
+import { useFileSets } from "../files/sets";
+import { Findings } from "../Findings";
 import { DependencyGraph } from "./DependencyGraph";
 import { ReplicationCard } from "./ReplicationCard";
 import { Resources } from "./Resources";
+import { TrialsCard } from "./TrialsCard";
 import { WhyCard } from "./WhyCard";
 
 function Heading({ status, group }: { status: Status; group: Group }) {
@@ -61,6 +64,7 @@ function Details({ status, group }: { status: Status; group: Group }) {
   const path = `groups/${encodeURIComponent(group.name)}`;
   const when = `${status.revision} ${group.resources.map((resource) => resource.health).join()}`;
   const configured = useJson<{ resources: ConfiguredResource[] }>(path, { when, everyMs: 2000 });
+  const files = useFileSets(status).data?.filter((set) => set.group === group.name) ?? [];
   // If the group is down, the cause can be a problem of the whole cluster, such as lost quorum.
   const down = group.wanted === "online" && ["offline", "unknown"].includes(group.state);
   const findings = (status.diagnosis?.findings ?? []).filter(({ group: name, severity }) =>
@@ -84,6 +88,10 @@ function Details({ status, group }: { status: Status; group: Group }) {
       )}
       <Resources node={status.node} group={group} configured={configured.data?.resources ?? []} />
       <WhyCard group={group} />
+      <div class="columns">
+        <FilesCard sets={files} />
+        <TrialsCard trials={group.trials ?? []} />
+      </div>
     </>
   );
 }

@@ -1,10 +1,13 @@
 // Each resource of a group with its state, its health checks and its actions.
 import type { Group, Resource } from "../../api/cluster-types";
 import type { ConfiguredResource, HealthCheck } from "../../api/console-types";
+import { useHasRole } from "../../state/cluster";
+import { linkTo } from "../../state/route";
 import { count, duration, someNames } from "../../ui/format";
 import { Card, Prose, Time, useFirst } from "../../ui/parts";
 import { lookOf, lookOfResource, State } from "../../ui/State";
 import { ResourceButtons } from "../actions/buttons";
+import { LogButton } from "../steps/LogDialog";
 
 // The first of these attributes that a resource has tells an administrator which thing the resource is.
 const TELLING_ATTRIBUTES = ["dns-name", "address", "unit", "mount", "path", "device", "drbd", "destination", "agent", "command"];
@@ -45,6 +48,7 @@ function Checks({ resource, checks, remoteOwner }: RowProps & { checks: HealthCh
 
 function ResourceRow({ resource, configured, remoteOwner }: RowProps & { configured: ConfiguredResource | undefined }) {
   const detail = TELLING_ATTRIBUTES.map((name) => configured?.attributes[name]).find(Boolean);
+  const mayEdit = useHasRole("apply");
   return (
     <li class="resource">
       <div>
@@ -76,7 +80,17 @@ function ResourceRow({ resource, configured, remoteOwner }: RowProps & { configu
         )}
       </div>
       <div>{configured && <Checks remoteOwner={remoteOwner} resource={resource} checks={configured.checks} />}</div>
-      <ResourceButtons resource={resource} />
+      <div class="buttons">
+        <ResourceButtons resource={resource} />
+        <LogButton resource={resource.name} node={remoteOwner} label="Log" />
+        {mayEdit &&
+          ["Edit", "Remove"].map((verb) => (
+            <a key={verb} class="button" href={linkTo("configuration", verb.toLowerCase(), resource.name)}>
+              {verb}
+              <span class="unseen"> ({resource.name})</span>
+            </a>
+          ))}
+      </div>
       {resource.message && (
         <p class="resource-message">
           <Prose text={resource.message} />

@@ -6,6 +6,7 @@ import { linkTo } from "../../state/route";
 import { useStore } from "../../state/store";
 import { count } from "../../ui/format";
 import { Choice, Search, Tabs } from "../../ui/parts";
+import { Operations } from "../operations/Operations";
 import { EventList } from "./EventList";
 import { Failovers } from "./Failovers";
 
@@ -62,8 +63,9 @@ function Events({ status, group }: { status: Status; group: string }) {
 
 export function HistoryScreen({ status, path: [tab, item] }: { status: Status; path: string[] }) {
   const tabs = [
-    { name: "Failovers", href: linkTo("history"), current: tab !== "events" },
+    { name: "Failovers", href: linkTo("history"), current: tab !== "events" && tab !== "operations" },
     { name: "Events", href: linkTo("history", "events"), current: tab === "events" },
+    { name: "Updates and drills", href: linkTo("history", "operations"), current: tab === "operations" },
   ];
   return (
     <>
@@ -71,7 +73,13 @@ export function HistoryScreen({ status, path: [tab, item] }: { status: Status; p
         <h1>History</h1>
         <Tabs label="History" tabs={tabs} />
       </div>
-      {tab === "events" ? <Events key={item} status={status} group={item ?? ""} /> : <Failovers id={item} />}
+      {tab === "events" ? (
+        <Events key={item} status={status} group={item ?? ""} />
+      ) : tab === "operations" ? (
+        <Operations />
+      ) : (
+        <Failovers id={item} />
+      )}
     </>
   );
 }

@@ -2,6 +2,7 @@
 import type { Failover } from "../../api/cluster-types";
 import { duration } from "../../ui/format";
 import { useFirst } from "../../ui/parts";
+import { phaseName } from "../../ui/words";
 
 /** The first word of a phase's name selects its colour in the style sheet. The name is always shown too. */
 function colourOf(phase: string): string {
@@ -36,7 +37,7 @@ export function StackedBar({ failover, scaleMs }: { failover: Failover; scaleMs:
           <span
             key={index}
             data-phase={colourOf(phase.name)}
-            title={`${phase.name}: ${duration(phase.ms)}`}
+            title={`${phaseName(phase.name)}: ${duration(phase.ms)}`}
             style={{ width: percent(phase.ms, scaleMs) }}
           />
         ))}
@@ -72,7 +73,7 @@ export function Waterfall({ failover, others = [] }: { failover: Failover; other
             const style = { marginLeft: percent(sum(shown.slice(0, index)), total), width: percent(phase.ms, total) };
             return (
               <tr key={index}>
-                <th scope="row">{phase.name}</th>
+                <th scope="row">{phaseName(phase.name)}</th>
                 <td class="bar">
                   <span class="track">
                     <span data-phase={colourOf(phase.name)} style={style} />

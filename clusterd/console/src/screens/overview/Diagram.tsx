@@ -1,22 +1,22 @@
 // The two nodes, their links and the third vote.
 import type { ClusterNode, Readiness, Status } from "../../api/cluster-types";
-import { useEventMark } from "../../state/cluster";
-import { useJson } from "../../state/loading";
+import { linkTo } from "../../state/route";
 import { Icon } from "../../ui/Icon";
 import { lookOf, State } from "../../ui/State";
 import { NodeButton } from "../actions/buttons";
-import { standbyLook } from "./standby";
+import { nodeLook, standbyLook, useReadiness } from "./standby";
 import { voteName, voteState, voteWorks } from "./vote";
 
 function NodeBox({ status, node, checks }: { status: Status; node: ClusterNode; checks: Readiness | undefined }) {
-  const look = lookOf(node.paused && node.state === "up" ? "paused" : node.state);
-  const cutOff = node.name !== status.node && status.facts?.peer_writes_slot;
+  const look = nodeLook(status, node);
   return (
     <div class={`box node tone-${look.tone}`} role="group" aria-label={`Node ${node.name}`}>
       <p class="node-name">
         <Icon name="node" />
-        <strong>{node.name}</strong>
-        <State {...look} label={node.leaving ? "stopping" : cutOff ? "cut off" : look.label} />
+        <strong>
+          <a href={linkTo("node", node.name)}>{node.name}</a>
+        </strong>
+        <State {...look} />
       </p>
       <State {...standbyLook(status, node, checks)} />
       <NodeButton node={node} />
@@ -73,9 +73,7 @@ function Vote({ status }: { status: Status }) {
 }
 
 export function Diagram({ status }: { status: Status }) {
-  const mark = `${useEventMark()} ${status.diagnosis?.findings.length ?? 0}`;
-  const readiness = useJson<Record<"own" | "peer", Readiness | null>>("v1/readiness", { when: mark, everyMs: 3000 }).data;
-  const checksOf = (node: ClusterNode) => (node.name === status.node ? readiness?.own : readiness?.peer) ?? undefined;
+  const checksOf = useReadiness(status);
   const [left, right] = status.nodes;
   return (
     <section class="diagram" aria-label="Nodes, links and the third vote">

@@ -2,11 +2,12 @@
 import { useMemo, useState } from "preact/hooks";
 import type { Group, Status } from "../../api/cluster-types";
 import { linkTo } from "../../state/route";
-import { count, someNames } from "../../ui/format";
+import { bytes, count, someNames } from "../../ui/format";
 import type { Tone } from "../../ui/Icon";
 import { Card, Search, useFirst } from "../../ui/parts";
 import { lookOfGroup, State } from "../../ui/State";
 import { MoveButton } from "../actions/buttons";
+import { lookOfCopy } from "../group/ReplicationCard";
 
 // A group that is starting or stopping keeps its place, so that the list does not jump during an ordinary action.
 const URGENCY: Partial<Record<Tone, number>> = { bad: 3, warning: 2, unknown: 1 };
@@ -20,7 +21,34 @@ export function matchingGroups(groups: Group[], search: string): Group[] {
     .map(({ group }) => group);
 }
 
-function GroupList({ title, groups, status, empty }: { title: string; groups: Group[]; status: Status; empty: string }) {
+function Summary({ group: { owner, resources } }: { group: Group }) {
+  const addresses = resources.flatMap(({ address }) => address ?? []);
+  const replicas = resources.flatMap(({ name, replication }) =>
+    (replication?.copies ?? []).filter((copy) => copy.node !== (replication?.primary ?? owner)).map((copy) => ({ name, copy })),
+  );
+  return (
+    <>
+      {addresses.length > 0 && <span class="service-address">{someNames(addresses, 3)}</span>}
+      <p class="muted small">
+        {someNames(
+          resources.map(({ name }) => name),
+          3,
+        )}
+      </p>
+      {replicas.slice(0, 3).map(({ name, copy }) => {
+        const { tone, label } = lookOfCopy(copy);
+        const lag = copy.lag_bytes && !copy.current ? `, ${bytes(copy.lag_bytes)} behind` : "";
+        return (
+          <div key={name + copy.node}>
+            <State tone={tone} label={`Replica of ${name} on ${copy.node}: ${label}${lag}`} />
+          </div>
+        );
+      })}
+    </>
+  );
+}
+
+export function GroupList({ title, groups, status, empty }: { title: string; groups: Group[]; status: Status; empty: string }) {
   const [shown, more] = useFirst(groups, 20, 100);
   return (
     <Card title={title} tools={<span class="muted">{count(groups.length, "group")}</span>}>
@@ -33,12 +61,7 @@ function GroupList({ title, groups, status, empty }: { title: string; groups: Gr
                 {group.name}
               </a>{" "}
               {group.maintenance && <span class="tag">maintenance</span>}
-              <p class="muted small">
-                {someNames(
-                  group.resources.map((resource) => resource.name),
-                  3,
-                )}
-              </p>
+              <Summary group={group} />
             </div>
             <State {...lookOfGroup(group)} />
             <MoveButton status={status} group={group} />

@@ -2,12 +2,14 @@
 import type { Status } from "../../api/cluster-types";
 import { useIsLive } from "../../state/cluster";
 import { linkTo } from "../../state/route";
-import { Findings } from "../../ui/Findings";
-import { capitalised, count, withLocalTimes } from "../../ui/format";
+import { capitalised, count, forPeople } from "../../ui/format";
 import { Icon, type Tone } from "../../ui/Icon";
 import { SEVERITY_TONES } from "../../ui/State";
+import { Findings } from "../Findings";
+import { CurrentUpdate } from "../operations/Operations";
 import { Diagram } from "./Diagram";
 import { GroupLists } from "./GroupLists";
+import { LastFailover } from "./LastFailover";
 
 function toneOf({ diagnosis }: Status): Tone {
   if (!diagnosis) {
@@ -25,7 +27,7 @@ function Verdict({ status }: { status: Status }) {
   // Notes are folded away, so that the problems stand out. The root cause is shown even if it is only a note.
   const problems = findings.filter(({ severity, code }) => severity !== "info" || code === status.diagnosis?.code);
   const notes = findings.filter((finding) => !problems.includes(finding));
-  const headline = withLocalTimes(status.diagnosis?.headline ?? "no diagnosis");
+  const headline = forPeople(status.diagnosis?.headline ?? "no diagnosis");
   const startsWithName = [...status.nodes, ...status.groups.flatMap((group) => [group, ...group.resources])].some(({ name }) =>
     headline.startsWith(`${name} `),
   );
@@ -61,8 +63,10 @@ export function OverviewScreen({ status }: { status: Status }) {
   return (
     <>
       <Verdict status={status} />
+      {status.diagnosis?.findings.some(({ code }) => ["updating", "update-stopped"].includes(code)) && <CurrentUpdate />}
       <Diagram status={status} />
       <GroupLists status={status} />
+      <LastFailover />
     </>
   );
 }

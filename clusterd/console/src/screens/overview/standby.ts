@@ -1,8 +1,22 @@
 // Decides whether a node could take over its peer's groups now.
 import type { ClusterNode, Readiness, Status } from "../../api/cluster-types";
+import { useEventMark } from "../../state/cluster";
+import { useJson } from "../../state/loading";
 import { count } from "../../ui/format";
-import type { Look } from "../../ui/State";
+import { type Look, lookOf } from "../../ui/State";
 import { voteWorks } from "./vote";
+
+export function useReadiness(status: Status): (node: ClusterNode) => Readiness | undefined {
+  const mark = `${useEventMark()} ${status.diagnosis?.findings.length ?? 0}`;
+  const readiness = useJson<Record<"own" | "peer", Readiness | null>>("v1/readiness", { when: mark, everyMs: 3000 }).data;
+  return (node: ClusterNode) => (node.name === status.node ? readiness?.own : readiness?.peer) ?? undefined;
+}
+
+export function nodeLook(status: Status, node: ClusterNode): Look {
+  const { tone, label } = lookOf(node.paused && node.state === "up" ? "paused" : node.state);
+  const cutOff = node.name !== status.node && status.facts?.peer_writes_slot;
+  return { tone, label: node.leaving ? "stopping" : cutOff ? "cut off" : label };
+}
 
 export function standbyLook(status: Status, node: ClusterNode, checks: Readiness | undefined): Look {
   if (node.paused) {

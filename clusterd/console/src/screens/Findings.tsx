@@ -1,11 +1,13 @@
 // Problems, each with its next step. The daemon lists the root cause first.
 import type { Finding } from "../api/cluster-types";
 import { linkTo } from "../state/route";
-import { Icon } from "./Icon";
-import { Prose, useFirst } from "./parts";
-import { SEVERITY_TONES } from "./State";
+import { Icon } from "../ui/Icon";
+import { Prose, useFirst } from "../ui/parts";
+import { SEVERITY_TONES } from "../ui/State";
+import { NextSteps } from "./steps/NextSteps";
 
-export function Findings({ findings, linked }: { findings: Finding[]; linked?: boolean }) {
+/** The problems of another pair are `foreign`, and get no buttons. */
+export function Findings({ findings, linked, foreign }: { findings: Finding[]; linked?: boolean; foreign?: boolean }) {
   const [shown, more] = useFirst(findings, 3, 20);
   return (
     <>
@@ -24,6 +26,7 @@ export function Findings({ findings, linked }: { findings: Finding[]; linked?: b
                   Next step: <Prose text={finding.next} />
                 </p>
               )}
+              {!foreign && <NextSteps finding={finding} />}
             </div>
           </li>
         ))}

@@ -1,0 +1,103 @@
+// Runs one of the commands that the server offers. The warnings, the checks and the typed confirmation are clusterctl's own.
+import { useState } from "preact/hooks";
+import { slowJson } from "../../api/client";
+import type { OfferedCommand } from "../../api/console-types";
+import { offeredCommands, startOperation, useHasRole, useIsLive } from "../../state/cluster";
+import { useLoaded, useSubmission } from "../../state/loading";
+import { useStore } from "../../state/store";
+import { closeDialog, Dialog, DialogButtons, openDialog } from "../../ui/Dialog";
+import { Form, Notice, Output, ReasonField, WhenLoaded } from "../../ui/parts";
+import { inPlainWords } from "../../ui/words";
+import { OperationView } from "../actions/OperationView";
+import { offerFor } from "./advice";
+
+interface Props {
+  command: string;
+  offer: OfferedCommand;
+}
+
+interface Preview {
+  ok: boolean;
+  output: string;
+}
+
+function Confirmation({ command, offer, preview: { ok, output } }: Props & { preview: Preview }) {
+  const [id, setId] = useState("");
+  const [typed, setTyped] = useState("");
+  const [reason, setReason] = useState("");
+  const { busy, error, submit } = useSubmission();
+  const live = useIsLive();
+  const asks = ok && offer.preview === "prompt";
+  // The last line of a warning says what to type.
+  const lastLine = output.lastIndexOf("\n") + 1;
+  if (id) {
+    return <OperationView id={id} onClose={closeDialog} omit={asks ? `${output}: ` : ""} />;
+  }
+  return (
+    <Form onSubmit={() => submit(() => startOperation({ action: "command", target: command, typed }, reason.trim()).then(setId))}>
+      {offer.effect && <p>{offer.effect}</p>}
+      {!ok && (
+        <Notice tone="bad" role="alert">
+          {output.replace(/^clusterctl: /, "")}
+        </Notice>
+      )}
+      {ok && !asks && output && <Output label="Plan" text={output} />}
+      {asks && (
+        <>
+          <Notice tone="warning">{output.slice(0, lastLine).trim()}</Notice>
+          <label class="field">
+            <span>{output.slice(lastLine)}</span>
+            <input
+              type="text"
+              required
+              autocomplete="off"
+              autocapitalize="none"
+              value={typed}
+              onInput={(event) => setTyped(event.currentTarget.value)}
+            />
+          </label>
+        </>
+      )}
+      {ok && <ReasonField value={reason} onChange={setReason} />}
+      <DialogButtons
+        label={offer.label}
+        danger={asks || command.startsWith("fence")}
+        error={error}
+        disabled={busy || !live || !ok}
+        onCancel={closeDialog}
+      />
+    </Form>
+  );
+}
+
+function CommandDialog({ command, offer }: Props) {
+  const loaded = useLoaded(command, () => slowJson<Preview>("forecast", { action: "command", target: command }));
+  return (
+    <Dialog title={offer.label} wide={offer.preview !== "prompt"} onClose={closeDialog}>
+      <p class="muted small">
+        <code>clusterctl {command}</code> {/\d\d:\d\d/.test(loaded.data?.output ?? "") && "Times are in the node's time zone."}
+      </p>
+      <WhenLoaded loaded={loaded}>
+        {(preview) =>
+          offer.preview === "itself" ? (
+            <Output label="Result" text={inPlainWords(preview.output)} />
+          ) : (
+            <Confirmation command={command} offer={offer} preview={preview} />
+          )
+        }
+      </WhenLoaded>
+    </Dialog>
+  );
+}
+
+/** Shows nothing unless the server offers the command to this user. */
+export function CommandButton({ command }: { command: string }) {
+  const offer = offerFor(useStore(offeredCommands), command);
+  const allowed = useHasRole(offer?.role ?? "apply");
+  const live = useIsLive();
+  return offer && allowed ? (
+    <button type="button" disabled={!live} onClick={() => openDialog.set(<CommandDialog command={command} offer={offer} />)}>
+      {offer.label}
+    </button>
+  ) : null;
+}

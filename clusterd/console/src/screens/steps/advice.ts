@@ -1,0 +1,77 @@
+// Turns the commands in a problem's advice into steps. Only the commands are read, because their spelling is an interface.
+import type { Finding, Status } from "../../api/cluster-types";
+import type { Action, OfferedCommand } from "../../api/console-types";
+import { linkTo } from "../../state/route";
+
+export type Step = { action: Action } | { link: string; label: string } | { command: string };
+
+const COMMAND = /\bclusterctl ([^'`]+?)(?=['`)]|[.,;](?:\s|$)|$)/g;
+
+/** General advice has placeholders. A command is left out if the finding does not say what they stand for. */
+function commandsIn({ next, group, resource, node }: Finding): string[] {
+  const names: Record<string, string | null> = { GROUP: group, RESOURCE: resource, NODE: node };
+  const placeholder = /(?<= )(GROUP|RESOURCE|NODE|NAME|FILE|PATH)(?= |$)/g;
+  return [...next.matchAll(COMMAND)]
+    .map(([, command = ""]) => command.replace(placeholder, (word) => names[word] ?? word))
+    .filter((command) => command.search(placeholder) < 0);
+}
+
+/** Returns the words that the pattern's stars stand for, or null if the command is another one. */
+function matching(pattern: string, command: string): string[] | null {
+  const wanted = pattern.split(" ");
+  const words = command.split(" ");
+  const fits = words.every((word, index) => (wanted[index] === "*" ? !word.startsWith("-") : wanted[index] === word));
+  return fits && words.length === wanted.length ? words.filter((_, index) => wanted[index] === "*") : null;
+}
+
+export function offerFor(offered: OfferedCommand[], command: string): OfferedCommand | undefined {
+  const offer = offered.find(({ pattern }) => matching(pattern, command));
+  const words = (offer && matching(offer.pattern, command)) ?? [];
+  return offer && { ...offer, label: offer.label.replace(/\$(\d)/g, (_, digit) => words[Number(digit) - 1] ?? "") };
+}
+
+const ACTIONS: Record<string, Omit<Action, "target">> = {
+  "online *": { action: "online" },
+  "offline *": { action: "offline" },
+  "restart *": { action: "restart" },
+  "reset *": { action: "reset" },
+  "drill *": { action: "drill" },
+  "move *": { action: "move" },
+  "move * --to *": { action: "move" },
+  "resume *": { action: "resume", failback: false },
+  "pause * --drain": { action: "pause", drain: true },
+  "maintenance off *": { action: "maintenance", on: false },
+};
+
+function screenFor(command: string, finding: Finding, status: Status): Step | undefined {
+  const [verb, name, set = ""] = command.split(" ");
+  switch (verb) {
+    case "why":
+    case "status": {
+      const group = status.groups.find((each) => [each, ...each.resources].some((part) => part.name === name));
+      return group && { link: linkTo("group", group.name), label: "See why" };
+    }
+    case "events":
+      return { link: linkTo("history", "events", finding.group ?? ""), label: "Show the events" };
+    case "files":
+      return { link: linkTo("files", set), label: "Open the files" };
+    case "update":
+      return { link: linkTo("history", "operations"), label: "Open the update" };
+    case "edit":
+      return { link: linkTo("configuration"), label: "Edit the configuration" };
+  }
+  return undefined;
+}
+
+export function stepsOf(finding: Finding, status: Status): Step[] {
+  const steps = commandsIn(finding).map((command): Step => {
+    for (const [pattern, action] of Object.entries(ACTIONS)) {
+      const [target, to] = matching(pattern, command) ?? [];
+      if (target) {
+        return { action: { ...action, target, to } };
+      }
+    }
+    return screenFor(command, finding, status) ?? { command };
+  });
+  return [...new Map(steps.map((step) => [JSON.stringify(step), step])).values()];
+}

@@ -1,0 +1,47 @@
+// The messages of the duty and the job `console`: a resource's log, the installed units, and the permanent console's setup.
+#pragma once
+
+#include "clusterd/core/model/result.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace clusterd {
+
+struct ConsoleSetup {
+    std::vector<std::string> names = {};  // The node's name and its addresses, for the certificate.
+    std::vector<std::string> admins = {};
+    std::optional<std::uint16_t> port = {};
+    bool read_only = false;
+};
+
+struct ConsoleRequest {
+    std::optional<std::string> resource = {};  // For `log`. Without it, clusterd's own log is meant.
+    std::optional<ConsoleSetup> setup = {};    // For `enable`.
+    std::optional<std::string> xml = {};       // The duty sets it to the active configuration.
+};
+
+struct LogExcerpt {
+    std::string source = {};
+    std::string text = {};
+};
+
+struct ConsoleReply {
+    std::vector<LogExcerpt> logs = {};
+    std::vector<std::string> units = {};
+    std::string address = {};  // Where the permanent console listens.
+    std::string port = {};
+    std::string fingerprint = {};
+    std::vector<std::string> notes = {};
+};
+
+std::string console_json(ConsoleRequest const& request);
+std::string console_json(ConsoleReply const& reply);
+// These accept up to 8 MiB.
+Result<ConsoleRequest> parse_console_request(std::string_view text);
+Result<ConsoleReply> parse_console_reply(std::string_view text);
+
+}  // namespace clusterd
