@@ -328,7 +328,7 @@ std::vector<ElementInfo> make_elements() {
          {{.name = "name", .kind = Kind::name, .description = "a name that differs from those of all nodes, groups and resources", .required = true},
           {.name = "path", .kind = Kind::path, .description = "the file or directory", .required = true},
           {.name = "validate", .kind = Kind::command, .description = "a command that must exit with status 0 before a change is copied"},
-          {.name = "reload", .kind = Kind::name, .description = "a service, process or postgres resource of the group; it is reloaded if clusterd changes its files while it runs"},
+          {.name = "reload", .kind = Kind::name, .description = "a service, process or database of the group; it is reloaded if clusterd changes its files while it runs"},
           {.name = "exclude", .kind = Kind::text, .description = "patterns for the paths that each node keeps for itself, separated by spaces"}}},
         {"resource",
          "<group>",

@@ -1,5 +1,6 @@
 // Diagnoses replicated resources.
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/diagnosis/diagnosis_parts.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 
@@ -96,6 +97,10 @@ private:
         if (!state.warning.empty())
             report(Cause::server_warning, fmt::format("the server of {} on {} needs attention", resource_, name(node)),
                    fmt::format("{} on {}: {}", resource_, name(node), state.warning), "");
+        if (std::string const pending = copy_property(state.attributes, restart_pending_key); !pending.empty())
+            report(Cause::restart_pending, fmt::format("{} needs a restart", resource_),
+                   fmt::format("A restart of {} on {} is pending for: {}.", resource_, name(node), pending),
+                   "To restart one server at a time: clusterctl restart --rolling " + resource_);
         if (state.unverified && replication_.copies[0].current && replication_.copies[1].current)
             report(Cause::copy_unverified, fmt::format("the copies of {} may differ", resource_),
                    fmt::format("The copy of {} on {} may have been built from a logical dump, which can change values.", resource_,

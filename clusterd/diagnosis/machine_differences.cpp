@@ -39,7 +39,8 @@ std::string remedy_for(Fact const& fact, std::string const& standby) {
         case FactKind::kernel:
             return fmt::format("Set the same value on {}, with sysctl and in /etc/sysctl.d.", standby);
         default:
-            if (fact.name.ends_with("/postgresql.auto.conf")) return "Run the same ALTER SYSTEM commands on both nodes.";
+            if (fact.name.ends_with("/postgresql.auto.conf"))
+                return "Run ALTER SYSTEM on the primary, and then 'clusterctl reload RESOURCE'.";
             if (fact.need == Need::all_words) return fmt::format("Install the package that has this file on {}.", standby);
             return "Make the contents equal on both nodes. A <files> element in the group keeps them equal.";
     }

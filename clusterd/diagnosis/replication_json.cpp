@@ -1,6 +1,7 @@
 #include "clusterd/diagnosis/replication_json.hpp"
 
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -21,6 +22,20 @@ constexpr auto copy_state_flags = std::to_array<std::pair<std::string_view, bool
     {"commits_blocked", &CopyState::commits_blocked},
 });
 
+// The members that come from attributes. No other attribute may be shown, because some carry secrets.
+constexpr auto copy_text_members = std::to_array<std::pair<char const*, char const*>>({
+    {"obstacle", copy_obstacle_key},
+    {"hindrance", copy_hindrance_key},
+    {"restart_pending", restart_pending_key},
+    {"restart_first", restart_first_key},
+    {"uncopied", uncopied_key},
+});
+constexpr auto copy_number_members = std::to_array<std::pair<char const*, char const*>>({
+    {"replay_bytes", replay_bytes_key},
+    {"replay_ms", replay_ms_key},
+    {"replay_lag_ms", replay_lag_ms_key},
+});
+
 boost::json::object copy_status_json(std::string const& node, CopyStatus const& copy) {
     using boost::json::value;
     boost::json::object out{{"node", node},
@@ -35,8 +50,10 @@ boost::json::object copy_status_json(std::string const& node, CopyStatus const& 
                             {"progress", copy.state.message},
                             {"port", copy.state.port == 0 ? value() : value(copy.state.port)}};
     for (auto const& [name, member] : copy_state_flags) out[name] = copy.state.*member;
-    for (char const* const key : {copy_obstacle_key, copy_hindrance_key})
-        out[key] = json_fields::text_or_null(copy_property(copy.state.attributes, key));
+    for (auto const& [name, key] : copy_number_members)
+        out[name] = copy.state.attributes.contains(key) ? value(copy_number(copy.state.attributes, key)) : value();
+    for (auto const& [name, key] : copy_text_members)
+        out[name] = json_fields::text_or_null(copy_property(copy.state.attributes, key));
     return out;
 }
 
@@ -61,8 +78,10 @@ CopyStatus read_copy_status(json_fields::Fields const& in) {
     copy.state.message = in.text_or_null("progress");
     if (in.has("port")) copy.state.port = static_cast<std::uint16_t>(in.count("port"));
     for (auto const& [name, member] : copy_state_flags) copy.state.*member = in.has(name) && in.flag(name);
-    for (char const* const key : {copy_obstacle_key, copy_hindrance_key})
-        if (in.has(key)) copy.state.attributes[key] = in.text(key);
+    for (auto const& [name, key] : copy_text_members)
+        if (in.has(name)) copy.state.attributes[key] = in.text(name);
+    for (auto const& [name, key] : copy_number_members)
+        if (in.has(name)) copy.state.attributes[key] = std::to_string(in.count(name));
     copy.current = in.flag("current");
     copy.kept = in.flag("kept");
     copy.undecided = in.has("undecided") && in.flag("undecided");

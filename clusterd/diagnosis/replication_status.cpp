@@ -1,5 +1,6 @@
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 
 #include <fmt/format.h>
@@ -30,12 +31,21 @@ std::string lag_text(std::int64_t lag, bool transactions) {
     return fmt::format("{} MiB", lag / kib / kib);
 }
 
+std::string replay_text(CopyProperties const& replica) {
+    if (!replica.contains(replay_ms_key)) return {};
+    std::string const size = lag_text(static_cast<std::int64_t>(copy_number(replica, replay_bytes_key)), false);
+    std::uint64_t const lag = copy_number(replica, replay_lag_ms_key) / 1000;
+    std::uint64_t const cost = copy_number(replica, replay_ms_key) / 1000;
+    return fmt::format("; replay lags by {}, which adds {} s to a failover", lag == 0 ? size : fmt::format("{} s ({})", lag, size),
+                       cost == 0 ? "less than 1" : fmt::format("about {}", cost));
+}
+
+}  // namespace
+
 // Redis acknowledges a write before the replica has it, whatever the configured mode is.
 ReplicationMode mode_for_clients(Status const& status, std::string const& resource) {
     return resource_has_type(status, resource, "redis") ? ReplicationMode::async : status.replicated.at(resource).spec.mode;
 }
-
-}  // namespace
 
 std::string_view spell(CopyRole role) {
     constexpr auto names = std::to_array<std::string_view>({"unknown", "stopped", "starting", "rebuilding", "replica", "primary"});
@@ -104,8 +114,11 @@ std::string ReplicationText::summary() const {
         bool const hinders = !copy(standby).current && !replication_.by_agent;
         std::string const& problem = copy(*primary).state.message;
         std::string const primary_text = name(*primary) + (problem.empty() ? "" : " (" + problem + ")");
-        return fmt::format("primary on {}; replica on {}: {}{}", primary_text, name(standby), condition_of(standby),
-                           hinders ? ". No failover until the replica is current." : "");
+        std::string const uncopied = copy_property(copy(*primary).state.attributes, uncopied_key);
+        std::string const lacks = uncopied.empty() ? "" : ", but lacks " + uncopied;
+        return fmt::format(
+            "primary on {}; replica on {}: {}{}", primary_text, name(standby), condition_of(standby),
+            hinders ? ". No failover until the replica is current." : lacks + replay_text(copy(standby).state.attributes));
     }
     return fmt::format("no primary; copy on {}: {}; copy on {}: {}", name(NodeIndex::a), condition_of(NodeIndex::a),
                        name(NodeIndex::b), condition_of(NodeIndex::b));

@@ -12,6 +12,8 @@ namespace clusterd {
 std::string_view spell(CopyRole role);
 std::string_view spell(ReplicationMode mode);
 
+ReplicationMode mode_for_clients(Status const& status, std::string const& resource);
+
 // The node whose server is the primary, as far as the reporting node knows.
 std::optional<NodeIndex> primary_of(ReplicationStatus const& replication);
 

@@ -36,11 +36,22 @@ std::vector<std::string_view> replicated_names(Spec const& spec) {
     return names;
 }
 
+void check_http_port(Validation& validation, ResourceSpec const& resource) {
+    Attributes const given(resource.attributes);
+    std::string const port = given.text("http-port");
+    if (port.empty()) return;
+    if (port == given.text("port"))
+        validation.error(resource, "the attribute 'http-port' must differ from 'port'; use 8008, for example");
+    validation.require_unique("http-port " + port, "the http-port " + port,
+                              {fmt::format("<{} name=\"{}\">", resource.type, resource.name), resource.line});
+}
+
 }  // namespace
 
 void SpecBuilder::check_both_nodes() {
     for (GroupSpec const& group : spec_.groups) {
         for (ResourceSpec const& resource : group.resources) {
+            if (resource.traits.replicated) check_http_port(validation_, resource);
             if (resource.traits.replicated)
                 check_replicated(group, resource);
             else if (is_clone(resource))

@@ -21,9 +21,10 @@ void check_files_reload(ProblemList& problems, FilesSpec const& files, GroupSpec
     auto const found = std::ranges::find(group.resources, files.reload, &ResourceSpec::name);
     if (found == group.resources.end())
         refuse_files(problems, files, "reload", fmt::format("the group {} has no resource {}", group.name, quoted(files.reload)));
-    else if (found->type != "service" && found->type != "process" && found->type != "postgres" && found->type != "file-share")
+    else if (found->type != "service" && found->type != "process" && found->type != "postgres" && found->type != "mariadb" &&
+             found->type != "redis" && found->type != "file-share")
         refuse_files(problems, files, "reload",
-                     fmt::format("<{}> cannot be reloaded; name a <service>, <process> or <postgres>", found->type));
+                     fmt::format("<{}> cannot be reloaded; name a <service>, a <process> or a database", found->type));
 }
 
 void check_files_beside(ProblemList& problems, FilesSpec const& files, ResourceSpec const& resource) {

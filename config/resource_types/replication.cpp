@@ -39,6 +39,11 @@ std::vector<Attribute> with_replication_attributes(std::vector<Attribute> own, s
                    .default_value = "1",
                    .min = "1",
                    .max = "8"});
+    own.push_back({.name = "http-port",
+                   .kind = AttributeKind::integer,
+                   .description = "a port on which both nodes answer a load balancer's checks, such as /primary",
+                   .min = "1",
+                   .max = "65535"});
     return own;
 }
 

@@ -79,8 +79,18 @@ bool UnitCondition::belongs_to_another_resource(std::string const& id) const {
 }
 
 Result<bool> UnitCondition::install_on_triggered(std::string const& id) const {
+    return write_drop_in(id, drop_in_text());
+}
+
+// The worker recognizes its drop-ins by the title and by the text of the condition.
+Result<bool> UnitCondition::forward_reload(std::string const& id) const {
+    return write_drop_in(
+        id, fmt::format("{0}# The server's own unit is blocked by {1}{2}\n[Service]\nExecReload=clusterctl reload {2}\n",
+                        unit_files::drop_in_title(resource_, unit_), unit_files::condition_prefix(run_dir_), resource_));
+}
+
+Result<bool> UnitCondition::write_drop_in(std::string const& id, std::string const& text) const {
     std::string const name = unit_files::drop_in_name(resource_);
-    std::string const text = drop_in_text();
     std::string last_error;
     for (auto const& directory : unit_files::unit_directories()) {
         auto const path = directory / (id + ".d") / name;

@@ -19,6 +19,8 @@ public:
     Result<bool> install(std::string const& id) const;
     // The same for the service that the resource's timer or socket starts. The drop-ins of other resources stay.
     Result<bool> install_on_triggered(std::string const& id) const;
+    // Makes a reload of this unit, which only stands for the blocked units, run `clusterctl reload`.
+    Result<bool> forward_reload(std::string const& id) const;
     bool is_installed(std::string const& id) const;
     // True if the unit has the condition of another resource.
     bool belongs_to_another_resource(std::string const& id) const;
@@ -32,6 +34,7 @@ public:
 
 private:
     std::string drop_in_text() const;
+    Result<bool> write_drop_in(std::string const& id, std::string const& text) const;
 
     std::string resource_;
     std::string unit_;

@@ -12,7 +12,7 @@
 namespace clusterd {
 namespace {
 
-constexpr std::size_t window_parts = 16;
+constexpr std::size_t window_parts = 12;
 constexpr std::size_t most_compared_parts = 1'000'000;
 constexpr std::size_t most_named_differences = 5;
 constexpr std::size_t longest_part_name = 150;

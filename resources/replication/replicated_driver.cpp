@@ -1,6 +1,7 @@
 #include "resources/replication/replicated_driver.hpp"
 
 #include "clusterd/core/model/copy_trouble.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/replacement.hpp"
 #include "config/attributes.hpp"
 #include "config/text/values.hpp"
@@ -9,6 +10,7 @@
 #include "resources/replication/comparison_run.hpp"
 #include "resources/replication/foreign_server.hpp"
 #include "resources/replication/server_process.hpp"
+#include "resources/replication/settings_exchange.hpp"
 #include "resources/replication/trouble_watch.hpp"
 
 #include <atomic>
@@ -25,6 +27,9 @@ constexpr Duration foreign_look_pace = std::chrono::milliseconds(200);
 constexpr Duration adoption_check_pace = std::chrono::seconds(3);
 constexpr Duration unit_blocking_timeout = std::chrono::seconds(5);
 constexpr Duration unit_blocking_pace = std::chrono::minutes(1);
+constexpr Duration settings_pace = std::chrono::seconds(1);
+constexpr Duration longest_settings_handover = std::chrono::seconds(1);
+constexpr Duration program_check_pace = std::chrono::seconds(5);
 
 // A call that overruns its deadline gets the agent host killed, so time is left for reading the state afterwards.
 Instant engine_deadline(Instant deadline) {
@@ -97,6 +102,7 @@ public:
         if (comparison_) comparison_->cancel();
         if (!armed_) return {ResourceState::offline, {}};
         if (state_.role == CopyRole::stopped) return kill_server();
+        hand_over_settings();
         auto const demoted = engine_->demote(engine_deadline(deadline));
         if (!demoted) return {ResourceState::failed, "the demotion failed: " + demoted.error()};
         final_position_ = *demoted;
@@ -189,6 +195,69 @@ private:
     Result<Done> claim_copy() { return state_.foreign ? engine_->claim_copy() : Done{}; }
     CopyView view() const { return context_.copy_view ? context_.copy_view() : CopyView{}; }
     DriverOrders orders() const { return DriverOrders::read(view().properties); }
+
+    CopyProperties peer_attributes() const { return view().peer.value_or(CopyState{}).attributes; }
+
+    void offer_settings() {
+        next_offer_ = boot_now() + settings_pace;
+        if (auto const found = engine_->shared_settings(boot_now() + copy_look_timeout / 2)) settings_.offer(*found);
+    }
+
+    void hand_over_settings() {
+        if (state_.role != CopyRole::primary || !state_.acknowledged || silent_since_ != forever) return;
+        Instant const end = boot_now() + longest_settings_handover;
+        offer_settings();
+        while (settings_.peer_is_behind(peer_attributes()) && boot_now() < end && read_state(true))
+            std::this_thread::sleep_for(quick_look_pace / 2);
+    }
+
+    // A setting can be the reason why the server cannot start, and is then corrected on the primary.
+    void share_settings() {
+        if (state_.role == CopyRole::primary && boot_now() >= next_offer_) offer_settings();
+        bool const takes = state_.following || (state_.cannot_start && !state_.foreign && !state_.foreign_server);
+        settings_.receive(takes && !armed_ ? peer_attributes() : CopyProperties{}, boot_now(), [this](SharedSettings const& given) {
+            return engine_->take_settings(given, boot_now() + 2 * copy_look_timeout);
+        });
+        if (settings_.is_receiving()) quick_until_ = std::max(quick_until_, boot_now() + usual_look_pace);
+    }
+
+    Result<Done> serve_request(std::string const& verb) {
+        if (state_.role != CopyRole::primary && state_.role != CopyRole::replica) return Error{"the server is not running"};
+        if (verb == "reload") {
+            next_program_check_ = long_ago;
+            Result<Done> done = engine_->reload(boot_now() + hang_timeout_);
+            settings_.take_again();
+            if (!done) return done;
+        }
+        hand_over_settings();
+        return Done{};
+    }
+
+    // No decision waits for this work, so only the watcher does it.
+    void do_upkeep() {
+        std::string const request = copy_property(view().properties, server_request_key);
+        std::string const id = request.substr(0, request.find(' ') + 1);
+        if (id.empty()) response_.clear();
+        if (!response_.starts_with(id)) {
+            auto const done = serve_request(request.substr(id.size()));
+            response_ = id + (done ? "" : done.error());
+        }
+        share_settings();
+    }
+
+    void add_upkeep(CopyState& state) {
+        settings_.complete(peer_attributes(), state);
+        if (!response_.empty()) state.attributes[server_response_key] = response_;
+        if (state.role != CopyRole::primary && state.role != CopyRole::replica) {
+            program_replaced_ = false;
+        } else if (boot_now() >= next_program_check_) {
+            next_program_check_ = boot_now() + program_check_pace;
+            program_replaced_ = ServerProcess(name_, context_).program_is_replaced();
+        }
+        if (!program_replaced_) return;
+        std::string& pending = state.attributes[restart_pending_key];
+        pending += pending.empty() ? "version" : ", version";
+    }
 
     void advance_comparison(CopyState& state) {
         CopyView const seen = view();
@@ -336,6 +405,7 @@ private:
         replacement_.complete(orders().replace, *found);
         if (trouble_.complete(sampled, *found) && !found->foreign_server) forget_refused_start(*found);
         advance_comparison(*found);
+        add_upkeep(*found);
         if (always_report || comparison_) quick_until_ = sampled + std::chrono::seconds(1);
         bool const news = std::exchange(state_, *found) != *found;
         // The core measures the replica's lag by the primary's samples, so it gets all of them.
@@ -354,6 +424,7 @@ private:
     Duration watch_once() {
         std::lock_guard const lock(engine_mutex_);
         if (!adopted_) return usual_look_pace;
+        if (silent_since_ == forever) do_upkeep();
         bool const answered = static_cast<bool>(look(false));
         if (answered && serving_ && state_.role != CopyRole::primary) {
             serving_ = false;
@@ -400,6 +471,11 @@ private:
     Replacement replacement_;
     TroubleWatch trouble_{[this] { return first_lack_of_server(resource_); }};
     std::optional<ComparisonRun> comparison_;
+    SettingsExchange settings_;
+    Instant next_offer_ = long_ago;
+    std::string response_;  // To the worker's current request.
+    bool program_replaced_ = false;
+    Instant next_program_check_ = long_ago;
     Instant silent_since_ = forever;
     Instant quick_until_ = long_ago;
 

@@ -4,6 +4,7 @@
 #include "config/resource_types/replication.hpp"
 #include "resources/common/one_shot.hpp"
 
+#include <filesystem>
 #include <random>
 
 namespace clusterd {
@@ -45,6 +46,13 @@ Result<ServerProcess::Status> ServerProcess::status() const {
         return process.running ? Status{process.pid, {}} : Status{0, exit_in_words(process.wait_status)};
     }
     return Status{};
+}
+
+bool ServerProcess::program_is_replaced() const {
+    auto const now = status();
+    if (!now || now->pid == 0) return false;
+    std::error_code error;
+    return std::filesystem::read_symlink("/proc/" + std::to_string(now->pid) + "/exe", error).string().ends_with(" (deleted)");
 }
 
 Result<Done> ServerProcess::end(int signal, Instant deadline) {

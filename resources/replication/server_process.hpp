@@ -33,6 +33,8 @@ public:
     Result<Done> start(std::vector<std::string> argv, std::string const& user, std::vector<std::string> environment = {},
                        int output_fd = -1);
     [[nodiscard]] Result<Status> status() const;
+    // An upgrade has replaced the file of the program that runs.
+    bool program_is_replaced() const;
     // Sends the signal, unless it is 0, and waits until the server has exited.
     Result<Done> end(int signal, Instant deadline);
 

@@ -83,6 +83,11 @@ Result<Done> ServerUnits::install_conditions(SystemdManager& systemd) {
         if (!changed) return changed.failure();
         reload_due_ = reload_due_ || *changed;
     }
+    if (std::ranges::any_of(services_, [](std::string const& unit) { return unit.starts_with("postgresql@"); })) {
+        auto const changed = condition_.forward_reload("postgresql.service");
+        if (!changed) return changed.failure();
+        reload_due_ = reload_due_ || *changed;
+    }
     if (auto reloaded = reload_due_ ? systemd.reload() : Done{}; !reloaded) return reloaded;
     reload_due_ = false;
     for (std::string const& unit : units_) {

@@ -6,6 +6,7 @@
 #include "clusterd/wire/client_survey.hpp"
 #include "clusterd/wire/node_addresses.hpp"
 #include "clusterd/wire/quorum_look.hpp"
+#include "clusterd/diagnosis/role_endpoints.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
 #include <cstddef>
@@ -18,6 +19,10 @@ using namespace clusterd;
 namespace {
 
 void read_target(std::string_view text) {
+    Status status;
+    status.replicated["db"].copies[0].state.role = CopyRole::replica;
+    status.replicated["db"].copies[0].state.streaming = true;
+    role_response(status, "db", text);
     auto const request = api::parse_target(api::Method::get, text);
     if (request && (request->path.empty() || request->limit < 1 || request->limit > 1000)) std::abort();
 }

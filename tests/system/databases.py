@@ -46,7 +46,7 @@ def running(node, units):
 
 def blocked(node):
     files = glob.glob(f"{node.root}/etc/systemd/system/*.d/zzz-clusterd-owner-*")
-    return {os.path.basename(os.path.dirname(file)).removesuffix(".d") for file in files}
+    return {os.path.basename(os.path.dirname(file)).removesuffix(".d") for file in files} - {"postgresql.service"}
 
 
 def copies(node):

@@ -116,17 +116,17 @@ def differences(world):
 
 def alter_system(world):
     path = f"/var/lib/postgresql/{CLUSTER}/postgresql.auto.conf"
-    world.shell("alpha", f"{PSQL} 'ALTER SYSTEM SET work_mem = 7777'")
+    world.shell("beta", f"{PSQL} 'ALTER SYSTEM SET work_mem = 7777'")
     status_has(world, path + " differs")
     has(world.shell("beta", "clusterctl check-standby", 1), path)
-    has(world.shell("beta", "clusterctl compare", 1), "alpha | work_mem = '7777'")
+    has(world.shell("beta", "clusterctl compare", 1), "| work_mem = '7777'")
     seen = world.shell("beta", "runuser -u nobody -g clusterd -- clusterctl compare", 1)
     expect(path in seen and "7777" not in seen, "the path without the content", seen)
     world.shell("beta", "clusterctl compare --acknowledge /etc/nothing", 5)
     world.shell("beta", f"clusterctl compare --acknowledge {path}; clusterctl compare")
     no_problem(world)
-    world.shell("alpha", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare", 1)
-    world.shell("beta", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare --forget {path}; clusterctl compare")
+    world.shell("beta", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare", 1)
+    world.shell("alpha", f"{PSQL} 'ALTER SYSTEM SET work_mem = 8888'; clusterctl compare --forget {path}; clusterctl compare")
 
 
 def web_content(world):
@@ -181,7 +181,7 @@ STEPS = [
     ("Only alpha has the sites and the certificates", prepare),
     ("A failed setup restores beta's files, and keeps an edit", failed_setup),
     ("Set up four servers", set_up),
-    ("ALTER SYSTEM on one node is reported, and can be acknowledged", alter_system),
+    ("ALTER SYSTEM on the replica is reported, and can be acknowledged", alter_system),
     ("Web content on one node is reported", web_content),
     ("Packages, units, users, routes, kernel settings and firewalls", other_kinds),
     ("Change everything on the owner, and cut its power", change_and_cut_power),

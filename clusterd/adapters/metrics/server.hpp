@@ -11,6 +11,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 
 namespace clusterd::metrics {
 
@@ -22,6 +23,10 @@ public:
 
     // Port 0: one that is free (tests). An error names address and port. The loop outlives it.
     static Result<std::unique_ptr<Server>> open(Loop& loop, std::string const& address, std::uint16_t port, Page page);
+    // Serves a load balancer's checks instead, on all addresses. `check` runs on the loop's thread, and returns the status and
+    // the JSON for a request's target. An error is only the system's text.
+    using Check = std::function<std::pair<unsigned, std::string>(std::string const& target)>;
+    static Result<std::unique_ptr<Server>> open_for_checks(Loop& loop, std::uint16_t port, Check check);
     ~Server();
     std::uint16_t port() const;
 

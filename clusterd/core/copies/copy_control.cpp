@@ -1,6 +1,7 @@
 #include "clusterd/core/copies/copy_control.hpp"
 
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_upkeep.hpp"
 #include "clusterd/core/model/copy_work.hpp"
 
 #include <utility>
@@ -93,6 +94,7 @@ void CopyControl::update_view(CopySituation const& situation, Effects& out) {
         if (situation.moves_away) next.properties[copy_moving_key] = "1";
         if (situation.peer != nullptr) next.peer.emplace().attributes = situation.peer->attributes;
         DriverOrders::of(situation.record, situation.self).write(next.properties);
+        if (!situation.wanted) next.properties[going_offline_key] = "yes";
     }
     if (std::exchange(view_, next) != next) out.push_back(effect::ShowCopyView{resource_->name, std::move(next)});
 }

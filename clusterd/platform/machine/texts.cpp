@@ -1,6 +1,7 @@
 #include "clusterd/platform/machine/texts.hpp"
 
 #include "clusterd/core/model/text.hpp"
+#include "clusterd/platform/databases/postgres_own_settings.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -22,9 +23,9 @@ bool is_set_by_clusterd(std::string_view path, std::string_view line) {
     std::string_view const key = line.substr(0, line.find_first_of(" \t="));
     if (line.ends_with("# managed by clusterd")) return true;
     if (mentions(path, {"postgresql"}))
-        return is_one_of(key, {"primary_conninfo", "primary_slot_name", "synchronous_standby_names", "listen_addresses", "port",
-                               "hot_standby", "wal_log_hints", "restart_after_crash", "max_slot_wal_keep_size",
-                               "recovery_target_timeline", "recovery_init_sync_method"});
+        return is_own_postgres_setting(line) ||
+               is_one_of(key, {"listen_addresses", "port", "hot_standby", "wal_log_hints", "restart_after_crash",
+                               "max_slot_wal_keep_size", "recovery_init_sync_method"});
     if (path.ends_with(".cnf")) return is_one_of(key, {"server-id", "server_id", "bind-address", "read_only", "read-only"});
     return is_one_of(key, {"replicaof", "slaveof", "masteruser", "masterauth", "min-replicas-to-write", "min-replicas-max-lag"});
 }

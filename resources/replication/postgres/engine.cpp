@@ -7,15 +7,18 @@
 #include "resources/common/readiness_check.hpp"
 #include "resources/replication/postgres/archive_handover.hpp"
 #include "resources/replication/postgres/checkup.hpp"
+#include "resources/replication/postgres/configuration.hpp"
 #include "resources/replication/postgres/digest.hpp"
 #include "resources/replication/postgres/follower.hpp"
 #include "resources/replication/postgres/launch.hpp"
+#include "resources/replication/postgres/logical_slots.hpp"
 #include "resources/replication/postgres/primary.hpp"
 #include "resources/replication/postgres/provenance.hpp"
 #include "resources/replication/postgres/rebuild.hpp"
 #include "resources/replication/postgres/server_children.hpp"
 #include "resources/replication/postgres/shutdown.hpp"
 #include "resources/replication/postgres/stalled_start.hpp"
+#include "resources/replication/replay_meter.hpp"
 #include "resources/replication/replicated_driver.hpp"
 
 #include <csignal>
@@ -99,6 +102,7 @@ public:
         if (done) done = create_work_directory(installation_);
         if (!done) return done;
         if (installation_.data.is_incomplete()) return Error{incomplete_text};
+        slots_.install();
         if (!installation_.data.is_empty()) return launch(deadline);
         task_.emplace(installation_, context_, Rebuild::Task::create);
         return Done{};
@@ -135,6 +139,7 @@ public:
         rebuild_failure_.clear();
         Result<Done> promoted = primary_.promote(waiting, deadline);
         skips_restore_ = primary_.restore_hung();
+        if (promoted) slots_.after_promotion(deadline);
         return promoted;
     }
 
@@ -159,7 +164,8 @@ public:
         bool const was_primary = state == "shut down";
         if (!was_primary && state != "shut down in recovery")
             return Error{"the server did not shut down cleanly; see " + installation_.log_file()};
-        switchover_until_ = boot_now() + start_after_switchover;
+        bool const goes_offline = context_.copy_view && context_.copy_view().properties.contains(going_offline_key);
+        switchover_until_ = goes_offline ? long_ago : boot_now() + start_after_switchover;
         LogEnd const end{.system = std::to_string(static_cast<std::int64_t>(number_in((*control)["Database system identifier"]))),
                          .timeline = static_cast<Timeline>(number_in(
                              (*control)[was_primary ? "Latest checkpoint's TimeLineID" : "Min recovery ending loc's timeline"])),
@@ -169,6 +175,13 @@ public:
         if (was_primary) archive_.note_progress(end.lsn);
         if (*ended == ShutdownEnd::archiving) lingering_ = Lingering{end.lsn, boot_now(), boot_now() + resource_.offline_timeout};
         return LogPosition{end.history(), end.lsn};
+    }
+
+    Result<Done> reload(Instant deadline) override { return configuration_.reload(deadline); }
+    Result<SharedSettings> shared_settings(Instant deadline) override { return configuration_.shared(deadline); }
+    Result<Done> take_settings(SharedSettings const& settings, Instant deadline) override {
+        if (auto const found = locate(); !found) return found.failure();
+        return configuration_.take(settings, own_server_runs(), deadline);
     }
 
     // A server in single-user mode has no clients, and may be in the middle of a repair.
@@ -332,6 +345,9 @@ private:
         move_preparation_.reset();
         archive_.forget_server();
         stopping_since_ = forever;
+        configuration_.reset();
+        slots_.reset();
+        replay_ = {};
         follower_.reset();
         launched_ = false;
         answered_ = false;
@@ -420,11 +436,20 @@ private:
         else
             follower_.look(*view, state, deadline);
         prepare_for_role_change(*view, state, deadline);
+        describe_upkeep(*view, state, deadline);
         if (view->replay_paused && !limits_checked_) restart_if_limits_are_too_low(deadline);
         limits_checked_ = view->replay_paused;
         if (state.streaming) rebuild_failure_.clear();
         if (state.needs_rebuild && !rebuild_failure_.empty()) state.message = "the last rebuild failed: " + rebuild_failure_;
         return Done{};
+    }
+
+    void describe_upkeep(ServerView const& view, CopyState& state, Instant deadline) {
+        configuration_.add_pending_restart(state, deadline);
+        slots_.look(view, state, deadline);
+        // An idle replay waits for the rest of an incomplete record.
+        if (!view.primary)
+            replay_.observe(boot_now(), view.end.lsn, view.replay_idle ? view.end.lsn : view.replayed, state.attributes);
     }
 
     // A replica pauses its replay for good when the primary has a higher limit. The core starts it again, and it inherits the
@@ -463,6 +488,9 @@ private:
     Follower follower_{installation_, server_};
     Provenance provenance_{installation_};
     Checkup checkup_{installation_, server_, context_};
+    Configuration configuration_{installation_, server_, context_};
+    LogicalSlots slots_{installation_, server_, context_};
+    ReplayMeter replay_;
     std::optional<Rebuild> task_;
     StalledStart stalled_start_;
     ServerActivity activity_;

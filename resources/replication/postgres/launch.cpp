@@ -2,6 +2,7 @@
 
 #include "clusterd/platform/os/files.hpp"
 #include "resources/replication/postgres/layout.hpp"
+#include "resources/replication/postgres/logical_slots.hpp"
 #include "resources/replication/postgres/provenance.hpp"
 
 #include <fmt/format.h>
@@ -50,6 +51,7 @@ Result<Arguments> fixed_settings(Installation const& found, Tools& tools, Instan
     auto const senders = tools.configured(found.data, "max_wal_senders", deadline);
     if (!senders) return senders.failure();
     if (number_in(*senders) < fewest_wal_senders) settings.push_back(fmt::format("max_wal_senders={}", fewest_wal_senders));
+    if (has_logical_slots(found.data)) settings.emplace_back("hot_standby_feedback=on");
     if (found.pair.mode == ReplicationMode::async) return settings;
     auto const level = tools.configured(found.data, "synchronous_commit", deadline);
     if (!level) return level.failure();

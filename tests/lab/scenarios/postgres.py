@@ -80,8 +80,8 @@ def postgres_with_debians_layout(run):
         pair.check()
 
         run.step("power cut; the old primary returns before the new primary's first checkpoint")
-        sql(alpha, "ALTER SYSTEM SET work_mem = '5MB'")
         sql(beta, "ALTER SYSTEM SET work_mem = '6MB'")
+        pair.wait("the setting to reach the replica", lambda: sql(alpha, "SHOW work_mem") == "6MB")
         timeline = sql(beta, "SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8)")
         signal_server(pair, alpha, signal.SIGSTOP, "checkpointer")
         beta.power_cut()
@@ -95,7 +95,7 @@ def postgres_with_debians_layout(run):
         pair.settle("alpha")
         label = beta.run(["cat", f"{adapter.data}/backup_label.old"]).stdout
         run.expect("pg_rewind" in label, f"the old primary was not rewound: {label}")
-        run.expect(sql(beta, "SHOW work_mem") == "6MB", "the rewind has replaced the node's own settings")
+        run.expect(sql(beta, "SHOW work_mem") == "6MB", "the rewind has lost a setting")
 
 
 def a_predecessor_cannot_stop_the_waiting(pair, primary):

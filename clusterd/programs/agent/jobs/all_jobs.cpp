@@ -5,6 +5,7 @@
 #include "clusterd/programs/agent/jobs/adoption_job.hpp"
 #include "clusterd/programs/agent/jobs/compare_job.hpp"
 #include "clusterd/programs/agent/jobs/job_channel.hpp"
+#include "clusterd/programs/agent/jobs/reload_job.hpp"
 #include "clusterd/programs/agent/mirrors/mirror_job.hpp"
 #include "clusterd/programs/agent/operations/operation_job.hpp"
 #include "clusterd/programs/agent/starts/start_jobs.hpp"
@@ -20,6 +21,7 @@ std::vector<JobEntry> all_jobs() {
     all.push_back({"mirror", run_mirror_job});
     all.push_back({"operation", ops::run_operation_job});
     all.push_back({"adoption", run_adoption_job});
+    all.push_back({"reload", run_reload_job});
     all.push_back({"preflight", run_preflight_job});
     all.push_back({"clues", run_clues_job});
     all.push_back({"self-check", run_self_check_job});

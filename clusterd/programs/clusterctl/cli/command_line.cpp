@@ -10,6 +10,7 @@
 #include "clusterd/programs/clusterctl/commands/alert_verb.hpp"
 #include "clusterd/programs/clusterctl/commands/editing_verbs.hpp"
 #include "clusterd/programs/clusterctl/commands/export_verb.hpp"
+#include "clusterd/programs/clusterctl/commands/reload_verb.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 #include "clusterd/programs/clusterctl/cli/first_help.hpp"
 #include "clusterd/programs/clusterctl/cli/name_advice.hpp"
@@ -199,6 +200,7 @@ void describe(CLI::App& app, Options& options, Chosen& chosen) {
     setup::add_replace_node(verbs, options, chosen);
     add_status(verbs, options, chosen);
     add_commands(verbs, options, chosen);
+    add_reload(verbs, options, chosen);
     add_history(verbs, options, chosen);
     add_why(verbs, options, chosen);
     add_explain(verbs, options, chosen);

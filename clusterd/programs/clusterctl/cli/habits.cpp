@@ -56,7 +56,7 @@ constexpr Habit known_habits[] = {
     {"configure|config edit|cluster edit|set|property|constraint|"
      "resource update|resource meta|resource group|stonith create",
      "The configuration is one XML file. Change the file with 'clusterctl edit', or with 'clusterctl apply FILE'."},
-    {"reload|daemon-reload|cluster sync|sync",
+    {"daemon-reload|cluster sync|sync",
      "To activate a changed file, use 'clusterctl apply /etc/clusterd/cluster.xml'. To load an upgraded clusterd, use "
      "'systemctl reload clusterd'."},
     {"load|push|commit|cib-push|cluster cib-push|config apply|configure load", "Use 'clusterctl apply {}'.", "FILE"},

@@ -2,6 +2,7 @@
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
 #include "clusterd/programs/clusterctl/cli/failure.hpp"
 #include "clusterd/programs/clusterctl/client/give.hpp"
+#include "clusterd/programs/clusterctl/commands/database_handover.hpp"
 #include "clusterd/programs/clusterctl/commands/move_precautions.hpp"
 #include "clusterd/programs/clusterctl/text/terminal.hpp"
 #include "clusterd/wire/api.hpp"
@@ -181,6 +182,7 @@ Syntax add_verb(Syntax const& app, Options const& options, Chosen& chosen, Verb 
     sub.callback([&options, &chosen, command] {
         chosen = [&options, command] {
             if (command->verb == Verb::move) confirm_risky_move(options, command->target, command->to);
+            if (command->verb == Verb::move) await_database_handover(options, command->target);
             return give_or_stop(options, *command);
         };
     });

@@ -9,6 +9,7 @@
 #include "clusterd/programs/worker/files/files_duty.hpp"
 #include "clusterd/programs/worker/mirrors/mirror_duty.hpp"
 #include "clusterd/programs/worker/operations/operations_duty.hpp"
+#include "clusterd/programs/worker/servers/server_duties.hpp"
 #include "clusterd/programs/worker/starts/start_duties.hpp"
 #include "clusterd/programs/worker/trials/trials.hpp"
 
@@ -24,6 +25,8 @@ std::vector<DutyEntry> all_duties() {
     all.push_back({"mirror", make_mirror_duty});
     all.push_back({"operations", ops::make_operations_duty});
     all.push_back({"adoption", make_adoption_duty});
+    all.push_back({"servers", make_servers_duty});
+    all.push_back({"role-ports", make_role_ports_duty});
     all.push_back({"starts", make_failed_starts_duty});
     all.push_back({"preflight", make_preflight_duty});
     all.push_back({"clues", make_clues_duty});

@@ -88,6 +88,8 @@ void FileUsers::reload(std::string const& set) {
         return;
     }
     if (resource->type == "postgres") (void)context_.guard.signal(resource->name, "server", SIGHUP);
+    if (resource->type == "mariadb" || resource->type == "redis")
+        post_.ask(context_.self, {"servers", "reload", R"({"resource":")" + resource->name + R"("})"}, std::chrono::minutes(1), {});
     if (resource->type != "process" || context_.guard.signal(resource->name, "main", SIGHUP)) return;
     if (auto const running = context_.guard.count(resource->name); running && *running > 0)
         context_.recorder.record({Severity::warning, group->name, resource->name,
