@@ -1,5 +1,6 @@
 // See server_duties.hpp.
 #include "clusterd/adapters/metrics/server.hpp"
+#include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/node/node.hpp"
 #include "clusterd/diagnosis/role_endpoints.hpp"
