@@ -89,7 +89,7 @@ void retire_postgres(PackagedDatabase const& server) {
     set_postgres_start(server, "manual");
 }
 
-void release_postgres(PackagedDatabase const& server) {
+std::string release_postgres(PackagedDatabase const& server) {
     std::vector<std::string> removal{"rm", "-rf", "--", server.data + ".clusterd/pgpass"};
     for (char const* const name : {"/standby.signal", "/clusterd.id", "/clusterd.seal", "/clusterd.promotions"})
         removal.push_back(server.data + name);
@@ -105,10 +105,13 @@ void release_postgres(PackagedDatabase const& server) {
     start_database_unit(server.unit);
     run_database_tool({{"systemctl", "enable", "postgresql.service"}});
     // postgresql.conf may still name a replica from before the adoption.
-    run_database_tool(psql_call(server, R"(SET synchronous_commit = local;
-        SELECT 'ALTER SYSTEM SET synchronous_standby_names = ''''', 'SELECT pg_reload_conf()'
+    return run_database_tool(psql_call(server, R"(SET synchronous_commit = local;
+        SELECT 'ALTER SYSTEM SET synchronous_standby_names = ''''',
+            $$SELECT 'synchronous_standby_names is now empty, so commits wait for no replica.' FROM pg_reload_conf()$$
             WHERE current_setting('synchronous_standby_names') <> '' \gexec
-        SELECT 'ALTER ROLE clusterd_replication NOLOGIN PASSWORD NULL' WHERE to_regrole('clusterd_replication') IS NOT NULL \gexec
+        DROP FUNCTION IF EXISTS pg_catalog.pg_read_binary_file(text, bigint, integer, boolean);
+        SELECT 'DROP OWNED BY clusterd_replication', 'DROP ROLE clusterd_replication'
+            WHERE to_regrole('clusterd_replication') IS NOT NULL \gexec
         )"));
 }
 

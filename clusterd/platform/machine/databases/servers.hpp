@@ -8,7 +8,8 @@ namespace clusterd::machine {
 DatabaseReply find_postgres_servers();
 void stop_postgres(PackagedDatabase const& server);
 void retire_postgres(PackagedDatabase const& server);
-void release_postgres(PackagedDatabase const& server);
+// Returns a note for the user, or an empty text.
+std::string release_postgres(PackagedDatabase const& server);
 
 DatabaseReply find_mariadb_server(std::string const& root_password);
 void admit_to_mariadb(DatabaseRequest const& request);

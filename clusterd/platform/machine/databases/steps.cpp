@@ -72,9 +72,10 @@ DatabaseReply release_database(DatabaseRequest const& request) {
     } catch (std::runtime_error const& error) {
         reply.notes = {fmt::format("The server's configuration still has the peer's address, because {}.", error.what())};
     }
-    if (request.server.type == "postgres") release_postgres(request.server);
+    if (request.server.type == "postgres") reply.notes.push_back(release_postgres(request.server));
     if (request.server.type == "mariadb") release_mariadb(request);
     if (request.server.type == "redis") release_redis(request.server);
+    std::erase(reply.notes, "");
     return reply;
 }
 
