@@ -21,6 +21,10 @@ namespace {
 
 constexpr std::size_t most_proposed_sets = 16;
 
+bool is_database_type(std::string const& type) {
+    return type == "postgres" || type == "mariadb" || type == "redis";
+}
+
 bool lacks_samba_include() {
     Footprint samba;
     samba.configuration = {samba_configuration()};
@@ -70,7 +74,7 @@ std::vector<ProposedSet> find_sets(ProposalOrder const& order, std::vector<std::
         if (std::ranges::any_of(sets, [&](ProposedSet const& set) { return lies_within(path, set.path); })) continue;
         sets.push_back({.path = path,
                         .validate = can_be_tested(path, order.type, footprint) ? footprint.validate : "",
-                        .reloads = footprint.reloads || order.type == "mariadb" || order.type == "redis"});
+                        .reloads = footprint.reloads || is_database_type(order.type)});
         for (std::string const& local : footprint.local)
             if (local.starts_with(path + "/")) sets.back().excluded.push_back(local.substr(path.size() + 1));
     }
@@ -115,9 +119,11 @@ void list_files(ProposedSet const& set, std::string const& path, std::vector<std
 Proposal propose_files(ProposalOrder const& order) {
     Proposal proposal;
     proposal.lacks_samba_include = order.type == "file-share" && lacks_samba_include();
+    // clusterd decides where a database listens, and the replica needs the other settings of such a file.
+    auto const addresses = is_database_type(order.type) ? std::vector<std::string>() : own_addresses();
     for (ProposedSet const& set : order.sets.empty() ? find_sets(order, proposal.notes) : order.sets) {
         std::size_t const before = proposal.files.size();
-        list_files(set, set.path, own_addresses(), proposal.files);
+        list_files(set, set.path, addresses, proposal.files);
         if (proposal.files.size() <= most_files) {
             proposal.sets.push_back(set);
             continue;

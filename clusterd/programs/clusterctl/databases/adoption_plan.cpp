@@ -32,8 +32,13 @@ std::string adoption_refusal(AdoptionPlan const& plan, AdoptionWish const& wish,
     PackagedDatabase const& server = plan.server;
     if (wish.primary.empty() && plan.displaced && plan.displaced->content == DatabaseContent::data)
         return fmt::format(
-            "both nodes have data in {}. Choose the right one with '--primary {}' or '--primary {}'. The other node's data is kept",
-            server.data, plan.primary, plan.replica);
+            "both nodes have data in {}{}. Choose the right one with '--primary {}' or '--primary {}'. The other node's data is "
+            "kept",
+            server.data,
+            server.running == plan.displaced->running
+                ? ""
+                : ", and a server runs only on " + (server.running ? plan.primary : plan.replica),
+            plan.primary, plan.replica);
     if (!server.obstacle.empty()) return fmt::format("{} on {} cannot be adopted: {}", server.unit, plan.primary, server.obstacle);
     if (std::ranges::count(on_replica.installed_series, server.series) == 0)
         return fmt::format("{} does not have {}. Install that version there: apt install {}", plan.replica, database_title(server),

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <thread>
+
 namespace clusterd::tool {
 namespace {
 
@@ -21,6 +23,20 @@ std::string copy_progress(Status const& status, NodeIndex node, CopyState const&
     return fmt::format("{}: {}{}", status.nodes[at(node)].name, activity, state.message.empty() ? "" : " (" + state.message + ")");
 }
 
+// The choice is refused until the other node has probed the new resource. A start that fails is left to the caller.
+void choose_adopted_copy(DatabasePair const& pair, std::string const& resource, std::string const& node) {
+    Instant const deadline = boot_now() + std::chrono::seconds(20);
+    while (!replication_in(pair.status(), resource).last_primary) {
+        try {
+            return pair.give({.verb = Verb::use, .target = resource, .to = node});
+        } catch (Stop const& stop) {
+            if (stop.code == exit_failed || stop.code == exit_timed_out) return;
+            if (stop.code != exit_refused || boot_now() > deadline) throw;
+        }
+        std::this_thread::sleep_for(std::chrono::seconds(1));
+    }
+}
+
 }  // namespace
 
 void make_first_primary(DatabasePair const& pair, AdoptionPlan const& plan, std::string const& resource) {
@@ -33,12 +49,7 @@ void make_first_primary(DatabasePair const& pair, AdoptionPlan const& plan, std:
         return std::string();
     });
     pair.dialog.say(fmt::format("{} the server on {}", plan.server.running ? "Restarting" : "Starting", plan.primary));
-    try {
-        if (!replication_in(pair.status(), resource).last_primary)
-            pair.give({.verb = Verb::use, .target = resource, .to = plan.primary});
-    } catch (Stop const& stop) {
-        if (stop.code != exit_failed && stop.code != exit_timed_out) throw;
-    }
+    choose_adopted_copy(pair, resource, plan.primary);
     pair.await([&](Status const& status) {
         ReplicationStatus const replication = replication_in(status, resource);
         CopyState const& state = replication.copies[at(node)].state;

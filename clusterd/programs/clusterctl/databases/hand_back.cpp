@@ -1,5 +1,6 @@
 #include "clusterd/programs/clusterctl/databases/hand_back.hpp"
 
+#include "clusterd/core/model/change.hpp"
 #include "clusterd/core/model/names.hpp"
 #include "clusterd/core/model/text.hpp"
 #include "clusterd/programs/clusterctl/compare/compare_verb.hpp"
@@ -8,6 +9,7 @@
 #include "clusterd/programs/clusterctl/setup/system_tools.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <csignal>
 
@@ -81,14 +83,14 @@ int hand_back_database(Options const& options, std::string const& name, editing:
     std::string const& unit = release.server.unit;
     bool const has_peer = pair.manages_packaged_servers(replica);
 
-    pair.dialog.print(change_text(before, after, stdout_paint()) + "\n");
     for (std::string const& note : edit.notes) pair.dialog.say(note, "Note: ");
     std::vector<std::string> const steps{
         has_peer ? fmt::format("Disable {} on {}. Its copy of the data stays.", unit, replica)
                  : fmt::format(
                        "{} cannot be reached. When it returns, YOU must run 'systemctl mask {}' there, or it may serve old data.",
                        replica, unit),
-        "Stop the database, and remove it from the cluster.",
+        fmt::format("Stop these resources, and remove them from the cluster: {}.",
+                    fmt::join(compare(before.spec, after.spec).dropped, ", ")),
         fmt::format("Enable and start {} on {}. The server will listen only where its own configuration says.", unit, primary)};
     if (dry_run) {
         pair.list(steps);
