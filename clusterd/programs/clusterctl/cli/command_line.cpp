@@ -55,6 +55,10 @@ class WrappingFormatter : public CLI::Formatter {
 public:
     std::string make_description(CLI::App const* app) const override { return fitted(app->get_description(), 0, 0) + "\n"; }
     std::string make_option_desc(CLI::Option const* option) const override { return fitted(option->get_description(), get_column_width(), 0); }
+    std::string make_option_opts(CLI::Option const* option) const override {
+        std::string const text = CLI::Formatter::make_option_opts(option);
+        return text.substr(0, text.find(" Excludes:"));  // An error names the conflict if there is one.
+    }
     std::string make_subcommand(CLI::App const* command) const override {
         constexpr std::size_t column = 18;
         return fmt::format("  {:{}} {}\n", command->get_name(), column - 3, fitted(command->get_description(), column, column));
