@@ -7,7 +7,7 @@ import textwrap
 from pathlib import Path
 from typing import Any
 
-from mkdocs.structure.files import File  # type: ignore
+from mkdocs.structure.files import File
 
 TOP = Path(__file__).resolve().parents[2]
 DOCS = TOP / "docs"
@@ -33,7 +33,8 @@ def anchor(heading: str, separator: str) -> str:
 
 def navigation() -> list[dict[str, Any]]:
     """The rows of the table in docs/README.md, and the two folders."""
-    sections: list[dict[str, Any]] = [{"Start here": [{"Contents": "README.md"}, {"Tutorial": "tutorial.md"}, "concepts.md", "limits.md"]}]
+    first = [{"Contents": "README.md"}, {"Tutorial": "tutorial.md"}, "concepts.md", "limits.md"]
+    sections: list[dict[str, Any]] = [{"Start here": first}]
     for subject, cell in re.findall(r"^\| (.+?) \| (\[.+) \|$", (DOCS / "README.md").read_text("utf-8"), re.MULTILINE):
         sections.append({subject: [{text[0].upper() + text[1:]: place_in_site((DOCS / path).resolve())}
                                    for text, path, fragment in LINK.findall(cell) if path.endswith(".md") and not fragment]})
@@ -60,7 +61,7 @@ def on_files(files: Any, config: Any) -> None:
 def on_page_markdown(markdown: str, page: Any, **_: Any) -> str:
     source = Path(page.file.abs_src_path).resolve()
     if source.suffix == ".xml":
-        return f"# {source.name}\n\nThis example is installed in `/usr/share/clusterd/examples`.\n\n```xml\n{source.read_text('utf-8')}```\n"
+        return f"# {source.name}\n\nThe file is in `/usr/share/clusterd/examples`.\n\n```xml\n{source.read_text('utf-8')}```\n"
     with_list = Path(os.environ["CLUSTERD_LISTS"]) / page.file.src_uri
     if with_list.exists():
         markdown = with_list.read_text("utf-8")
@@ -86,6 +87,7 @@ def on_post_build(config: Any) -> None:
     """A page that is opened from the disk may load a script, but not a JSON file."""
     site = Path(config["site_dir"])
     sections = json.loads((site / "search/search_index.json").read_text("utf-8"))["docs"]
-    sections = [{**section, "text": re.sub(r" ([.,:;])(?= |$)", r"\1", section["text"])} for section in sections if "#" in section["location"]]
+    sections = [{**section, "text": re.sub(r" ([.,:;])(?= |$)", r"\1", section["text"])}
+                for section in sections if "#" in section["location"]]
     (site / "sections.js").write_text(f"window.manualSections = {json.dumps(sections, indent=0)};\n", "utf-8")
     shutil.rmtree(site / "search")

@@ -10,7 +10,8 @@ ESLINT = node.command("eslint", "--config", f"{node.CONSOLE}/eslint.config.mjs",
 TSC = node.command("tsc", "--project", node.CONSOLE, "--pretty", "false")
 # The manual's site is built without Node.js, so its script has the types in comments.
 SITE_SCRIPT = "packaging/site/theme/search.js"
-TSC_FOR_SITE = node.command("tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--skipLibCheck", "--target", "es2022", SITE_SCRIPT)
+TSC_FOR_SITE = node.command("tsc", "--allowJs", "--checkJs", "--strict", "--noEmit", "--skipLibCheck", "--target", "es2022",
+                            SITE_SCRIPT)
 TYPED_FOLDER = f"{node.CONSOLE}/src/"
 
 

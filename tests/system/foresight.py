@@ -114,7 +114,7 @@ def switch_users(world):
     outside = alpha.run(["systemd-run", "-q", "--wait", "--pipe", "sh", "-c", job]).stdout
     expect("session-" in outside, "su to open a login session outside the cluster", outside)
     for node in world.nodes.values():
-        node.write("/usr/local/bin/job", f"#!/bin/sh\nbusctl list >/dev/null && {job} >/run/job-cgroup\nexec sleep infinity\n", 0o755)
+        node.write("/usr/local/bin/job", f"#!/bin/sh\nbusctl list >/dev/null && {job} >/run/job-cgroup\nexec sleep 1h\n", 0o755)
     group = '<group name="jobs" preferred="alpha"><process name="job" command="/usr/local/bin/job"/></group>'
     alpha.write("/root/jobs.xml", alpha.run(["clusterctl", "show", "config"]).stdout.replace("</cluster>", group + "</cluster>"))
     shell(alpha, "clusterctl apply --yes /root/jobs.xml")

@@ -6,8 +6,8 @@ from html.parser import HTMLParser
 from pathlib import Path
 
 SITE = Path(sys.argv.pop(1)).resolve()
-TAGS = set("html head meta title link script body nav input details summary main section article h1 h2 h3 h4 p a em strong code pre ul ol li "
-           "table thead tbody tr th td img blockquote br hr".split())
+TAGS = set("html head meta title link script body nav input details summary main section article h1 h2 h3 h4 p a em strong "
+           "code pre ul ol li table thead tbody tr th td img blockquote br hr".split())
 
 
 class Page(HTMLParser):
