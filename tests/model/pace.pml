@@ -84,7 +84,7 @@ inline receive() {
   :: turn == call -> ask(answer)
   :: turn == answer -> send(confirm)
   :: turn == plain && my.rested && !my.awaits -> beat()
-  :: turn == plain && !my.rested && my.due < H / 2 -> beat(); if :: !my.awaits -> my.due = H + 1 :: else fi
+  :: turn == plain && !my.rested && !my.awaits && my.due < H / 2 -> beat(); if :: !my.awaits -> my.due = H + 1 :: else fi
   :: else
   fi
 }

@@ -306,7 +306,7 @@ void Membership::on_heartbeat(Now now, Heartbeat const& h, Effects& out) {
         if (permit_is_doubted(now) && h.newest.term > around.newest.term) give_up_false_permit(out);
         consider_offer_to_me(now, h);
     }
-    if (newer && cue_of(h).turn == Cue::Turn::none) answer_if_nearly_due(now);
+    if (newer && cue_of(h).turn == Cue::Turn::none && !pace_.awaits_reply()) answer_if_nearly_due(now);
     advance(now, out);
 }
 

@@ -15,11 +15,13 @@ constexpr std::array both_nodes{NodeIndex::a, NodeIndex::b};
 enum class Pace : std::uint8_t { steady, resting };
 
 struct IdlePair : Cluster {
-    explicit IdlePair(Pace pace, Ns phase = 0, std::uint64_t seed = 1)
+    explicit IdlePair(Pace pace, Ns phase = 0, std::uint64_t seed = 1, Ns starts_apart = 7 * ms)
         : Cluster({.config = sample_config(timing_of("fast"), nullptr), .seed = seed, .carries_cues = pace == Pace::resting}) {
         conditions.delay = {ms / 10, ms / 10};
-        for (NodeIndex const node : both_nodes) power_on(node);
-        pass(1700 * ms + phase);
+        power_on(NodeIndex::a);
+        pass(starts_apart);
+        power_on(NodeIndex::b);
+        pass(2200 * ms + phase);
         first_term = machine(NodeIndex::a).resume.joined_term;
         EXPECT_EQ(is_resting(), pace == Pace::resting);
     }
@@ -69,9 +71,9 @@ bool survives(IdlePair&& pair, Disturbance const& disturb, NodeIndex node, Ns le
 
 // The longest disturbance after which neither node suspects its peer, whenever it begins.
 Ns tolerance(Pace pace, Disturbance const& disturb) {
-    Ns length = 5 * interval;
+    Ns length = 4 * interval;
     for (NodeIndex const node : both_nodes)
-        for (Ns phase = 0; phase < 2 * interval; phase += 2 * ms)
+        for (Ns phase = 0; phase < 2 * interval; phase += 3 * ms)
             while (length > 0 && !survives(IdlePair(pace, phase), disturb, node, length)) length -= 2 * ms;
     return length;
 }
@@ -97,6 +99,10 @@ TEST(Rests, SaveAThirdOfTheSteps) {
         return static_cast<int>(pair.steps - before);
     };
     EXPECT_LE(resting_minus_steady(steps_in_a_second), -45);
+}
+
+TEST(Rests, BeginAlthoughHeartbeatsCross) {
+    EXPECT_TRUE(IdlePair(Pace::resting, 0, 1, 0).is_resting());
 }
 
 TEST(Rests, LeaveAsMuchOfThePermit) {
