@@ -31,6 +31,8 @@ std::optional<IpAddress> address_in(nlattr* attribute, bool v6) {
     return address;
 }
 
+constexpr int any_destination = -1;  // as the length of a prefix
+
 struct Found {
     IpPrefix to;
     std::uint32_t table;
@@ -73,9 +75,8 @@ void collect(nlmsghdr* header, Found& found) {
     Route route{.table = attributes[RTA_TABLE] ? nla_get_u32(attributes[RTA_TABLE]) : r->rtm_table};
     route.to.address = address_in(attributes[RTA_DST], v6).value_or(IpAddress{.v6 = v6});
     route.to.length = r->rtm_dst_len;
-    if (r->rtm_protocol != found.protocol || (r->rtm_flags & RTM_F_CLONED) != 0 || route.table != found.table || route.to.length != found.to.length ||
-        route.to.address != found.to.address)
-        return;
+    if (r->rtm_protocol != found.protocol || (r->rtm_flags & RTM_F_CLONED) != 0 || route.table != found.table) return;
+    if (found.to.length != any_destination && (route.to.length != found.to.length || route.to.address != found.to.address)) return;
     route.gateway = address_in(attributes[RTA_GATEWAY], v6);
     route.source = address_in(attributes[RTA_PREFSRC], v6);
     if (attributes[RTA_OIF]) route.link = static_cast<int>(nla_get_u32(attributes[RTA_OIF]));
@@ -169,6 +170,15 @@ Result<Done> remove_route(Route const& route) {
     if (!e) return Error{e.error()};
     if (*e == 0 || *e == ESRCH || *e == ENOENT || *e == ENODEV) return Done{};
     return Error{fmt::format("the kernel refused to remove the route: {}", std::strerror(*e))};
+}
+
+void remove_local_routes() {
+    for (bool const v6 : {false, true}) {
+        auto const routes = find_routes({IpAddress{.v6 = v6}, any_destination}, RT_TABLE_LOCAL);
+        if (!routes) continue;
+        for (Route const& route : *routes)
+            if (route.kind == RouteKind::local) (void)remove_route(route);
+    }
 }
 
 std::string format_route(Route const& route) {

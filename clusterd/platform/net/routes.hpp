@@ -42,6 +42,7 @@ Result<std::vector<Route>> find_routes(IpPrefix const& to, std::uint32_t table);
 // address for a local subnet: it is inserted before the kernel's own route, which stays.
 Result<Done> add_route(Route const& route);
 Result<Done> remove_route(Route const& route);  // gone already is done
+void remove_local_routes();                     // all of ours of the kind `local`, which only finishing connections use
 std::string format_route(Route const& route);   // "10.1.0.0/16 via 10.0.0.254 dev eth0"
 
 }  // namespace clusterd::net

@@ -7,10 +7,10 @@
 #include "clusterd/adapters/store/store.hpp"
 #include "clusterd/core/membership/farewell.hpp"
 #include "clusterd/platform/loop/loop_asio.hpp"
+#include "clusterd/platform/net/routes.hpp"
 #include "clusterd/platform/os/key_file.hpp"
 #include "clusterd/programs/worker/configuration/config_reader.hpp"
 #include "clusterd/programs/worker/farewell/remains.hpp"
-#include "clusterd/programs/worker/finishing/finishing_duty.hpp"
 #include "clusterd/programs/worker/history/log.hpp"
 #include "config/node_name.hpp"
 
@@ -36,6 +36,7 @@ public:
         // The store's lock also proves that the killed worker has ended, and renews the gate no longer.
         auto const store = StateStore::open({.dir = options_.state_dir, .parse_config = parse_stored}, *loop_);
         if (!store) give_up(store.error());
+        net::remove_local_routes();
         Farewell::Start const start = verify((*store)->loaded());
         farewell_ = std::make_unique<Farewell>(start, loop_->now());
         if (farewell_->progress() == Farewell::Progress::refused) give_up("this node or the third vote has no vote");
@@ -49,7 +50,6 @@ private:
     Farewell::Start verify(StateStore::Loaded const& loaded) {
         if (!loaded.decision) give_up("this node has no stored state");
         Spec const& spec = loaded.decision->config->spec;
-        finishing::remove_leftover_routes(spec);
         auto const self = node_for_host_name(spec, options_.node);
         if (!self) give_up("the configuration has no node " + options_.node);
         if (!spec.quorum_disk) give_up("the cluster has no quorum disk or witness");

@@ -4,6 +4,7 @@
 #include "clusterd/adapters/link/interfaces.hpp"
 #include "clusterd/core/model/cause.hpp"
 #include "clusterd/core/node/node.hpp"
+#include "clusterd/platform/net/routes.hpp"
 #include "clusterd/platform/net/subnets.hpp"
 #include "clusterd/programs/worker/configuration/local_network.hpp"
 #include "clusterd/programs/worker/finishing/new_owner.hpp"
@@ -42,10 +43,6 @@ public:
         if (shared_.groups.empty() && !interfaces_) return;
         if (!interfaces_) {
             interfaces_.emplace(shared_.context.loop, [this] { find_paths(); }, [](std::string const&) {});
-            shared_.with_relay([config = config_](Relay&) -> Completion {
-                remove_leftover_routes(config->spec);
-                return {};
-            });
         }
         find_paths();
     }
@@ -68,7 +65,7 @@ public:
     void see(Event const& event) override {
         if (std::holds_alternative<event::EmergencyStopped>(event)) old_owner_.end_all();
         // A lost peer shows in the heartbeats long before the sync channel breaks.
-        if (interfaces_ && shared_.context.node.resume_state().role != Role::joined) new_owner_.end_all();
+        if (!new_owner_.is_idle() && shared_.context.node.resume_state().role != Role::joined) new_owner_.end_all();
         auto const* const changed = std::get_if<event::ResourceChanged>(&event);
         if (changed == nullptr) return;
         old_owner_.resource_changed(*changed);
@@ -183,12 +180,8 @@ private:
 }  // namespace
 
 std::unique_ptr<Duty> make_finishing_duty(DutyContext const& context, DutyPost& post, WorkerParts parts) {
+    net::remove_local_routes();  // An earlier worker may have died while connections were finishing.
     return std::make_unique<FinishingDuty>(context, post, parts);
-}
-
-void remove_leftover_routes(Spec const& spec) {
-    for (auto const& [name, group] : finishing_groups(spec))
-        for (IpAddress const& address : group.addresses()) remove_local_route(address);
 }
 
 }  // namespace clusterd::finishing

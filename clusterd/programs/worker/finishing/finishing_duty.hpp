@@ -21,7 +21,4 @@ struct WorkerParts {
 
 std::unique_ptr<Duty> make_finishing_duty(DutyContext const& context, DutyPost& post, WorkerParts parts);
 
-// Removes the routes that a worker leaves behind if it dies while connections are finishing. It blocks.
-void remove_leftover_routes(Spec const& spec);
-
 }  // namespace clusterd::finishing

@@ -12,6 +12,7 @@ public:
     void take(Message const& message);
     void resource_is_online(std::string const& resource);
     void end_all();
+    bool is_idle() const { return arrivals_.empty(); }
     std::optional<FinishingStatus> status_of(std::string const& group) const;
 
 private:

@@ -84,6 +84,7 @@ void OldOwner::take(Message const& message) {
 
 void OldOwner::peer_is_ready(Ticket ticket, Departure& departure) {
     departure.until = shared_.now() + departure.group.limit;
+    count_after(ticket, between_counts);
     keep_open(departure.group.addresses(), true);
     shared_.parts.queue.dispatch(event::FinishingChanged{static_cast<std::uint64_t>(ticket), true});
 }
@@ -157,6 +158,8 @@ void OldOwner::end_all() {
 void OldOwner::end(Ticket ticket) {
     auto const entry = departures_.extract(ticket);
     if (!entry) return;
+    // The gate normally stays open until the resets have been sent.
+    if (shared_.context.node.resume_state().role != Role::joined) keep_open(entry.mapped().group.addresses(), false);
     entry.mapped().timer.reset();
     auto const departure = std::make_shared<Departure const>(std::move(entry.mapped()));
     shared_.with_relay([this, ticket, departure](Relay& relay) -> Completion {

@@ -46,11 +46,11 @@ Result<Done> result_of_set_change(int error) {
     return Done{};
 }
 
-}  // namespace
-
 void remove_local_route(IpAddress const& address) {
     (void)net::remove_route(local_route_to(address));
 }
+
+}  // namespace
 
 Relay::~Relay() {
     for (IpAddress const& address : routed_) remove_local_route(address);

@@ -16,9 +16,6 @@ namespace clusterd::finishing {
 
 using Addresses = std::set<IpAddress>;
 
-// For a worker that has died while connections were finishing.
-void remove_local_route(IpAddress const& address);
-
 class Relay {
 public:
     explicit Relay(std::string table) : table_(std::move(table)) {}
