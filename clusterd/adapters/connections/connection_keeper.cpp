@@ -219,6 +219,15 @@ void ConnectionKeeper::take(std::string_view update) {
     });
 }
 
+void ConnectionKeeper::resume_tickles(IpAddress const& address, bool all_finished) {
+    postponed_.erase(address);
+    if (!all_finished || !served_.contains(address)) return schedule_tickles(address, 0);
+    with_lists([address](Lists& lists) -> Completion {
+        lists.received.forget(address);
+        return {};
+    });
+}
+
 void ConnectionKeeper::reset(std::string update) {
     with_lists([this, text = std::move(update)](Lists&) -> Completion {
         auto const decoded = connections::decode_list_update(text);
@@ -231,7 +240,7 @@ void ConnectionKeeper::reset(std::string update) {
 
 void ConnectionKeeper::schedule_tickles(IpAddress const& address, std::size_t round) {
     auto const served = served_.find(address);
-    if (served == served_.end()) return;
+    if (served == served_.end() || postponed_.contains(address)) return;
     at_time(served->second, tickle_delays.at(round), [this, address, round] { tickle(address, round); });
 }
 

@@ -40,6 +40,10 @@ public:
     void peer_wants_lists();
     void peer_lost();
     void take(std::string_view update);
+    // No tickles are sent while the connections finish on the peer. The responses would go there too, and each tickle would stay in
+    // this node's connection tracking and block the client's port.
+    void postpone_tickles(IpAddress const& address) { postponed_.insert(address); }
+    void resume_tickles(IpAddress const& address, bool all_finished);
     // Resets the connections of an update from the peer, if their address is online here.
     void reset(std::string update);
 
@@ -80,7 +84,7 @@ private:
     Callbacks const callbacks_;
     std::map<std::string, IpAddress> addresses_;
     std::map<IpAddress, Loop::HandlePtr> served_;  // The addresses that are online here, each with the timer of its next tickles.
-    std::set<IpAddress> spared_;
+    std::set<IpAddress> spared_, postponed_;
     bool peer_wants_lists_ = false;
     bool looking_ = false;  // A look is scheduled or running.
     bool reported_ = false;

@@ -67,7 +67,7 @@ private:
     void perform(effect::RecordFailover const& failover);
     void perform(effect::CopyAccess const& access) { uses_.enforcement.set_copy_access(access); }
     void perform(effect::ShowCopyView const& show) { uses_.hosts.perform(show); }
-    static void perform(effect::FinishConnections const&) {}  // A duty performs it.
+    void perform(effect::FinishConnections const&) {}  // A duty performs it.
     void perform(effect::Left const&);
 
     Uses uses_;

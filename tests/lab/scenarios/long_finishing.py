@@ -78,7 +78,7 @@ def connections_finish_on_the_old_owner(run):
             run.beta.ctl("check-standby", check=True)
             run.alpha.run(["ip", "neighbour", "flush", "dev", "eth0"])
             clients.finish_on("alpha")
-            run.judge(probe, only_by="beta")
+            run.judge(probe, lost=0, only_by="beta")
     wait_until_finished(run)
     run.expect("have finished on alpha" in run.alpha.ctl("events").stdout, "the end was not recorded")
 

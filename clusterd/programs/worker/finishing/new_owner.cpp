@@ -32,6 +32,7 @@ void NewOwner::begin(Message const& open) {
     auto const found = shared_.groups.find(open.group);
     FinishingGroup const group = found == shared_.groups.end() ? FinishingGroup{} : found->second;
     arrivals_.insert_or_assign(open.group, Arrival{group, open, shared_.now() + group.limit});
+    for (IpAddress const& address : group.addresses()) shared_.parts.keeper.postpone_tickles(address);
     shared_.with_relay([this, group, open](Relay& relay) -> Completion {
         auto const passed = pass_lists_on(relay, group, open.lists);
         Message const ready{Step::ready, open.group, open.ticket, 0, passed ? "" : "on the other node, " + passed.error()};
@@ -58,9 +59,12 @@ void NewOwner::end(std::string const& group, bool resets_clients) {
     auto const entry = arrivals_.extract(group);
     shared_.with_relay([this, resets_clients, arrival = std::move(entry.mapped())](Relay& relay) -> Completion {
         for (IpAddress const& address : arrival.group.addresses()) relay.end_passing_on(address);
-        if (!resets_clients) return {};
-        return [this, lists = arrival.open.lists] {
-            for (std::string const& list : lists) shared_.parts.keeper.reset(list);
+        return [this, resets_clients, arrival] {
+            if (arrivals_.contains(arrival.open.group)) return;  // The next move has begun.
+            for (IpAddress const& address : arrival.group.addresses())
+                shared_.parts.keeper.resume_tickles(address, !resets_clients);
+            if (!resets_clients) return;
+            for (std::string const& list : arrival.open.lists) shared_.parts.keeper.reset(list);
         };
     });
 }

@@ -174,7 +174,8 @@ void OldOwner::ended(Ticket ticket, Departure const& departure, std::size_t rese
     // A server that has stopped or died has closed its connections before they could be counted.
     if (departure.starts.empty() && departure.until != forever)
         reset = std::max(reset, static_cast<std::size_t>(departure.connections));
-    shared_.tell_peer({Step::ended, departure.name, ticket, static_cast<std::int64_t>(reset)});
+    auto const broken = departure.until == forever ? departure.connections : static_cast<std::int64_t>(reset);
+    shared_.tell_peer({Step::ended, departure.name, ticket, broken});
     std::string const counted = std::to_string(reset) + (reset == 1 ? " connection" : " connections");
     if (reset != 0 && shared_.now() >= departure.until)
         record(Severity::info, departure.name,
