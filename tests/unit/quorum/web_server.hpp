@@ -148,7 +148,7 @@ public:
     }
     std::string url() const { return "http://127.0.0.1:" + std::to_string(port_) + "/cluster"; }
     std::atomic<Does> does{Does::pass};
-    std::string words;             // set before `does`
+    std::atomic<char const*> words{""};  // set before `does`
     std::atomic<int> held{0};      // writes kept back
     void let_go() { go_ = true; }
     // The server's first line for the write that was kept back.
@@ -197,7 +197,8 @@ private:
                     if (keeps) kept += said;
                     if (keeps && n <= 0) std::this_thread::sleep_for(std::chrono::milliseconds(5));  // its sender is gone
                     if (now != Does::say || keeps) continue;
-                    ::send(client, words.data(), words.size(), MSG_NOSIGNAL);
+                    std::string_view const reply = words.load();
+                    ::send(client, reply.data(), reply.size(), MSG_NOSIGNAL);
                     break;
                 }
                 if (!pass(client, server)) break;
