@@ -40,6 +40,7 @@ constexpr Duration longest_restore = std::chrono::seconds(20);
 constexpr Duration longest_last_archive_command = std::chrono::seconds(30);
 // A shorter shutdown is reported only when it has ended.
 constexpr Duration long_shutdown = std::chrono::seconds(1);
+constexpr char const* shutdown_text = "shutting down";
 constexpr char const* incomplete_text = "the copy is half rebuilt, and is unusable until a rebuild from the primary succeeds";
 
 // No look can notice a hung server during a call. The core repeats a change of a setting that has failed.
@@ -83,11 +84,7 @@ public:
             return described.failure();
         }
         state.has_data = has_data(state.role, deadline);
-        if (status->pid != 0)
-            watch_recovery(status->pid, state);
-        else if (installation_.data.is_incomplete())
-            describe_incomplete(state);
-        archive_.publish(state.role == CopyRole::primary || lingering_.has_value(), state);
+        describe_work(status->pid, state);
         return state;
     }
 
@@ -225,6 +222,7 @@ private:
 
     void begin_stop() {
         abandon();
+        was_shutting_down_ = false;
         if (seen_running_ && own_server_runs()) provenance_.note(Seal::Phase::stopping);
         stopped_on_request_ = true;
     }
@@ -259,6 +257,17 @@ private:
             note_exit();
             if (auto const started = start(boot_now() + launch_timeout); !started) start_failure_ = started.error();
         }
+    }
+
+    void describe_work(int pid, CopyState& state) {
+        if (pid != 0)
+            watch_recovery(pid, state);
+        else if (installation_.data.is_incomplete())
+            describe_incomplete(state);
+        archive_.publish(state.role == CopyRole::primary || lingering_.has_value(), state);
+        // A step from `starting` to `stopped` would count as a failed start.
+        bool const was_shutting_down = std::exchange(was_shutting_down_, state.message == shutdown_text);
+        if (was_shutting_down && state.role == CopyRole::stopped && start_failure_.empty()) state.role = CopyRole::unknown;
     }
 
     static void describe_incomplete(CopyState& state) {
@@ -397,7 +406,7 @@ private:
 
     bool admits_connections(int pid, CopyState& state, Instant deadline) {
         LockFile const lock = installation_.data.lock_file();
-        state.message = lock.pid == pid && lock.stopping ? "shutting down" : "recovering";
+        state.message = lock.pid == pid && lock.stopping ? shutdown_text : "recovering";
         if (lock.pid == pid && lock.ready) return true;
         if (!stalled_start_.observe(pid)) return false;
         start_failure_ = "the server cannot accept connections with the WAL that it has; see " + installation_.log_file();
@@ -414,7 +423,8 @@ private:
         auto view = server_.view(deadline);
         if (!view && ms_left(deadline) > 0) view = server_.view(deadline);
         if (!view && is_in_long_shutdown(pid)) {
-            state.message = "shutting down";
+            state.message = shutdown_text;
+            stopped_on_request_ = true;
             return Done{};
         }
         if (!view && (answered_ || !launched_)) return view.failure();
@@ -499,6 +509,7 @@ private:
     ArchiveHandover archive_{installation_, server_, context_};
     std::optional<Lingering> lingering_;
     LogPosition last_position_;
+    bool was_shutting_down_ = false;
     bool skips_restore_ = false;  // It applies to the next start.
     Instant stopping_since_ = forever;
     Instant next_directory_check_ = long_ago;

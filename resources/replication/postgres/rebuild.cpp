@@ -19,6 +19,9 @@ constexpr Duration shortest_catch_up_limit = std::chrono::minutes(5);
 // This name is not the synchronous standby's, because a copy that may still be thrown away must not confirm a commit.
 constexpr char const* rebuild_application = "clusterd-rebuild";
 
+// The incomplete copy is the rest of a different database, which was being moved aside.
+constexpr char const* keep_old_file = "keep-old";
+
 bool is_configuration_file(std::string const& name) {
     return name.ends_with(".conf") || name.ends_with(".crt") || name.ends_with(".key") || name.ends_with(".pem") ||
            name == "conf.d";
@@ -143,7 +146,8 @@ Result<Done> Rebuild::rebuild() {
         std::lock_guard const lock(mutex_);
         source_history_ = survey->log.end.history();
     }
-    if (installation_.data.is_incomplete()) return base_backup(*survey, true, {});
+    if (installation_.data.is_incomplete()) return base_backup(*survey, !installation_.work.contains(keep_old_file), {});
+    if (auto const removed = installation_.work.remove(keep_old_file); !removed) return removed.failure();
     auto control = tools_.control_data(installation_.data, boot_now() + longest_step);
     // The server prints the identifier as a signed number, and pg_controldata prints it as an unsigned number.
     auto const system = static_cast<std::int64_t>(control ? number_in((*control)["Database system identifier"]) : 0);
@@ -166,7 +170,7 @@ Result<Done> Rebuild::base_backup(Survey const& survey, bool same_system, std::s
             "--no-password", "--no-manifest", "--no-sync", "--dbname", installation_.peer_connection(rebuild_application)});
     append(command, layout->options());
     std::string const cause = rewind_failure.empty() ? "" : " (the rewind failed: " + rewind_failure + ")";
-    Result<Done> done = installation_.data.is_incomplete() ? remove_all(table_directories(installation_)) : Done{};
+    Result<Done> done = same_system && installation_.data.is_incomplete() ? remove_all(table_directories(installation_)) : Done{};
     if (done) done = step("taking a base backup from " + installation_.pair.peer + cause, std::move(command));
     if (done) done = catch_up(new_copy_, survey);
     // A different database may hold something that exists nowhere else, even if it looks empty.
@@ -253,7 +257,8 @@ Result<Done> Rebuild::install_in_parts(Layout const& layout, std::string const& 
     DataDirectory const& data = installation_.data;
     DataDirectory const old(installation_.work.path() + "/" + (kept_as.empty() ? "old" : kept_as), data.owner());
     std::string const old_version = data.read("PG_VERSION");
-    Result<Done> done = data.set_condition(DataDirectory::Condition::unusable, new_copy_.version());
+    Result<Done> done = kept_as.empty() ? Done{} : installation_.work.write(keep_old_file, "");
+    if (done) done = data.set_condition(DataDirectory::Condition::unusable, new_copy_.version());
     if (done) done = layout.move_in(new_copy_, old.path(), !kept_as.empty());
     if (done && !kept_as.empty()) done = old.write("PG_VERSION", old_version);
     if (done && !kept_as.empty() && !layout.old_wal().empty())

@@ -10,6 +10,7 @@ namespace clusterd::postgres {
 namespace {
 
 constexpr Duration patience_with_full_primary = std::chrono::seconds(10);
+constexpr Duration rewind_retry_pause = std::chrono::milliseconds(200);
 
 // pg_rewind has only one exit status. It reports these errors before its first write.
 bool failed_before_writing(std::string const& error) {
@@ -26,7 +27,8 @@ Result<Done> Rebuild::await_source(Survey const& survey) {
     announce("waiting for a checkpoint on " + installation_.pair.peer);
     for (Timeline seen = survey.checkpoint_timeline; seen != survey.log.end.timeline;) {
         if (cancelled_) return Error{"the rewind was cancelled"};
-        (void)run_on_peer(installation_, "CHECKPOINT", boot_now() + peer_statement_timeout);
+        if (!run_on_peer(installation_, "CHECKPOINT", boot_now() + peer_statement_timeout))
+            std::this_thread::sleep_for(rewind_retry_pause);
         auto const again = survey_peer(installation_, boot_now() + peer_statement_timeout);
         if (!again) return again.failure();
         if (again->log.end.history() != survey.log.end.history()) return Error{"the primary was restarted"};
@@ -37,7 +39,7 @@ Result<Done> Rebuild::await_source(Survey const& survey) {
         auto admitted = check_peer_admits_clients(installation_, boot_now() + peer_statement_timeout);
         if (cancelled_) return Error{"the rewind was cancelled"};
         if (admitted || boot_now() >= end) return admitted;
-        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        std::this_thread::sleep_for(rewind_retry_pause);
     }
 }
 
