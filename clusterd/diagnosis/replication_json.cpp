@@ -2,6 +2,7 @@
 
 #include "clusterd/core/model/copy_trouble.hpp"
 #include "clusterd/core/model/copy_upkeep.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 
@@ -44,6 +45,7 @@ boost::json::object copy_status_json(std::string const& node, CopyStatus const& 
                             {"kept", copy.kept},
                             {"undecided", copy.undecided},
                             {"chosen", copy.chosen},
+                            {"incomplete", is_incomplete(copy.state)},
                             {"warning", copy.state.warning},
                             {"outdated_since", copy.outdated_since_ms == 0 ? value() : value(rfc3339(copy.outdated_since_ms))},
                             {"lag_bytes", copy.lag_bytes < 0 ? value() : value(copy.lag_bytes)},
@@ -82,6 +84,7 @@ CopyStatus read_copy_status(json_fields::Fields const& in) {
         if (in.has(name)) copy.state.attributes[key] = in.text(name);
     for (auto const& [name, key] : copy_number_members)
         if (in.has(name)) copy.state.attributes[key] = std::to_string(in.count(name));
+    if (in.has("incomplete") && in.flag("incomplete")) copy.state.attributes[copy_incomplete_key] = "1";
     copy.current = in.flag("current");
     copy.kept = in.flag("kept");
     copy.undecided = in.has("undecided") && in.flag("undecided");

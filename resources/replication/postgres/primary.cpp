@@ -41,7 +41,9 @@ constexpr std::string_view rewind_filter_statement = R"(
 constexpr char const* conflicts_query = R"(
     SELECT (SELECT count(pg_terminate_backend(c.pid)) FROM pg_stat_get_activity(NULL) c
             WHERE c.backend_type = 'client backend' AND c.application_name <> 'clusterd-control'
-            AND CASE WHEN s.wait_event_type = 'Lock' THEN c.pid = ANY (pg_blocking_pids(s.pid)) ELSE c.state <> 'idle' END)
+            AND CASE WHEN s.wait_event_type = 'Lock' THEN c.pid IN (
+                SELECT held.pid FROM pg_locks held JOIN pg_locks wanted USING (database, relation)
+                WHERE wanted.pid = s.pid AND NOT wanted.granted) ELSE c.state <> 'idle' END)
     FROM pg_stat_get_activity(NULL) s
     WHERE s.backend_type = 'startup' AND (s.wait_event_type IN ('Lock', 'BufferPin') OR s.wait_event LIKE 'RecoveryConflict%'))";
 

@@ -15,7 +15,7 @@ namespace {
 constexpr Lsn quickly_flushed_log = 16U << 20U;
 constexpr Duration quick_checkpoint = std::chrono::milliseconds(250);
 constexpr int most_checkpoints = 4;
-constexpr Duration patience_with_senders = std::chrono::milliseconds(500);
+constexpr Duration patience_with_senders = std::chrono::milliseconds(300);
 constexpr Duration patience_with_archiver = std::chrono::milliseconds(60);
 
 }  // namespace

@@ -52,7 +52,7 @@ def postgres_primary_lost_during_rewind(run):
     """Both nodes fail in the middle of a rewind. That copy can be neither started nor chosen, and is rebuilt later."""
     with Pair(run, PostgresAdapter()) as pair:
         alpha, beta = pair.nodes
-        shell(pair, alpha, "echo '# of alpha' >>$PGDATA/postgresql.conf; sync $PGDATA/postgresql.conf")
+        shell(pair, alpha, "cd $PGDATA; echo 'of alpha' >server.key; chmod 400 server.key; sync -f .")
         alpha.power_cut()
         pair.wait_for_write()
         shell(pair, beta, "echo text >$PGDATA/stall")
@@ -68,12 +68,12 @@ def postgres_primary_lost_during_rewind(run):
         await_copy(pair, alpha, "to be unusable", lambda copy: "half rebuilt" in (copy["progress"] or ""))
         for verb in ("accept-loss", "use"):
             pair.wait("a refusal", lambda: "has not finished" in alpha.ctl("copy", verb, "db", input="db\n").stderr)
-        run.step(alpha.ctl("status").stdout)
+        pair.wait("advice that can work", lambda: "restore a backup" in alpha.ctl("status").stdout)
         by_hand = shell(pair, alpha, "postgres -c config_file=/dev/null 2>&1 || true")
         run.expect("not a valid data directory" in by_hand, f"a manual start was not refused: {by_hand}")
         beta.power_on()
         pair.settle("beta")
-        shell(pair, alpha, "grep 'of alpha' $PGDATA/postgresql.conf")
+        shell(pair, alpha, "grep 'of alpha' $PGDATA/server.key")
         expect_verified(pair)
         run.expect(not pair.counts["discards"], "the operator was needed")
 

@@ -113,6 +113,7 @@ def postgres_report_blocks_replay(run):
         block_replay(pair, alpha, ["DELETE FROM ballast", "VACUUM (TRUNCATE off) ballast"])
         run.expect(outage_of(pair, "move", lambda: move_away(alpha)) < 15000, "the move has waited for the report")
         block_replay(pair, pair.settle("beta"), ["TRUNCATE ballast"])
+        await_copy(pair, alpha, "to show its replay lag", lambda copy: copy["replay_bytes"] and copy["replay_lag_ms"])
         run.expect(outage_of(pair, "power_cut", beta.power_cut) < 15000, "the failover has waited for the report")
 
 

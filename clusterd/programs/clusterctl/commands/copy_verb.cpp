@@ -1,5 +1,6 @@
 // `clusterctl copy`: an operator's decisions about the copies of a replicated resource.
 #include "clusterd/core/model/catalogue.hpp"
+#include "clusterd/core/model/copy_work.hpp"
 #include "clusterd/diagnosis/replication_status.hpp"
 #include "clusterd/diagnosis/status.hpp"
 #include "clusterd/programs/clusterctl/client/daemon.hpp"
@@ -32,6 +33,7 @@ std::string use_warning(Status const& status, std::string const& resource, NodeI
     ReplicationStatus const& replication = status.replicated.at(resource);
     std::string const& name = status.nodes[at(node)].name;
     std::string const& peer = status.nodes[at(other(node))].name;
+    if (is_incomplete(replication.copies[at(node)].state)) refuse_copy_command(reasons::copy_is_incomplete(resource, name, peer));
     CopyRole const role = replication.copies[at(node)].state.role;
     if (role == CopyRole::unknown || role == CopyRole::rebuilding) refuse_copy_command(reasons::copy_is_not_usable(resource, name));
     CopyState const& state = replication.copies[at(node)].state;
@@ -77,6 +79,7 @@ std::string loss_warning(Status const& status, std::string const& resource, Node
     CopyStatus const& chosen = replication.copies[at(node)];
     CopyStatus const& rival = replication.copies[at(other(node))];
     if (chosen.undecided || rival.undecided) return use_warning(status, resource, node);
+    if (is_incomplete(chosen.state)) refuse_copy_command(reasons::copy_is_incomplete(resource, name(node), name(other(node))));
     if (chosen.current) refuse_copy_command(reasons::copy_is_current(resource, name(node)));
     if (rival.current && rival.state.role != CopyRole::unknown)
         refuse_copy_command(reasons::copy_is_current(resource, name(other(node))));
