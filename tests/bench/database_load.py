@@ -109,7 +109,7 @@ def rejoin(setup, workload):
     old.boot()
     before, began = bytes_written(old), boot_ms()
     setup.start(old)
-    wait_for("the old primary to be a healthy replica", setup.find_primary, 3600, every=0.1)
+    wait_for("the old primary to be a healthy replica", setup.find_primary, 5 * LIMIT_S, every=0.1)
     ended = boot_ms()
     return {"what": "rejoin", "value": round(ended - began), "written_mib": round((bytes_written(old) - before) / MIB),
             "from": began, "to": ended}

@@ -59,6 +59,8 @@ class Setup:
             self.start(node)
         primary = self.primary()
         wait_for("the schema to be created", lambda: self.ask(self.client.create_schema, primary) or True, LIMIT_S, every=0.2)
+        for node in self.nodes:
+            node.run(["sync", "--file-system", DATA], timeout=LIMIT_S)
 
     def prepare(self):
         for node in self.nodes:

@@ -34,6 +34,7 @@ RULES = {
     "stay-stopped": "no server starts on a half-rewound copy",
     "never-chosen": "an operator cannot choose a half-rewound copy",
 }
+FEWEST_WRITES = {"name-id": 2}  # Without this rule, no violation has fewer writes.
 
 
 class Node(NamedTuple):
@@ -275,7 +276,7 @@ def main():
     given = parser.parse_args()
     failed = False
     for rule in given.without or ["nothing", *RULES]:
-        states, violation, trace = search(rule, given.writes)
+        states, violation, trace = search(rule, max(given.writes, FEWEST_WRITES.get(rule, 1)))
         unexpected = bool(violation) != (rule in RULES)
         case = f"without {rule} ({RULES[rule]})" if rule in RULES else "with all rules"
         print(f"{'FAILED' if unexpected else 'ok'}: {case}: {violation or 'no violation'}; {states} states", flush=True)

@@ -143,8 +143,7 @@ ControlHead parse_control_head(std::string_view bytes) {
             .stopped_as_primary = state == 1,
             .stopped_as_replica = state == 2,
             .checkpoint = number_at<Lsn>(bytes, 32),
-            .timeline = number_at<Timeline>(bytes, 48),
-            .in_last_checkpoint = state == 3};
+            .timeline = number_at<Timeline>(bytes, 48)};
 }
 
 Lsn slot_position(std::string_view bytes) {

@@ -47,7 +47,6 @@ struct ControlHead {
     bool stopped_as_replica = false;
     Lsn checkpoint = 0;
     Timeline timeline = 0;
-    bool in_last_checkpoint = false;  // A primary has no sessions left, and writes its shutdown checkpoint.
     bool stopped() const { return stopped_as_primary || stopped_as_replica; }
 };
 ControlHead parse_control_head(std::string_view bytes);

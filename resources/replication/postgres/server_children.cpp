@@ -35,6 +35,13 @@ std::vector<int> children_titled(int postmaster, std::string_view kind) {
     return children;
 }
 
+bool sessions_have_ended(int postmaster) {
+    std::vector<int> others = server_children(postmaster);
+    for (char const* kind : {"checkpointer", "archiver", "logger", "walsender", "io worker"})
+        for (int const child : children_titled(postmaster, kind)) std::erase(others, child);
+    return others.empty();
+}
+
 void signal_as(Account const& owner, std::vector<int> const& processes, int signal) {
     ActingAs const acting(owner);
     for (int const pid : processes) kill(pid, signal);

@@ -12,6 +12,8 @@ namespace clusterd::postgres {
 std::string process_file(int pid, char const* name);
 // The children whose title begins with `kind`, such as "startup" or "walsender USER".
 std::vector<int> children_titled(int postmaster, std::string_view kind);
+// A shutdown has ended every process that could commit.
+bool sessions_have_ended(int postmaster);
 void signal_as(Account const& owner, std::vector<int> const& processes, int signal);
 
 // Tells a server that works from one that hangs.

@@ -70,16 +70,19 @@ void end_other_senders(Installation const& installation, int postmaster) {
 Result<ShutdownEnd> end_log(Installation const& installation, ServerProcess& process, bool hurries, Instant deadline) {
     Instant const began = boot_now();
     ServerActivity activity;
+    bool without_sessions = false;  // Refused clients appear as processes again later.
     Instant archiving_until = forever;
     for (int signal = SIGINT; !process.end(signal, boot_now() + std::chrono::milliseconds(10)); signal = 0) {
         auto const status = process.status();
         if (!status) return status.failure();
         ControlHead const control = parse_control_head(installation.data.read("global/pg_control"));
-        bool const writes = control.in_last_checkpoint && activity.observe(status->pid);
+        bool const is_slow = boot_now() - began >= patience_with_senders;
+        without_sessions = without_sessions || (is_slow && sessions_have_ended(status->pid));
+        bool const writes = without_sessions && activity.observe(status->pid);
         if (ms_left(deadline) <= 0 && control.stopped_as_primary) return ShutdownEnd::archiving;
         if (ms_left(deadline) <= 0)
             return writes ? Result<ShutdownEnd>(ShutdownEnd::checkpointing) : Error{"the server did not exit in time"};
-        if (boot_now() - began >= patience_with_senders) end_other_senders(installation, status->pid);
+        if (is_slow) end_other_senders(installation, status->pid);
         if (!hurries || !control.stopped_as_primary) continue;
         archiving_until = std::min(archiving_until, boot_now() + patience_with_archiver);
         if (boot_now() >= archiving_until && !children_titled(status->pid, "archiver").empty()) return ShutdownEnd::archiving;

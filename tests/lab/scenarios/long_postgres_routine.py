@@ -117,6 +117,22 @@ def postgres_report_blocks_replay(run):
         run.expect(outage_of(pair, "power_cut", beta.power_cut) < 15000, "the failover has waited for the report")
 
 
+@scenario(daemons=False, fresh=True)
+def postgres_checkpoint_before_move(run):
+    """A primary with many changed pages writes them before a move, and serves its clients meanwhile."""
+    with Pair(run, PostgresAdapter(), start=False) as pair:
+        alpha, _ = start_with(pair, "max_wal_size = 1GB")
+        sql(alpha, "INSERT INTO ballast SELECT generate_series(1, 300000)")
+        pair.settle("alpha")
+        signal_titled(pair, alpha, "checkpointer", signal.SIGSTOP)
+        alpha.ctl("move", "data", "--no-wait", check=True)
+        pair.wait("the checkpoint", lambda: sql(alpha, "SELECT 1 FROM pg_stat_activity WHERE query = 'CHECKPOINT'"), limit=30)
+        pair.wait_for_write()
+        outage_of(pair, "move", lambda: signal_titled(pair, alpha, "checkpointer", signal.SIGCONT) and pair.settle("beta"))
+        timeline = alpha.ctl("--json", "failovers").stdout
+        run.expect("prepare on alpha" in timeline, f"the timeline does not show the preparation: {timeline}")
+
+
 class Archive:
     """One directory for both nodes. The command refuses a file that exists, and is slow while the node has the file `slow`."""
 
