@@ -74,6 +74,7 @@ def upgrade_in_turn(db, old):
     switch_over()
     db.writer.await_write()
     upgrade_replica(db, alpha)
+    db.ctl("copy", "verify", db.resource)
 
 
 def play(db):

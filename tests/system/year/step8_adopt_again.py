@@ -65,7 +65,7 @@ def play(db):
     else:
         db.ctl(*add[1:])
     db.point_clients_to(None)
-    expect("Nothing to do" in db.ctl(*add[1:]), "a repeated command to change nothing", "a change")
+    expect("Nothing to do" in db.ctl("add", "database", db.unit), "a repeated command to change nothing", "a change")
     db.await_all_well()
     db.power_cut()
     db.audit()

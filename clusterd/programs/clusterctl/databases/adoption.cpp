@@ -40,6 +40,25 @@ void create_database_secret(std::string const& path) {
     setup::value_or_stop(os::replace_file(path, "Db-" + hex_text(bytes) + "\n"));
 }
 
+// A server that is not a packaged one is added with the user's attributes alone.
+void require_complete_description(AdoptionWish const& wish) {
+    if (wish.unit.empty() && (wish.type == "redis" || wish.attributes.contains("password-file"))) return;
+    throw Stop{
+        exit_refused,
+        fmt::format("no packaged server matches the command. Check the name and the options, and that the server is installed. For "
+                    "another layout, run 'clusterctl add database {}' with --data and --password-file",
+                    wish.type)};
+}
+
+// The resource exists, but no copy has been chosen.
+void resume_adoption(DatabasePair const& pair, AdoptionPlan const& plan, ResourceSpec const& resource, AdoptionWish const& wish) {
+    pair.confirm(
+        {fmt::format("Restart the server on {} as the primary of the existing resource {}.", plan.primary, resource.name)});
+    if (plan.server.root_is_denied)
+        pair.perform(plan.primary, {DatabaseStep::admit, plan.server, wish.root_password, resource.attributes.at("password-file")});
+    make_first_primary(pair, plan, resource.name);
+}
+
 class DatabaseAdoption {
 public:
     DatabaseAdoption(DatabasePair const& pair, AdoptionOrder order, AdoptionPlan plan)
@@ -156,7 +175,7 @@ private:
 
 }  // namespace
 
-std::optional<int> adopt_database(Options const& options, AdoptionOrder order) {
+std::optional<int> adopt_database(Options const& options, AdoptionOrder& order) {
     // A rollback after --confirm would leave the adopted server stopped.
     if (order.wish.type.empty() || !is_root_on_a_node(options) || !order.choices.confirm.empty()) return std::nullopt;
     DatabasePair const pair(options, order.choices);
@@ -170,17 +189,19 @@ std::optional<int> adopt_database(Options const& options, AdoptionOrder order) {
     order.wish.attributes = {order.addition.attributes.begin(), order.addition.attributes.end()};
     auto const ask = [&pair](std::string const& node, DatabaseRequest const& request) { return pair.perform(node, request); };
     std::optional<AdoptionPlan> const plan = survey_databases(order.wish, nodes, ask);
-    if (!plan) return std::nullopt;
+    if (!plan) {
+        require_complete_description(order.wish);
+        return std::nullopt;
+    }
     std::optional<ResourceSpec> resource = resource_of_server(pair.configuration().spec, plan->server);
-    if (resource && (order.dry_run || status.replicated.at(resource->name).last_primary)) return std::nullopt;
+    if (resource && (order.dry_run || status.replicated.at(resource->name).last_primary)) {
+        order.addition.subject = resource->type;
+        if (!order.wish.attributes.contains("port")) order.addition.attributes.emplace_back("port", plan->server.port);
+        return std::nullopt;
+    }
     require_adoptable(*plan, order.wish, ask, pair.dialog);
     if (resource) {
-        pair.confirm(
-            {fmt::format("Restart the server on {} as the primary of the existing resource {}.", plan->primary, resource->name)});
-        if (plan->server.root_is_denied)
-            pair.perform(plan->primary,
-                         {DatabaseStep::admit, plan->server, order.wish.root_password, resource->attributes.at("password-file")});
-        make_first_primary(pair, *plan, resource->name);
+        resume_adoption(pair, *plan, *resource, order.wish);
     } else {
         resource = DatabaseAdoption(pair, order, *plan).add();
     }

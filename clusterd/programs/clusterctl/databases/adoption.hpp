@@ -17,6 +17,7 @@ struct AdoptionOrder {
 };
 
 // Returns the exit code. If there is no packaged server to adopt, or the cluster already runs it, nothing is done or returned.
-std::optional<int> adopt_database(Options const& options, AdoptionOrder order);
+// In the second case, the addition is changed so that it identifies that resource.
+std::optional<int> adopt_database(Options const& options, AdoptionOrder& order);
 
 }  // namespace clusterd::tool

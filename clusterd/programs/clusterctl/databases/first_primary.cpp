@@ -56,6 +56,8 @@ void make_first_primary(DatabasePair const& pair, AdoptionPlan const& plan, std:
         // A slow shutdown fails the first start, which is then repeated.
         if (state.cannot_start && !state.foreign_server)
             throw Stop{exit_failed, fmt::format("clusterd cannot start the server on {}: {}", plan.primary, state.message)};
+        if (primary_of(replication) == other(node))
+            throw Stop{exit_failed, "the cluster has chosen the copy on " + plan.replica + " instead"};
         return primary_of(replication) ? "" : copy_progress(status, node, state);
     });
 }

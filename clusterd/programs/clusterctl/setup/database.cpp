@@ -70,7 +70,7 @@ bool adopt_into_pair(Options const& options, Session const& session) {
         if (!adopted && order.is_confirmed) throw Stop{exit_failed, "the database was not adopted."};
         return adopted;
     } catch (Stop& stop) {
-        stop.message += "\nThe pair itself is set up. If you repeat the command, it continues with the database.";
+        stop.message += "\nThe pair itself is set up. Repeating the command adopts the database, unless that has been done.";
         stop.result = R"({"step":"adopt the database"})";
         throw;
     }
