@@ -14,6 +14,10 @@ def upgrade_machine(node):
     node.power_off()
     run(["cp", "-a", "--remove-destination", TREE + "/usr", node.root], timeout=300)
     run(["cp", "-a", TREE + "/etc/mysql", node.root + "/etc"])
+    with open(node.root + "/var/lib/dpkg/status", "a") as status:  # pg_upgradecluster asks dpkg for them.
+        for package in ("postgresql-17", "postgresql-client-17"):
+            status.write(f"Package: {package}\nStatus: install ok installed\nVersion: 17\nArchitecture: all\n"
+                         "Maintainer: none\nDescription: unpacked\n\n")
     node.boot()
     wait_active(node)
 

@@ -33,8 +33,10 @@ def harden_redis(db, add):
     if not db.shell(node, f"grep '^user ' {db.config_file} || true"):
         fails(db, add, 5, "the user unsaved is not saved")
     db.query("ACL DELUSER unsaved")
-    node.write("/usr/local/bin/broken-redis", '#!/bin/sh\n[ "$1" = --version ] && exec redis-server --version\n', 0o755)
-    fails(db, [*add, "--set", "program=/usr/local/bin/broken-redis"], 1, "runs again")
+    broken = "/usr/local/bin/broken-redis"
+    for each, code, outcome in ((node, 5, "was not interrupted"), (db.other(node), 1, "runs again")):
+        each.write(broken, '#!/bin/sh\n[ "$1" = --version ] && exec redis-server --version\n', 0o755)
+        fails(db, [*add, "--set", "program=" + broken], code, outcome)
     db.shell(node, f"""sed -i -E '/^(user|requirepass|aclfile) /d' {db.config_file}
         echo 'aclfile /etc/redis/users.acl' >>{db.config_file}
         printf 'user default off\nuser shop on >{PASSWORD} ~* &* +@all\n' >/etc/redis/users.acl

@@ -82,6 +82,7 @@ public:
         catch_interrupts();
         try {
             prepare(proposed, *resource);
+            require_startable(proposed, resource->name, plan_.replica);
             pair_.activate(active_.xml, proposed.xml);
             make_first_primary(pair_, plan_, resource->name);
         } catch (Stop& stop) {
@@ -111,12 +112,11 @@ private:
             fmt::print("{{\"xml\":{},{}\n", json_text(proposed.xml), with_preflight(change_json(active_, proposed), {}).substr(1));
     }
 
-    // The replica's node is not touched for a server that clusterd could not start.
-    void require_startable(CheckedFile const& proposed, std::string const& name) const {
+    void require_startable(CheckedFile const& proposed, std::string const& name, std::string const& where) const {
         Preflight const preflight = ask_both_nodes(pair_.options, {active_.xml, active_.spec}, {proposed.xml, proposed.spec});
         for (PreflightOfNode const& node : preflight.nodes) {
             auto const problem = std::ranges::find(node.problems, name, &StartProblem::resource);
-            if (node.node != plan_.primary || problem == node.problems.end()) continue;
+            if (node.node != where || problem == node.problems.end()) continue;
             auto const& [resource, what, todo] = *problem;
             throw Stop{exit_refused,
                        fmt::format("{} could not start {}: {}{}", node.node, resource, what, todo.empty() ? "" : "; " + todo)};
@@ -128,7 +128,7 @@ private:
         if (!order_.wish.attributes.contains("password-file")) create_database_secret(password_file);
         share_credentials(pair_.options, credential_files(proposed.spec, proposed.telling),
                           credential_files(active_.spec, active_.telling));
-        require_startable(proposed, resource.name);
+        require_startable(proposed, resource.name, plan_.primary);
         if (plan_.server.root_is_denied)
             pair_.perform(plan_.primary, {DatabaseStep::admit, plan_.server, order_.wish.root_password, password_file});
         pair_.dialog.say("Preparing " + plan_.replica);

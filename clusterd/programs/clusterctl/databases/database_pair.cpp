@@ -65,7 +65,16 @@ bool DatabasePair::manages_packaged_servers(std::string const& node) const {
 
 DatabaseReply DatabasePair::perform(std::string const& node, DatabaseRequest const& request) const {
     Daemon daemon(options.socket);
-    DatabaseReply reply = read_database_reply(node, ask_duty(daemon, "adoption/step", database_json(request), node));
+    auto const ask = [&] { return try_duty(daemon, "adoption/step", database_json(request), node); };
+    Instant const deadline = boot_now() + std::chrono::minutes(1);
+    Reply answer = ask();
+    // The node refuses a release until it has activated the configuration without the resource.
+    while (answer.status == 409 && request.step == DatabaseStep::release && boot_now() < deadline) {
+        std::this_thread::sleep_for(std::chrono::milliseconds(200));
+        answer = ask();
+    }
+    if (!answer.ok()) throw failure_of(answer);
+    DatabaseReply reply = read_database_reply(node, answer.body);
     for (std::string const& note : reply.notes) dialog.say(note, node + ": ");
     return reply;
 }
