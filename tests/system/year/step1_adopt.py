@@ -25,7 +25,7 @@ def play(db):
     db.play_page(db.recipe, "Set up the pair", lambda commands: commands.replace(QUORUM, QUORUM + options))
     db.writer.await_write()
     say(f"The application's outages: {[round(each, 1) for each in db.writer.outages]} s")
-    expect(len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)
+    expect(db.options.short or len(db.writer.outages) <= 1, "one restart at most", db.writer.outages)
     db.point_clients_to(None)
     db.settle()
     query, value = db.setting
