@@ -74,6 +74,9 @@ class Setup:
     def other(self, node):
         return next(each for each in self.nodes if each is not node)
 
+    def after_power_cut(self, survivor):
+        """A setup without a manager promotes its replica here."""
+
     def on_third_machine(self, *command):
         self.lab.start_holder(self.lab.client.command(command), lambda who: None)
 

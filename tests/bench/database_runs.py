@@ -29,6 +29,7 @@ class Outages:
 
     def power_cut(self, primary):
         primary.power_cut()
+        self.setup.after_power_cut(self.setup.other(primary))
         self.wait_for_write_on(self.setup.other(primary), boot_ms())
 
     def switchover(self, primary):

@@ -22,6 +22,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <future>
 #include <utility>
 
 namespace clusterd::mariadb {
@@ -81,6 +82,7 @@ public:
         state.has_data = run_.answered ? run_.has_data : !directory_.is_empty();
         state.foreign = distrusted_ || identity_.origin == Origin::foreign;
         state.unverified = !job_ && directory_.has_file(unverified_marker);
+        if (identity_.is_half_rewound()) state.attributes[copy_incomplete_key] = "1";
         serve_backups(state);
         if (state.unverified && !backup_failure_.empty())
             add_warning(state, "The copy was loaded from a dump, because the exact method failed: " + backup_failure_ +
@@ -245,7 +247,7 @@ private:
     struct Run {
         bool expected = false;  // A server was started or found, and clusterd has not stopped it.
         bool answered = false;
-        bool rewinding = false;
+        bool launched = false;  // This engine has started the server.
         bool stopping = false;
         bool must_wait = false;
         std::uint64_t log_start = 0;  // The size of the error log at the start.
@@ -343,9 +345,8 @@ private:
         if (ready) ready = examine();
         if (!ready) return ready;
         if (identity_.origin != Origin::own) return Error{"something other than clusterd has written to the copy"};
-        ready = store({0, false, Origin::claimed, identity_.sealed});
+        ready = store(CopyIdentity::half_rewound(identity_.sealed));
         if (ready) ready = run_server({"--init-rpl-role=SLAVE", "--rpl-semi-sync-slave-enabled=ON"});
-        run_.rewinding = static_cast<bool>(ready);
         return ready;
     }
 
@@ -356,7 +357,7 @@ private:
         if (ready) ready = examine();
         if (!ready) return ready;
         if (identity_.origin == Origin::foreign) return Error{"something other than clusterd has written to the copy"};
-        if (directory_.is_initialized())
+        if (directory_.is_initialized() && !identity_.is_half_rewound())
             if (auto dropped = store({0, false, origin, identity_.sealed}); !dropped) return dropped;
         failed_starts_ = 0;
         // A replica that may have rounded values is better than none.
@@ -420,6 +421,7 @@ private:
 
     Result<Done> launch() {
         auto ready = examine();
+        if (identity_.is_half_rewound()) return Error{"the rewind of the copy has not finished, so the copy must be rebuilt"};
         if (ready && (identity_.id == 0 || identity_.ends_with_process)) ready = store_id(draw_copy_id(), false);
         return ready ? run_server({}) : ready;
     }
@@ -437,7 +439,7 @@ private:
         live_.note_start(options_);
         run_.log_start = directory_.log_size(error_log());
         auto started = process_.start(*argv, settings_.user);
-        run_.expected = static_cast<bool>(started);
+        run_.launched = run_.expected = static_cast<bool>(started);
         return started;
     }
 
@@ -475,7 +477,7 @@ private:
         auto const status = control_.status(deadline);
         if (!status) return run_.answered ? status.failure() : describe_start(process->pid, status.failure(), state);
         if (!run_.answered) run_.logged_at_start = status->logged;
-        if (std::exchange(run_.rewinding, false)) (void)store({draw_copy_id(), false, Origin::own, identity_.sealed});
+        if (identity_.is_half_rewound()) (void)store({draw_copy_id(), false, Origin::own, identity_.sealed});
         state.id = identity_.id;
         run_.answered = true;
         start_was_tried_ = false;
@@ -504,9 +506,11 @@ private:
     Result<Done> describe_start(int pid, Error const& failure, CopyState& state) {
         bool const works = activity_.continues(pid);
         bool const denied = control_.session().access_denied();
-        if (!denied && !control_.nobody_listens() && !(works && control_.session().server_is_silent())) return failure;
-        state.role = run_.rewinding ? CopyRole::rebuilding : CopyRole::starting;
-        state.message = run_.rewinding ? "taking back the commits that were never confirmed" : "the server is starting";
+        bool const is_excused = run_.launched && (denied || (works && control_.session().server_is_silent()));
+        if (!is_excused && !control_.nobody_listens()) return failure;
+        state.role = identity_.is_half_rewound() ? CopyRole::rebuilding : CopyRole::starting;
+        state.message =
+            identity_.is_half_rewound() ? "taking back the commits that were never confirmed" : "the server is starting";
         if (denied) add_warning(state, failure.message + ".");
         if (works && !denied) state.attributes[copy_working_key] = "1";
         return Done{};
@@ -559,7 +563,7 @@ private:
         auto const examined = examine();
         state.role = CopyRole::stopped;
         state.id = identity_.ends_with_process ? 0 : identity_.id;
-        state.needs_rebuild = boot_now() < offers_rebuild_until_;
+        state.needs_rebuild = boot_now() < offers_rebuild_until_ || identity_.is_half_rewound();
         if (may_rewind()) state.attributes[rewinds_at_start_key] = "1";
         state.message = examined || !problem_.empty() ? problem_ : examined.error();
     }

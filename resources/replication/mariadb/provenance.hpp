@@ -32,6 +32,10 @@ struct CopyIdentity {
     bool ends_with_process = false;  // The server may have acknowledged transactions that are only in its relay log.
     Origin origin = Origin::own;
     bool sealed = false;  // Version 0.2.0 makes no seal.
+
+    // The identity from the beginning of a rewind until its server answers, or until the copy has been replaced.
+    static CopyIdentity half_rewound(bool is_sealed) { return {0, true, Origin::claimed, is_sealed}; }
+    bool is_half_rewound() const { return id == 0 && ends_with_process && origin == Origin::claimed; }
 };
 
 class Provenance {

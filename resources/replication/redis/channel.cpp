@@ -5,6 +5,7 @@
 
 #include <dlfcn.h>
 #include <array>
+#include <filesystem>
 
 namespace clusterd::redis {
 namespace {
@@ -12,6 +13,12 @@ namespace {
 void* loaded_libssl() {
     static void* const handle = dlopen(("libssl.so." + std::to_string(OPENSSL_SHLIB_VERSION)).c_str(), RTLD_NOW | RTLD_LOCAL);
     return handle;
+}
+
+// Opening a FIFO would block.
+std::string tls_file_in(RedisConfiguration const& own, std::string const& name) {
+    std::error_code ignored;
+    return std::filesystem::is_regular_file(path_in(own, name), ignored) ? path_in(own, name) : "";
 }
 
 }  // namespace
@@ -63,12 +70,12 @@ private:
         std::string const prefix = own.value("tls-client-cert-file").empty() ? "tls-" : "tls-client-";
         passphrase_ = own.value(prefix + "key-file-pass");
         LIBSSL(SSL_CTX_set_default_passwd_cb_userdata)(context_, passphrase_.data());
-        return LIBSSL(SSL_CTX_use_certificate_chain_file)(context_, path_in(own, prefix + "cert-file").c_str()) == 1 &&
-               LIBSSL(SSL_CTX_use_PrivateKey_file)(context_, path_in(own, prefix + "key-file").c_str(), SSL_FILETYPE_PEM) == 1;
+        return LIBSSL(SSL_CTX_use_certificate_chain_file)(context_, tls_file_in(own, prefix + "cert-file").c_str()) == 1 &&
+               LIBSSL(SSL_CTX_use_PrivateKey_file)(context_, tls_file_in(own, prefix + "key-file").c_str(), SSL_FILETYPE_PEM) == 1;
     }
 
     bool load_authorities(RedisConfiguration const& own) {
-        std::string const file = path_in(own, "tls-ca-cert-file");
+        std::string const file = tls_file_in(own, "tls-ca-cert-file");
         std::string const directory = path_in(own, "tls-ca-cert-dir");
         LIBSSL(SSL_CTX_set_verify)(context_, SSL_VERIFY_PEER, nullptr);
         return LIBSSL(SSL_CTX_load_verify_locations)(context_, file.empty() ? nullptr : file.c_str(),

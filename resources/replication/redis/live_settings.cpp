@@ -214,8 +214,11 @@ void LiveSettings::review(Instant deadline) {
     std::set<std::string> names = loaded_.changes(wanted);
     std::erase_if(names, [&](std::string const& name) { return !needs_restart(name, wanted, deadline); });
     pending_ = fmt::format("{}", fmt::join(names, ", "));
+    needs_review_ = false;
+}
+
+void LiveSettings::find_second_port(Instant deadline) {
     auto const ports = server_.list({"CONFIG", "GET", "port", "tls-port"}, deadline);
-    needs_review_ = !ports;
     if (!ports) return;
     second_port_.clear();
     for (std::size_t index = 1; index < ports->size(); index += 2)
@@ -229,6 +232,7 @@ void LiveSettings::look(CopyState& state, Instant deadline) {
         if (now >= save_due_) (void)save_taken();
         (void)read_files();
         if (needs_review_) review(deadline);
+        find_second_port(deadline);
     }
     if (!pending_.empty()) state.attributes[restart_pending_key] = pending_;
     if (!second_port_.empty()) state.attributes[second_port_key] = second_port_;

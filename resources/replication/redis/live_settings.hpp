@@ -1,7 +1,7 @@
 // Keeps a running Redis server, its configuration files and the peer's server in agreement.
 //
-// CONFIG REWRITE changes only the file that clusterd writes at each start, so its changes are carried into the administrator's file.
-// The replica gets those settings, the ACL file, and the users as they are in the primary's memory.
+// CONFIG REWRITE changes only the file that clusterd writes at each start, so its changes are carried into the administrator's
+// file. The replica gets those settings, the ACL file, and the users as they are in the primary's memory.
 #pragma once
 
 #include "resources/replication/engine.hpp"
@@ -38,6 +38,7 @@ private:
     Result<Done> apply(Instant deadline);
     Result<Done> mirror_users(Instant deadline);
     void review(Instant deadline);
+    void find_second_port(Instant deadline);
 
     Settings const& settings_;
     Client& server_;

@@ -155,7 +155,9 @@ private:
 
     Result<CopyState> look_while_running(Instant deadline) {
         auto const info = instance_.client.info(deadline);
-        bool const is_locked_out = instance_.client.trouble() == Client::Trouble::login_refused;
+        // A replica is restarted instead, which restores the account.
+        bool const is_locked_out =
+            last_seen_ && last_seen_->role == CopyRole::primary && instance_.client.trouble() == Client::Trouble::login_refused;
         if (!info && last_seen_ && (is_locked_out || instance_.client.trouble() == Client::Trouble::too_many_clients)) {
             // The server lives, but nothing shows any more that the replica keeps up.
             last_seen_->acknowledged.reset();

@@ -99,9 +99,9 @@ def mariadb_crashed_primary_is_rewound(run):
         for node in pair.nodes:
             node.start(wait=False)
         pair.adapter.sql(pair.settle(), "CREATE DATABASE shop; CREATE TABLE shop.safe SELECT 1 AS n; "
-                                        "CREATE TABLE shop.plain ENGINE = MyISAM SELECT 1 AS n; FLUSH TABLES")
+                                        "CREATE TABLE shop.plain ENGINE = Aria SELECT 1 AS n; FLUSH TABLES")
         run.expect(crash_with_unsent_commit(pair, "INSERT INTO safe VALUES (2)"), "the whole copy was replaced")
-        run.expect(not crash_with_unsent_commit(pair, "INSERT INTO plain VALUES (2)"), "the MyISAM table was trusted")
+        run.expect(not crash_with_unsent_commit(pair, "INSERT INTO plain VALUES (2)"), "the Aria table was trusted")
 
 
 @scenario(daemons=False, fresh=True)
