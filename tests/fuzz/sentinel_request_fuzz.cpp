@@ -37,7 +37,7 @@ std::string replies_to(std::string_view input, std::size_t piece) {
         session.receive(input.substr(start, piece), Instant{});
         replies += session.take_output();
     }
-    session.announce({"+switch-master", News::About::change_of_primary, "cache", NodeIndex::a, 6379});
+    session.announce({"+switch-master", News::About::change_of_primary, "cache", NodeIndex::a, 6379}, Instant{});
     replies += session.take_output();
     if (!session.is_authenticated() && replies.find("192.0.2.1") != std::string::npos) std::abort();
     return replies;

@@ -52,9 +52,12 @@ std::vector<News> Directory::take_news(Instant now) {
 // The order is that of Redis Sentinel.
 void Directory::add_news(std::string const& name, Service const& service, Instant now, std::vector<News>& news) {
     Announced& last = announced_[name];
+    NodeState const peer = nodes_[at(other(self_))].state;
+    bool const is_orderly = peer != NodeState::down && peer != NodeState::seeking;
     auto const publish = [&](Service const& subject, News::About about, std::initializer_list<char const*> channels) {
         if (!subject.primary) return;
-        for (char const* const channel : channels) news.push_back({channel, about, name, *subject.primary, subject.port});
+        for (char const* const channel : channels)
+            news.push_back({channel, about, name, *subject.primary, subject.port, is_orderly});
     };
     last.lost_since = service.primary ? forever : std::min(last.lost_since, now);
     bool const has_moved = service.primary && service.primary != last.service.primary;

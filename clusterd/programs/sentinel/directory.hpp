@@ -32,6 +32,7 @@ struct News {
     std::string name;
     NodeIndex primary = NodeIndex::a;
     std::uint16_t port = 0;
+    bool clients_were_closed = false;  // No node has failed, so the old primary's clients have lost their connections.
 };
 
 class Directory {

@@ -52,8 +52,9 @@ public:
         if (!reading_) read();
     }
 
-    void announce(News const& news) {
-        session_.announce(news);
+    void announce(std::vector<News> const& all, Instant now) {
+        session_.announce_held(now);
+        for (News const& news : all) session_.announce(news, now);
         proceed();
     }
 
@@ -117,11 +118,12 @@ public:
         Instant const now = boot_now();
         drop_connections(now);
         update_directory(status, requested, now);
-        for (News const& news : directory_.take_news(now)) {
+        std::vector<News> const all = directory_.take_news(now);
+        for (News const& news : all) {
             if (news.about == News::About::change_of_primary)
                 fmt::print(stderr, "the primary of {} is on {}\n", news.name, directory_.node_name(news.primary));
-            for (auto const& connection : connections_) connection->announce(news);
         }
+        for (auto const& connection : connections_) connection->announce(all, now);
     }
 
 private:

@@ -11,6 +11,7 @@ namespace {
 constexpr int most_wrong_passwords = 3;
 constexpr std::size_t most_subscriptions = 64;
 constexpr std::size_t longest_channel_name = 128;
+constexpr Duration ioredis_reconnection_time = std::chrono::seconds(3);
 constexpr std::size_t most_unsent_bytes = 256U << 10U;
 
 }  // namespace
@@ -115,6 +116,7 @@ void Session::ping(Words arguments) {
 // Clients name themselves when they connect. Nothing here shows those names.
 void Session::client(Words arguments) {
     std::string const subcommand = lower_case(arguments.front());
+    if (subcommand == "setinfo" && arguments.back().starts_with("ioredis")) is_ioredis_ = true;
     if (subcommand == "setname" || subcommand == "setinfo") return out_.simple("OK");
     out_.error(fmt::format("ERR unknown subcommand '{}'", subcommand.substr(0, 64)));
 }
@@ -163,23 +165,35 @@ void Session::confirm_subscription(std::string const& command, std::string const
 std::string Session::text_of(News const& news) const {
     std::string const primary = directory_.address_of(news.primary, dialled_.address);
     std::string const replica = directory_.address_of(other(news.primary), dialled_.address);
-    if (news.about == News::About::change_of_primary) return fmt::format("{0} {1} {3} {2} {3}", news.name, replica, primary, news.port);
+    if (news.about == News::About::change_of_primary)
+        return fmt::format("{0} {1} {3} {2} {3}", news.name, replica, primary, news.port);
     if (news.about == News::About::replica)
         return fmt::format("slave {1}:{3} {1} {3} @ {0} {2} {3}", news.name, replica, primary, news.port);
     return fmt::format("master {} {} {}{}", news.name, primary, news.port, news.channel == "+odown" ? " #quorum 2/2" : "");
 }
 
-void Session::announce(News const& news) {
+// ioredis gives up for good if +switch-master arrives while it is looking for the primary. It unsubscribes when it has found one.
+void Session::announce(News const& news, Instant now) {
+    if (news.about != News::About::change_of_primary || !is_ioredis_ || subscriptions() == 0) return publish(news);
+    held_.emplace_back(news.clients_were_closed ? now + ioredis_reconnection_time : now, news);
+    announce_held(now);
+}
+
+void Session::announce_held(Instant now) {
+    for (; !held_.empty() && held_.front().first <= now; held_.erase(held_.begin())) publish(held_.front().second);
+}
+
+void Session::publish(News const& news) {
     if (ended_ || subscriptions() == 0) return;
     if (out_.size() > most_unsent_bytes) return end_with("ERR too many messages are waiting to be read");
     std::string const message = text_of(news);
-    auto const publish = [&](std::initializer_list<std::string_view> words) {
+    auto const push = [&](std::initializer_list<std::string_view> words) {
         out_.push(words.size());
         for (std::string_view const word : words) out_.bulk(word);
     };
-    if (channels_.contains(news.channel)) publish({"message", news.channel, message});
+    if (channels_.contains(news.channel)) push({"message", news.channel, message});
     for (std::string const& pattern : patterns_)
-        if (fnmatch(pattern.c_str(), news.channel.c_str(), 0) == 0) publish({"pmessage", pattern, news.channel, message});
+        if (fnmatch(pattern.c_str(), news.channel.c_str(), 0) == 0) push({"pmessage", pattern, news.channel, message});
 }
 
 }  // namespace clusterd::sentinel

@@ -31,7 +31,9 @@ public:
     // Executes the requests that `bytes` completes.
     void receive(std::string_view bytes, Instant now);
     // Publishes the message, if the client has subscribed to its channel.
-    void announce(News const& news);
+    void announce(News const& news, Instant now);
+    // Publishes the messages that were held back and are due.
+    void announce_held(Instant now);
 
     std::string take_output() { return out_.take(); }
     bool is_authenticated() const { return authenticated_; }
@@ -51,6 +53,7 @@ private:
     void subscribe(std::string const& command, std::set<std::string>& names, Words arguments);
     void unsubscribe(std::string const& command, std::set<std::string>& names, Words arguments);
     void confirm_subscription(std::string const& command, std::string const* name);
+    void publish(News const& news);
     std::string text_of(News const& news) const;
     void end_with(std::string_view error);
     std::size_t subscriptions() const { return channels_.size() + patterns_.size(); }
@@ -62,6 +65,8 @@ private:
     Replies out_;
     std::set<std::string> channels_;
     std::set<std::string> patterns_;
+    std::vector<std::pair<Instant, News>> held_;
+    bool is_ioredis_ = false;
     int wrong_passwords_ = 0;
     bool authenticated_ = !password_.is_required();
     bool ended_ = false;

@@ -47,7 +47,7 @@ protected:
 
     void update() {
         directory.update(status, now);
-        for (News const& news : directory.take_news(now)) session.announce(news);
+        for (News const& news : directory.take_news(now)) session.announce(news, now);
     }
 
     std::string say(std::string_view request, Session* client = nullptr) {
@@ -148,6 +148,15 @@ TEST_F(Sentinel, PublishesWhatNodeRedisListensFor) {
     copy(NodeIndex::b).current = true;
     update();
     EXPECT_THAT(session.take_output(), HasSubstr("-sdown\r\n$55\r\nslave 10.0.0.2:6379"));
+}
+
+TEST_F(Sentinel, IoredisHearsOfAMoveOnlyAfterItHasHadTimeToReconnect) {
+    say("CLIENT SETINFO LIB-NAME ioredis\r\nSUBSCRIBE +switch-master\r\n");
+    place_primary(NodeIndex::a);
+    update();
+    EXPECT_EQ(session.take_output(), "");
+    session.announce_held(now + 3s);
+    EXPECT_THAT(session.take_output(), HasSubstr("+switch-master"));
 }
 
 TEST_F(Sentinel, ThePasswordCanBeSwitchedOff) {
