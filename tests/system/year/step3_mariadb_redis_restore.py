@@ -1,4 +1,4 @@
-"""A backup is taken and restored into the pair as docs/backups.md says, and undoes a deletion on both nodes."""
+"""A backup is taken and restored into the pair as docs/backups.md says, and undoes a mistake on both nodes."""
 SERVERS = ("mariadb", "redis")
 
 
@@ -9,7 +9,7 @@ def play(db):
     with db.writer.paused():
         db.await_writes_on(db.world["alpha"])
         db.play_page("backups.md", name, lambda commands: commands.replace("redis-cli --askpass", " ".join(db.client)))
-        db.query("DEL ledger" if db.kind == "redis" else "DELETE FROM ledger")
+        db.query("RENAME ledger lost" if db.kind == "redis" else "DELETE FROM ledger")
         db.play_page("backups.md", f"Restoring {name}")
         db.settle()
     db.ctl("copy", "verify", db.resource)
