@@ -79,7 +79,8 @@ class Redis(Database):
     setting, version_query = ("CONFIG GET maxclients", "maxclients\n777"), "EVAL 'return redis.REDIS_VERSION' 0"
 
     def put_into_production(self):
-        self.shell(self.alone_on, f"printf 'bind 127.0.0.1 10.0.0.11\nrequirepass {PASSWORD}\nmaxclients 777\n' >>{self.config_file}")
+        self.shell(self.alone_on,
+                   f"printf 'bind 127.0.0.1 10.0.0.11\nrequirepass {PASSWORD}\nmaxclients 777\n' >>{self.config_file}")
         for node in self.nodes:
             node.systemctl("enable", "--now", self.unit)
 

@@ -8,7 +8,8 @@ PROGRAMS = {"mariadb": ["mariadb-server-core"], "redis": ["redis-tools"]}
 
 
 def replaced_programs(db, node):
-    return db.shell(node, "for pid in $(pgrep -x 'postgres|mariadbd|redis-server'); do readlink /proc/$pid/exe || true; done").count("deleted")
+    script = "for pid in $(pgrep -x 'postgres|mariadbd|redis-server'); do readlink /proc/$pid/exe || true; done"
+    return db.shell(node, script).count("deleted")
 
 
 def play(db):
@@ -18,7 +19,7 @@ def play(db):
             reinstall(node, package)
         expect(replaced_programs(db, node), "the old server to keep running", "a new one")
     expect(len(db.writer.outages) == outages, "no outage during the installation", db.writer.outages[outages:])
-    wait_for("the advice to restart", lambda: "restart --rolling" in first.run(["clusterctl", "status"], check=False).stdout, 120, 1)
+    wait_for("the advice", lambda: "restart --rolling" in first.run(["clusterctl", "status"], check=False).stdout, 120, 1)
     db.play_page("database-upgrades.md", "Minor versions", lambda commands: commands.replace("postgres-db", db.resource))
     db.writer.await_write()
     say(f"The application's outages: {[round(each, 1) for each in db.writer.outages[outages:]]} s")
