@@ -14,6 +14,7 @@ namespace {
 
 // A peer that has sent no records by then is down, or has an older version.
 constexpr Duration records_awaited = std::chrono::seconds(3);
+constexpr Duration passing_trouble = std::chrono::seconds(2);  // A resource may wait for so long during a move.
 constexpr Duration notable_wait = std::chrono::seconds(3);
 constexpr Duration longest_clean_up = std::chrono::seconds(30);
 
@@ -128,7 +129,9 @@ void Runner::forget_lifted_pause(View const& view) {
 void Runner::end_if_interrupted(View const& view) {
     if (operation_.is_over() || operation_.ending != State::running) return;
     std::string const& self = view.self().name;
-    if (std::string const need = operation_.paused == self ? need_for_this_node(view) : ""; !need.empty()) {
+    std::string const need = operation_.paused == self ? need_for_this_node(view) : "";
+    needed_since_ = need.empty() ? forever : std::min(needed_since_, view.now.mono);
+    if (!need.empty() && (!pair_obstacle(view).empty() || view.now.mono - needed_since_ >= passing_trouble)) {
         std::string const before =
             operation_.state == State::stopped ? as_sentence(operation_.message.substr(0, 1000)) + " Then " : "";
         take_over(operation_, view);

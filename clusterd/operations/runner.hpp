@@ -35,6 +35,7 @@ private:
     bool is_waking_ = inherited_;
     Attempt attempt_;
     Instant apart_since_ = forever;
+    Instant needed_since_ = forever;
 };
 
 }  // namespace clusterd::ops

@@ -142,7 +142,7 @@ std::string sparing_obstacle(View const& view, std::string const& node) {
 
 std::string readiness_obstacle(Readiness const& readiness) {
     for (auto const& [resource, lack] : readiness.lacks)
-        if (lack.todo != "clusterctl resume " + readiness.node)
+        if (lack.todo != advice_to_resume(readiness.node))
             return fmt::format("{} could not take over{}: {}", readiness.node, resource.empty() ? "" : " " + resource, lack.what);
     return {};
 }

@@ -194,13 +194,13 @@ private:
         return public_json(operation);
     }
 
-    // Whoever repeats the order of the running update follows that update.
+    // Whoever repeats the order of the running update follows that update. A command is not compared, because it is secret.
     static Result<std::string> join_update(Operation const& update, Order order) {
         if (update.state == State::stopped)
             return Error{"an earlier update has stopped: " + as_sentence(update.message) + " " + update.next};
         order.user = update.order.user;
         order.reason = update.order.reason;
-        if (order != update.order) return Error{"another update is running. To follow it: clusterctl operations " + update.id};
+        if (order != update.order || !order.command.empty()) return Error{"another update is running. To follow it: clusterctl operations " + update.id};
         return public_json(update);
     }
 
