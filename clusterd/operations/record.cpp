@@ -93,7 +93,8 @@ std::vector<Move> moves_during(Operation const& operation, View const& view) {
     for (FailoverRecord const& record : view.failovers()) {
         if (moves.size() == most_moves || !record.may_have_succeeded() || !may_belong_to(operation, record)) continue;
         moves.push_back({record.group, record.from, record.to, record.id, record.client_ms, 0});
-        for (Phase const& phase : record.phases) moves.back().timeline_ms += std::max<std::int64_t>(phase.ms, 0);
+        for (Phase const& phase : record.phases)
+            if (!phase.name.starts_with("prepare on ")) moves.back().timeline_ms += std::max<std::int64_t>(phase.ms, 0);
     }
     return moves;
 }

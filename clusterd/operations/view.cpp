@@ -28,16 +28,19 @@ std::string group_obstacle(View const& view, GroupSpec const& spec, GroupStatus 
     if (group.maintenance_until != 0) return fmt::format("group {} is in maintenance", group.name);
     if (group.draining_to || !group.owner) return fmt::format("group {} is moving", group.name);
     if (!group.wanted_online) return {};
-    std::set<std::string_view> elsewhere;
-    for (ResourceSpec const& resource : spec.resources)
+    std::set<std::string_view> elsewhere, checked;
+    for (ResourceSpec const& resource : spec.resources) {
         if (!resource.possible[at(*group.owner)]) elsewhere.insert(resource.name);
+        if (!resource.health.empty()) checked.insert(resource.name);
+    }
     std::string const& owner = view.status.nodes[at(*group.owner)].name;
     for (ResourceStatus const& resource : group.resources) {
         if (resource.held_offline || elsewhere.contains(resource.name)) continue;
         ResourceReport const& report = resource.report;
         if (report.state != ResourceState::online)
             return with_detail(fmt::format("{} is not online on {}", resource.name, owner), report.message);
-        if (report.health == Health::failed || report.health == Health::unknown)
+        bool const awaits_check = report.health == Health::none && checked.contains(resource.name);
+        if (awaits_check || report.health == Health::failed || report.health == Health::unknown)
             return with_detail(fmt::format("{} has not passed its health check on {}", resource.name, owner), report.message);
     }
     return {};

@@ -56,8 +56,9 @@ private:
 };
 
 Stop stopped_following(ops::Operation const& operation, int code, std::string const& why) {
-    std::string const message = fmt::format("{}, but the cluster continues the {}. To follow it: clusterctl operations {}", why,
-                                            ops::title_of(operation), operation.id);
+    std::string const message =
+        fmt::format("{}, but the cluster continues the {}. To follow it on either node: clusterctl operations {}", why,
+                    ops::title_of(operation), operation.id);
     return {.code = code,
             .message = message,
             .result = outcome_json(operation.kind == ops::Kind::update ? operation.id : operation.command,

@@ -200,7 +200,8 @@ private:
             return Error{"an earlier update has stopped: " + as_sentence(update.message) + " " + update.next};
         order.user = update.order.user;
         order.reason = update.order.reason;
-        if (order != update.order || !order.command.empty()) return Error{"another update is running. To follow it: clusterctl operations " + update.id};
+        if (order != update.order || !order.command.empty())
+            return Error{"another update is running. To follow it: clusterctl operations " + update.id};
         return public_json(update);
     }
 
