@@ -65,14 +65,14 @@ def roll(run, pair, moves):
     primary = pair.settle()
     servers = [pair.server(node) for node in pair.nodes]
     run.step(primary.ctl("restart", "--rolling", pair.adapter.group, check=True, timeout=300).stdout)
-    pair.settle(pair.other(primary) if moves else primary)
+    pair.settle((pair.other(primary) if moves else primary).name)
     run.expect(not any(pair.server(node) in servers for node in pair.nodes), "a server was not restarted")
 
 
 def drill(run, pair):
     primary = pair.settle()
     run.step(primary.ctl("drill", pair.adapter.group, "--yes", check=True, timeout=300).stdout)
-    pair.settle(primary)
+    pair.settle(primary.name)
 
 
 @scenario(daemons=False, fresh=True)

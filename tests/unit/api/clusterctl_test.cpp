@@ -251,7 +251,7 @@ TEST(Clusterctl, InterruptIsHeardWhileTheDaemonIsAway) {
 TEST(Clusterctl, WhoWaitsKeepsHisPlace) {
     FakeDaemon daemon(ApiLimits{.connections = 1});
     play(daemon, {{Outcome::running, "waiting for beta"}});
-    Process p({"move", "web", "--socket", daemon.socket()}, "", {});
+    Process p({"online", "web", "--socket", daemon.socket()}, "", {});
     ASSERT_TRUE(p.says("waiting for beta"));
     EXPECT_THAT(run({"status", "--socket", daemon.socket()}).err, HasSubstr("too many connections"));
     std::string const id = last_given(daemon).id;
