@@ -44,6 +44,8 @@ def restart_outlives_its_node(run):
     said = run.beta.ctl("operations", restart).stderr
     run.expect("alpha was lost" in said and has_file(run.beta, "/run/job"), f"beta has not started the job: {said}")
     run.lab.baseline = None
+    run.alpha.power_on()
+    run.settled("beta")
 
 
 @scenario(fresh=True, older=True, **config.PATIENT)

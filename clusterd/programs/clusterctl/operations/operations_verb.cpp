@@ -17,7 +17,8 @@ void print_what_clients_saw(std::vector<ops::Move> const& moves) {
     if (moves.empty()) return;
     Table table;
     for (ops::Move const& move : moves) {
-        std::string seen = move.timeline_ms < 0 ? "not measured" : "a gap of " + for_people(move.timeline_ms) + " by the timeline";
+        std::string seen =
+            move.timeline_ms < 0 ? "not measured" : "a gap of up to " + for_people(move.timeline_ms) + " by the timeline";
         if (move.client_ms >= 0) seen = move.client_ms == 0 ? "no interruption" : "no response for " + for_people(move.client_ms);
         table.add({{"  " + move.group}, {move.from + " -> " + move.to}, {seen}});
     }
