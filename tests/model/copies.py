@@ -34,7 +34,7 @@ RULES = {
     "stay-stopped": "no server starts on a half-rewound copy",
     "never-chosen": "an operator cannot choose a half-rewound copy",
 }
-FEWEST_WRITES = {"name-id": 2}  # Without this rule, no violation has fewer writes.
+FEWEST_WRITES = {"name-id": 2, "same-history": 2}  # Without one of these rules, no violation has fewer writes.
 
 
 class Node(NamedTuple):

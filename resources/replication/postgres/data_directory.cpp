@@ -29,8 +29,9 @@ bool DataDirectory::is_empty() const {
     std::error_code error;
     if (contains("PG_VERSION")) return false;
     if (std::filesystem::is_empty(path_, error) && !error) return true;
-    using Names = std::vector<std::string>;
-    return list() == Names{"pg_wal"} && (list("pg_wal").empty() || list("pg_wal") == Names{"lost+found"});
+    std::vector<std::string> wal = list("pg_wal");
+    for (char const* name : {"lost+found", "clusterd.new", "clusterd.old"}) std::erase(wal, name);
+    return wal.empty() && list() == std::vector<std::string>{"pg_wal"};
 }
 
 bool DataDirectory::contains(std::string const& name) const {
