@@ -108,7 +108,8 @@ private:
         if (server.role != CopyRole::replica || !post_.has_peer() || !decision || !decision->groups.contains(found.group->name))
             return reply(Error{"the server is not the replica of a running primary"});
         if (decision->groups.at(found.group->name).maintenance_until != 0) return reply(Error{"the group is in maintenance"});
-        if (server.awaiting_stop.size() < most_server_requests) server.awaiting_stop.push_back(reply);
+        if (server.awaiting_stop.size() >= most_server_requests) return reply(Error{"too many restarts are waiting"});
+        server.awaiting_stop.push_back(reply);
         order_restart(found.resource->name);
     }
 
