@@ -32,7 +32,10 @@ public:
     ServersDuty(DutyContext const& context, DutyPost& post)
         : context_(context), post_(post), last_id_(context.loop.now().mono.ns) {}
 
-    std::optional<api::Access> needs(std::string_view /*verb*/) const override { return api::Access::operate; }
+    // A handover only does what is due anyway. If it were refused, the record would show that instead of the refused move.
+    std::optional<api::Access> needs(std::string_view verb) const override {
+        return verb == "handover" ? api::Access::look : api::Access::operate;
+    }
 
     void answer(DutyRequest const& request, DutyReply const& reply) override {
         auto const name = json_fields::read<std::string>(request.body, "the request",
