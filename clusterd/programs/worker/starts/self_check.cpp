@@ -172,9 +172,11 @@ private:
 
     // A package manager may restart the server minutes after it has replaced the program.
     void add_replaced_program(StartProblem const& program, bool installing, std::vector<DutyFinding>& found) const {
-        GroupSpec const* const group = find_by_name(context_.node.spec(), program.resource).group;
+        auto const [group, resource] = find_by_name(context_.node.spec(), program.resource);
         if (group == nullptr) return;
         std::string next = program.todo;
+        if (next.empty() && resource != nullptr && resource->traits.replicated && !resource->traits.agent_replicates)
+            next = "To restart one server at a time: clusterctl restart --rolling " + program.resource;
         if (next.empty())
             next = runs_on(*group, context_.self)
                        ? "When a short interruption is acceptable: clusterctl restart " + program.resource
