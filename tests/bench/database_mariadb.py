@@ -3,7 +3,6 @@
 By hand, the replica is promoted at the moment of the power cut, so that figure includes no time to detect the failure.
 """
 import contextlib
-import shlex
 import subprocess
 
 import config
@@ -27,7 +26,7 @@ CREATE OR REPLACE TABLE accounts (id INT PRIMARY KEY, balance INT, filler VARBIN
   SELECT seq AS id, 0 AS balance, REPEAT('x', 1000) AS filler FROM seq_1_to_1;
 INSERT INTO accounts SELECT seq, 0, REPEAT('x', 1000) FROM seq_2_to_{rows};
 DELIMITER //
-CREATE OR REPLACE PROCEDURE transfer() BEGIN
+CREATE OR REPLACE PROCEDURE transfer() SQL SECURITY INVOKER BEGIN
   DECLARE chosen INT DEFAULT CEIL(RAND() * {rows});
   START TRANSACTION; UPDATE accounts SET balance = balance + 1 WHERE id = chosen; INSERT INTO history VALUES (NULL, chosen); COMMIT;
 END//
@@ -104,9 +103,8 @@ class ByHand(Setup):
         data = self.client.data
         node.run(["mariadb-admin", "--no-defaults", "shutdown"], check=False, timeout=LIMIT_S)
         node.run(["find", data, "-mindepth", "1", "-delete"])
-        sender = self.leader.command(["mariadb-backup", "--no-defaults", "--user=root", "--backup", "--stream=mbstream",
-                                      f"--datadir={data}", "--target-dir=/run/mysqld"])
-        pipeline = " | ".join(shlex.join(map(str, each)) for each in (sender, node.command(["mbstream", "-x", "-C", data])))
+        pipeline = (f"nsenter -m -p -t {self.leader.init[0]} mariadb-backup --no-defaults --user=root --backup --stream=mbstream "
+                    f"--datadir={data} --target-dir=/run/mysqld | nsenter -m -p -t {node.init[0]} mbstream -x -C {data}")
         subprocess.run(["bash", "-o", "pipefail", "-c", pipeline], check=True, capture_output=True)
         position = node.run(["sh", "-ec", f"mariadb-backup --no-defaults --prepare --target-dir={data} >&2; "
                                           f"chown -R mysql: {data}; sync -f {data}; cut -f3 {data}/*_binlog_info"],

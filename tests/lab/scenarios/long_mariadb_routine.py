@@ -125,10 +125,10 @@ def mariadb_report_delays_no_failover(run):
 def mariadb_slow_start_is_no_hang(run):
     """A server that works on its files is not killed, although it is silent for longer than hang-timeout and online-timeout."""
     adapter = MariadbAdapter()
+    adapter.layout += ' online-timeout="20s"'
     with Pair(run, adapter) as pair:
         primary = pair.settle()
         pair.other(primary).terminate()
-        primary.ctl("set", "db", "online-timeout=10s", check=True)
         primary.run(["install", "-m", "644", "/dev/stdin", f"{DATA}/slow.sql"],
                     input="DO LOAD_FILE('/usr/bin/bash'), SLEEP(1);\n" * 25)
         primary.run(["tee", "-a", f"{DATA}/my.cnf"], input=f"init_file = {DATA}/slow.sql\n")
