@@ -85,5 +85,7 @@ mutant("half-rebuilt-copy-started", "A server is started on a copy whose rebuild
        (REPLICA, "bool const may_start = «!s.own.needs_rebuild» &&", "true"))
 mutant("current-copy-rewound", "A copy is rewound in place although it is not marked as outdated.",
        (REPLICA, "return «s.is_marked()» && s.record != nullptr && s.record->is_current", "true"))
+mutant("crashed-primary-always-rewound", "A crashed primary is rewound although its copy may be the only good one.",
+       (REPLICA, "if («is_expendable(s)» && may_follow_peer(s))", "true"))
 mutant("rewound-without-current-primary", "A copy is rewound in place although the primary's copy is not current.",
        (REPLICA, "s.record != nullptr && «s.record->is_current(other(s.self))»;", "true"))

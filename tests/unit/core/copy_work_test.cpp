@@ -1,5 +1,6 @@
 // Lengthy work on a copy: a rewind in place, a long recovery, and the preparation of a move.
 #include "clusterd/core/copies/replica_steps.hpp"
+#include "clusterd/core/model/copy_trouble.hpp"
 #include "tests/unit/core/synced_pair.hpp"
 
 #include <gtest/gtest.h>
@@ -37,7 +38,12 @@ TEST(CopySteps, OnlyAnOutdatedCopyBesideACurrentPrimaryIsRewound) {
             .now = {}, .self = beta, .resource = resource, .own = own, .peer = &peer, .record = &record, .mark = &mark};
         situation.state = ResourceState::offline;
         situation.joined = situation.may_run = situation.may_start = situation.peer_owns = situation.wanted = true;
-        return ReplicaSteps().next_call(situation, false) == ActionKind::rejoin;
+        bool const as_replica = ReplicaSteps().next_call(situation, false) == ActionKind::rejoin;
+        own.role = CopyRole::stopped;
+        own.needs_rebuild = false;
+        own.attributes[rewinds_at_start_key] = "1";
+        EXPECT_EQ(ReplicaSteps().next_call(situation, false) == ActionKind::rejoin, as_replica) << "as a crashed primary";
+        return as_replica;
     };
     EXPECT_TRUE(rewinds([](CopyState&, CopyRecord&, OldCopy&) {}));
     EXPECT_FALSE(rewinds([](CopyState& peer, CopyRecord&, OldCopy&) { peer.role = CopyRole::replica; }));
