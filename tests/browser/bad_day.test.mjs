@@ -53,7 +53,8 @@ await step("one command sets up both nodes, and a failed attempt keeps the worki
   const first = JSON.parse(await sh("alpha", "clusterctl --json console --enable --admin ann"));
   assert.ok(first.nodes[1].urls.includes("https://10.0.0.12:7781/"));
   assert.deepEqual(JSON.parse(await sh("beta", "clusterctl --json console --enable")), first);
-  assert.match(await refusal("--port 7780"), /previous settings were restored/);
+  await onBoth("systemd-run --socket-property=ListenStream=7799 /bin/true");
+  assert.match(await refusal("--port 7799"), /previous settings were restored.*in use/);
   const connect = "openssl s_client -connect 10.0.0.12:7781 -CAfile /etc/clusterd/remote/certificate.pem -verify_ip 10.0.0.12";
   const served = await sh("beta", `${connect} -verify_return_error </dev/null | openssl x509 -outform DER | sha256sum`);
   assert.equal(served.split(" ")[0], first.nodes[1].fingerprint);
@@ -89,6 +90,10 @@ await step("an operator reads a failed service's log on the other node, and star
   await tab.keyboard.press("Escape");
   await press(tab, "Log out");
   await page.getByLabel("Password").waitFor();
+  const [manual] = await Promise.all([page.context().waitForEvent("page"), follow(page, "Help with the console")]);
+  await manual.waitForLoadState();
+  await manual.getByRole("searchbox").fill("witness");
+  await see(manual.locator("#results a"), /witness/i);
   await page.context().close();
 });
 
@@ -139,7 +144,7 @@ await step("root resolves a conflict between the nodes' files", async () => {
   await sh("beta", "echo '# changed on the standby' >>/etc/nginx/nginx.conf");
   await visit(root, "");
   await follow(root, "Open the files");
-  await see(region(root, "Comparison"), "+# changed on the standby");
+  await see(region(root, "Comparison"), "-# changed on the standby");
   await inspect(root, "files");
   await press(root, "Keep the files of alpha");
   await press(dialog, "Make these changes");

@@ -12,7 +12,7 @@ if(CLUSTERD_CORE_ONLY)
       resources/replication/postgres/formats resources/replication/settings_exchange
       clusterd/platform/machine/texts
       clusterd/programs/console/access/request_checks clusterd/programs/console/api/action clusterd/programs/console/api/check_metrics
-      clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file
+      clusterd/programs/console/cluster/call_encoding clusterd/programs/console/cluster/fleet_file clusterd/programs/console/cluster/offered
       clusterd/programs/sentinel/directory clusterd/programs/sentinel/queries clusterd/programs/sentinel/resp clusterd/programs/sentinel/session
       clusterd/programs/clusterctl/setup/answers clusterd/programs/clusterctl/setup/join_cipher clusterd/programs/clusterctl/setup/messages
       clusterd/programs/clusterctl/cutover/pacemaker_state clusterd/programs/clusterctl/cutover/record

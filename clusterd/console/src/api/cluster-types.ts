@@ -75,6 +75,7 @@ export interface Group {
   failover_limit: number;
   maintenance: boolean;
   maintenance_until: string | null;
+  finishing?: { node: string; connections: number } | null;
   trials?: Trial[];
   resources: Resource[];
 }

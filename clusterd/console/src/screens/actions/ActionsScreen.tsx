@@ -50,8 +50,8 @@ function Nodes({ status }: { status: Status }) {
         {status.nodes.map((node) => (
           <li key={node.name} class="spread">
             <p>
-              <a class="strong" href={linkTo("node", node.name)}>
-                {node.name}
+              <a href={linkTo("node", node.name)}>
+                <strong>{node.name}</strong>
               </a>{" "}
               <State {...lookOf(node.state)} />
             </p>

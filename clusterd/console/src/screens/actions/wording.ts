@@ -25,7 +25,7 @@ export function wordingOf(action: Action): Wording {
       return {
         title: `Move ${target} to ${action.to ?? "the other node"}`,
         button: "Move",
-        effect: "The group stops on its owner and starts on the other node. Clients must reconnect.",
+        effect: "The other node takes over the group. Clients must reconnect, unless the group has finish-connections.",
       };
     case "online":
       return {

@@ -49,6 +49,11 @@ function Notes({ group }: { group: Group }) {
           </p>
         </Notice>
       )}
+      {group.finishing && (
+        <Notice tone="busy">
+          Still finishing on {group.finishing.node}: {count(group.finishing.connections, "open connection")}.
+        </Notice>
+      )}
       {group.note && (
         <Notice tone="info">
           <p>

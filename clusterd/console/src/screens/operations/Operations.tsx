@@ -13,7 +13,7 @@ const isOpen = ({ state }: LongOperation) => state === "running" || state === "s
 /** The newest comes first. */
 function useOperations(): Loaded<LongOperation[]> {
   const load = async () => (await askNode<{ operations: LongOperation[] }>("operations/list")).operations.toReversed();
-  return useLoaded("operations", load, { when: useEventMark(), everyMs: 2000 });
+  return useLoaded("operations", load, { when: useEventMark(), everyMs: 3000 });
 }
 
 function OperationCard({ operation }: { operation: LongOperation }) {
@@ -57,7 +57,8 @@ function OperationCard({ operation }: { operation: LongOperation }) {
 
 export function CurrentUpdate() {
   const update = useOperations().data?.find((each) => each.kind === "update" && isOpen(each));
-  return update ? <OperationCard operation={update} /> : null;
+  // The overview lists the cause and the next step among its problems.
+  return update ? <OperationCard operation={{ ...update, message: "", next: "" }} /> : null;
 }
 
 export function Operations() {

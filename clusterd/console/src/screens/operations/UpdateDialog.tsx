@@ -11,9 +11,9 @@ import { type LongOperation, Steps } from "./Steps";
 const WORDING = {
   update: [
     "Update both nodes",
-    "The update continues if this page is closed. After its node has rebooted, start the console again.",
+    "The update continues if this page is closed. After this node has rebooted, start the console again.",
   ],
-  resume: ["Resume the update", "The update repeats the step at which it stopped."],
+  resume: ["Resume the update", "The update continues with the node at which it stopped."],
   abort: ["Abort the update", "The remaining steps are left out. Installed packages stay installed."],
 } as const;
 const REBOOTS = [

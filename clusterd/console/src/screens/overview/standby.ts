@@ -47,5 +47,11 @@ export function standbyLook(status: Status, node: ClusterNode, checks: Readiness
   const blocked = status.diagnosis?.findings.some(
     (finding) => ["outdated-replica", "network-down"].includes(finding.code) && finding.node === node.name,
   );
-  return blocked ? { tone: "warning", label: "Not ready for every group" } : { tone: "good", label: "Ready to take over" };
+  const lacksData = status.groups
+    .filter((group) => group.wanted === "online" && group.owner !== node.name)
+    .flatMap((group) => group.resources.flatMap(({ replication }) => replication?.copies ?? []))
+    .some((copy) => copy.node === node.name && !copy.current);
+  return blocked || lacksData
+    ? { tone: "warning", label: "Not ready for every group" }
+    : { tone: "good", label: "Ready to take over" };
 }

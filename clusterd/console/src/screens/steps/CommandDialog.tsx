@@ -21,6 +21,11 @@ interface Preview {
   output: string;
 }
 
+/** Joins the lines that were broken for a terminal in the middle of a sentence. */
+function unwrapped(text: string): string {
+  return text.trim().replace(/(?<=.{60}[^.:\n])\n(?=\w)/g, " ");
+}
+
 function Confirmation({ command, offer, preview: { ok, output } }: Props & { preview: Preview }) {
   const [id, setId] = useState("");
   const [typed, setTyped] = useState("");
@@ -30,6 +35,8 @@ function Confirmation({ command, offer, preview: { ok, output } }: Props & { pre
   const asks = ok && offer.preview === "prompt";
   // The last line of a warning says what to type.
   const lastLine = output.lastIndexOf("\n") + 1;
+  // clusterctl does not ask before it cuts the power, but a button is easier to hit by mistake.
+  const cutsPower = offer.pattern === "fence *";
   if (id) {
     return <OperationView id={id} onClose={closeDialog} omit={asks ? `${output}: ` : ""} />;
   }
@@ -44,7 +51,7 @@ function Confirmation({ command, offer, preview: { ok, output } }: Props & { pre
       {ok && !asks && output && <Output label="Plan" text={output} />}
       {asks && (
         <>
-          <Notice tone="warning">{output.slice(0, lastLine).trim()}</Notice>
+          <Notice tone="warning">{unwrapped(output.slice(0, lastLine))}</Notice>
           <label class="field">
             <span>{output.slice(lastLine)}</span>
             <input
@@ -58,10 +65,16 @@ function Confirmation({ command, offer, preview: { ok, output } }: Props & { pre
           </label>
         </>
       )}
+      {cutsPower && (
+        <label class="checkbox">
+          <input type="checkbox" required />
+          The node may be switched off at once
+        </label>
+      )}
       {ok && <ReasonField value={reason} onChange={setReason} />}
       <DialogButtons
         label={offer.label}
-        danger={asks || command.startsWith("fence")}
+        danger={asks || cutsPower}
         error={error}
         disabled={busy || !live || !ok}
         onCancel={closeDialog}

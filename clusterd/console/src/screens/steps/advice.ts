@@ -55,6 +55,7 @@ function screenFor(command: string, finding: Finding, status: Status): Step | un
       return { link: linkTo("history", "events", finding.group ?? ""), label: "Show the events" };
     case "files":
       return { link: linkTo("files", set), label: "Open the files" };
+    case "operations":
     case "update":
       return { link: linkTo("history", "operations"), label: "Open the update" };
     case "edit":
