@@ -31,8 +31,10 @@ std::string read_password(std::string const& path) {
     std::string password = line.data();
     if (password.ends_with('\r')) password.pop_back();
     if (file.fail() || password.empty())
-        throw std::runtime_error(fmt::format("the first line of {} must be a password of 1 to 512 bytes; the service takes it from "
- "/etc/clusterd/sentinel-password. To admit all clients, use --no-password", path));
+        throw std::runtime_error(
+            fmt::format("the first line of {} must be a password of 1 to 512 bytes; the service takes it from "
+                        "/etc/clusterd/sentinel-password. To admit all clients, use --no-password",
+                        path));
     return password;
 }
 
@@ -76,7 +78,8 @@ int run(int argc, char** argv) {
     app.add_option("--port", settings.port, "TCP port")->capture_default_str();
     app.add_option("--password-file", password_file, "A file whose first line is the password that clients must send")
         ->type_name("FILE");
-    auto const* const is_open = app.add_flag("--no-password", "Admit clients without a password, and ignore --password-file");
+    auto const* const is_open =
+        app.add_flag("--no-password")->description("Admit clients without a password, and ignore --password-file");
     app.add_option("--alias", aliases, "A further name by which clients may ask for a resource, such as mymaster=cache")
         ->type_name("NAME=RESOURCE");
     app.add_option("--announce", addresses,
